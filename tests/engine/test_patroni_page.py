@@ -1,21 +1,19 @@
 """docs/patroni.md, word for word, on an empty host. Only its packages are copied: machines reach no registry."""
 
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
-import yaml
 
 from etcd_cluster.config.rules.compaction import NOTHING_COMPACTS
-from tests.engine.adoption_clusters import SHARED, shared_folder
+from tests.engine.adoption_clusters import shared_folder
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import named, set_members
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.patroni_hosts import PAGE, page_keys, prepare_hosts, use_release
+from tests.engine.stack import Stack
 
 pytestmark = pytest.mark.soak
-PAGE = (PROJECT / "docs/patroni.md").read_text()
 RELEASES = re.search(r"^\| (.*) \| works", PAGE, re.MULTILINE)[1].split(", ")
 LEADER = "/service/orders/leader"
 
@@ -26,32 +24,11 @@ def machines(the_lab: None):  # noqa: ARG001
         yield those
 
 
-def block(language: str, machines: Machines) -> str:
-    host = machines.machines[1]
-    [text] = re.findall(f"```{language}\n(.*?)```", PAGE, re.DOTALL)
-    return text.replace("10.20.0.7", host["address"]).replace("<host key of db1>", host["host_key"])
-
-
-def install_packages(machines: Machines) -> None:
-    place, shared = Path(lab("patroni").strip()).parents[1], shared_folder(machines)
-    shutil.copytree(place / "env", shared / "env", symlinks=True)
-    shutil.copytree(next(place.glob("venv/lib/*/site-packages")), shared / "libraries")
+def install_releases(machines: Machines) -> None:
+    python = Path(lab("patroni").strip()).parents[1] / "venv/bin/python"
     for release in RELEASES:
-        options = ["--quiet", "--no-deps", "--target", shared / release]
-        subprocess.run([place / "venv/bin/pip", "install", *options, f"patroni=={release}"], check=True)
-    machines.run(
-        "m2",
-        "useradd --system --create-home --home-dir /var/lib/postgresql postgres && "
-        f"mkdir -p /opt/patroni/bin /usr/lib/postgresql {place} && ln -s {SHARED}/env /usr/lib/postgresql/15 && "
-        f"ln -s {SHARED}/env {place}",  # PostgreSQL has the path of its time zones built in
-    )
-    use_release(machines, RELEASES[0])
-
-
-def use_release(machines: Machines, release: str) -> None:
-    for name in ("patroni", "patronictl"):
-        start = f'PYTHONPATH={SHARED}/{release}:{SHARED}/libraries exec python3 {SHARED}/{release}/bin/{name} "$@"'
-        machines.run("m2", f"printf '#!/bin/sh\\n%s\\n' '{start}' | install /dev/stdin /opt/patroni/bin/{name}")
+        options = ["--quiet", "--no-deps", "--target", shared_folder(machines) / release]
+        subprocess.run([python, "-m", "pip", "install", *options, f"patroni=={release}"], check=True)
 
 
 def assert_takes_leader_key(machines: Machines) -> None:
@@ -62,16 +39,16 @@ def assert_takes_leader_key(machines: Machines) -> None:
 
 def assert_each_release_works(machines: Machines, check: str) -> None:
     for release in reversed(RELEASES):
-        use_release(machines, release)
+        use_release(machines, "m2", release)
         machines.run("m2", "systemctl restart patroni")
         assert_takes_leader_key(machines)
         machines.run("m2", check)
 
 
 def test_the_page_leads_to_a_patroni_that_follows_its_cluster(stack: Stack, machines: Machines) -> None:
-    install_packages(machines)
-    machines.run("m2", f"set -e\n{block('sh', machines)}")
-    keys = {key.partition(":")[2]: value for key, value in yaml.safe_load(block("yaml", machines)).items()}
+    prepare_hosts(machines, "db1")
+    install_releases(machines)
+    keys = page_keys(machines, "db1")
     check = keys["clients"]["patroni"]["check"]
     set_members(stack, machines, named("m1"))
     stack.configure(keys)

@@ -174,7 +174,7 @@ def test_latest_is_the_backup_made_last_after_all_hosts_went_back_to_older_disks
     last = json.loads(stack.operation("backup", "--json").stdout)["id"][:8]
 
     question = restore(stack, "--from", "latest").stderr
-    assert f"Restore of test from backup {last}" in question
+    assert f"Restore of test in the stack {stack.name} from backup {last}" in question
     assert f"Time and revision of the backups disagree: backup {earlier}" in question
     assert value(machines, "second") == "written"
 

@@ -18,6 +18,7 @@ from etcd_cluster.operations.apply.scripts import (
 from etcd_cluster.operations.errors import ChangedError
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.firewall import restore_firewall
+from etcd_cluster.operations.plan.restore.patroni import role_keys
 from etcd_cluster.operations.plan.restore.steps import (
     BeginAbort,
     BeginRestore,
@@ -30,6 +31,7 @@ from etcd_cluster.operations.plan.restore.steps import (
     StartRestored,
     SwitchRestored,
 )
+from etcd_cluster.operations.plan.restore.unfinished import begun_restore, is_committed
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
@@ -38,6 +40,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.observed import Identity, Observation, ObservedHost
 from etcd_cluster.operations.state.rebuilds import rebuild_mark
+from etcd_cluster.operations.state.restores import LONGEST_LOCK
 
 AbortStep = BeginAbort | ReturnPreviousData | FinishAbort
 RestoreStep = (
@@ -75,11 +78,27 @@ async def apply_restore_step(
         case CheckRestored():
             return await _check_and_record(names, desired, hosts)
         case FinishRestore():
+            await _end_locks(seen, desired, hosts)
             await run_on_hosts(hosts, names, lambda _: Script("commit_restore"))
             await run_on_hosts(hosts, names, partial(_finish_script, desired))
         case _:
             await _apply_abort_step(step, seen, desired, hosts)
     return None
+
+
+async def _end_locks(seen: Observation, desired: Desired, hosts: Hosts) -> None:
+    """Deletes the locks and leaders of the snapshot. After the commit, they can be new ones."""
+    record = begun_restore(seen)
+    if record is None or is_committed(seen) or not record.clients.may_have_locks:
+        return
+    name = desired.names[0]
+    variables = {
+        "ENDPOINT": desired.member(name).loopback_client_url,
+        "KEYS": "\n".join(role_keys(record.clients.patroni)),
+        "SPARED": "\n".join(record.clients.kubernetes),
+        "LONGEST": str(LONGEST_LOCK),
+    }
+    await hosts.run(name, Script("end_locks", variables), desired.limits.whole)
 
 
 async def _apply_abort_step(

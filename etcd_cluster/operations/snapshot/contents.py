@@ -1,4 +1,4 @@
-"""Reads the version, the users and the alarms of a snapshot on a host.
+"""Reads the version, the users, the alarms and the leases of a snapshot on a host.
 
 etcdutl cannot do this job (3.5.37, 3.6.18, 3.7.5):
 - None of its commands prints users, roles, alarms, or whether authentication is on, and none turns
@@ -15,7 +15,8 @@ The restore itself is done by `etcdutl snapshot restore`.
 import base64
 import struct
 from collections import defaultdict
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
@@ -46,8 +47,10 @@ MOST_BYTES = 16 << 20  # of one page with those that continue it
 CORRUPT = 2  # the number of this alarm
 DAMAGED = "the snapshot is damaged: it has no database of etcd."
 
-# The numbers of fields in etcd's protobuf messages AlarmMember, User, Role and Permission.
+# The numbers of fields in etcd's protobuf messages AlarmMember, Lease, User, Role and Permission.
 ALARM_TYPE = 2
+LEASE_ID = 1
+LEASE_SECONDS = 2
 USER_ROLES = 3
 ROLE_PERMISSIONS = 2
 PERMISSION_TYPE = 1
@@ -72,18 +75,35 @@ class _StoredValue(NamedTuple):
 
 async def read_on_host(name: str, file: str, hosts: Hosts) -> SnapshotContents:
     """The contents of this file on the host of the member; OperationError if it is no snapshot."""
+    return await read_contents(file_reader(name, file, hosts))
+
+
+def file_reader(name: str, file: str, hosts: Hosts) -> AsyncRead:
+    """Reads parts of this file on the host of the member."""
 
     async def read(offset: int, length: int) -> bytes:
         script = Script("read_bytes", {"FILE": file, "OFFSET": str(offset), "LENGTH": str(length)})
         return base64.b64decode(await hosts.run(name, script))
 
-    return await read_contents(read)
+    return read
 
 
 async def read_contents(read: AsyncRead) -> SnapshotContents:
     """The contents of the snapshot; OperationError if it is none."""
-    try:
+    with _damage_as_error():
         return await _Database(read).read_contents()
+
+
+async def read_leases(read: AsyncRead) -> dict[int, int]:
+    """The seconds for which each lease of the snapshot was granted, by its ID."""
+    with _damage_as_error():
+        return await _Database(read).read_leases()
+
+
+@contextmanager
+def _damage_as_error() -> Iterator[None]:
+    try:
+        yield
     except (struct.error, ValueError, IndexError, KeyError):
         fix = way(ByHand(task="choose_source", words="choose another backup"))
         raise OperationError(DAMAGED, fix) from None
@@ -110,6 +130,13 @@ class _Database:
             return contents
         accounts = await self._read_accounts()
         return replace(contents, accounts=accounts, auth_switch=switch.offset)
+
+    async def read_leases(self) -> dict[int, int]:
+        meta = await self._read_meta()
+        self._buckets = await self._read_tree(meta.top_page)
+        stored = await self._read_bucket(b"lease")
+        leases = [_parse_message(lease.data).numbers for lease in stored.values()]
+        return {lease[LEASE_ID]: lease[LEASE_SECONDS] for lease in leases}
 
     async def _read_accounts(self) -> Accounts:
         stored_users = await self._read_bucket(b"authUsers")
@@ -208,8 +235,8 @@ def _parse_message(data: bytes) -> _Message:
     message = _Message(defaultdict(int), defaultdict(list))
     position = 0
     while position < len(data):
-        tag, position = _parse_varint(data, position)
-        number, position = _parse_varint(data, position)
+        tag, position = parse_varint(data, position)
+        number, position = parse_varint(data, position)
         field, wire_type = divmod(tag, 8)
         if wire_type:  # the number is the length of the part that follows
             message.parts[field].append(data[position : position + number])
@@ -219,7 +246,7 @@ def _parse_message(data: bytes) -> _Message:
     return message
 
 
-def _parse_varint(data: bytes, position: int) -> tuple[int, int]:
+def parse_varint(data: bytes, position: int) -> tuple[int, int]:
     """The number at this position, with 7 bits in each byte, and the position after it."""
     number = 0
     shift = 0

@@ -10,6 +10,8 @@ from etcd_cluster.operations.state.desired import FileSet, Record
 # Whether the restore can be given up on a host, and how far that is.
 # Empty: an earlier version of this program began the restore, and kept no previous identity.
 Undo = Literal["", "possible", "impossible", "begun", "returned"]
+# Seconds. A key with a longer lease is taken for data that expire, and not for a lock.
+LONGEST_LOCK = 3600
 
 
 class LastGood(Record):
@@ -31,6 +33,23 @@ class Origin(Record):
     lost: tuple[str, ...] = Field(default=(), exclude_if=lambda names: not names)
 
 
+class SnapshotClients(Record):
+    """What clients have in a snapshot. Each list has prefixes."""
+
+    patroni: tuple[str, ...] = ()
+    kubernetes: tuple[str, ...] = ()
+    # For people: where other clients than Kubernetes have keys with short and with long leases.
+    locks: tuple[str, ...] = ()
+    lasting: tuple[str, ...] = ()
+    keeps_users: bool = False  # authentication stays on, with the users of the snapshot
+    unread: str = ""  # why its keys could not be searched
+
+    @property
+    def may_have_locks(self) -> bool:
+        """Whether the restore has keys to delete before a client connects."""
+        return bool(self.locks or self.patroni or self.unread)
+
+
 class RestoreRecord(Record):
     """A restore on one host: prepared beside the data of the member, or begun."""
 
@@ -44,6 +63,7 @@ class RestoreRecord(Record):
     member_id: str
     minor: str = ""  # the version of etcd that the snapshot needs; empty for 3.5
     auth_switch: int = 0  # the byte of the snapshot that turns authentication off; 0: none
+    clients: SnapshotClients = SnapshotClients()
     begun: bool = False  # etcd was stopped for it. From then on, it has to be finished or given up
     undo: Undo = ""
     former_data_lost: bool = False  # somebody deleted the data that the host had when it began

@@ -149,7 +149,7 @@ class ClientShell:
         node = self.node
         lines = [f"clock {int(CLOCK)}", f"record {_encoded(node.record)}"]
         for name, text in node.files.items():
-            lines.append(f"file {name} {_digest(text)} {'600' if name.endswith('.key') else '644'} 0 root")
+            lines.append(f"file {name} {_digest(text)} {'600' if name in {'client.key', 'password'} else '644'} 0 root")
         for word, name in {"authorities": "ca.crt", "endpoints": "endpoints"}.items():
             lines.append(f"{word} {_encoded(node.files.get(name, ''))}")
         lines += ["pending yes"] * (node.previous is not None) + ["reload yes"] * node.needs_reload

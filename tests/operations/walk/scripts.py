@@ -34,6 +34,7 @@ READING = {
     "rejected",
     "connections",
     "clients",
+    "find_keys",
     "last_good",
     "raft_log",
     "try_links",
@@ -155,7 +156,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         """The model has no connections, no single keys, and no v2 data."""
 
     _connections = _clients = _disconnect = _fail_handshake = _try_packets = _nothing
-    _check_v2store = _is_busy = _try_links = _nothing
+    _check_v2store = _find_keys = _is_busy = _try_links = _nothing
 
     # members
 

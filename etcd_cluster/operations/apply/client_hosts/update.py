@@ -92,6 +92,8 @@ async def update_client(
     await _ClientChange(
         step, target, host, desired, hosts, drops_member, keeps_password, restore_password
     ).apply()
+    if target.client.name in desired.gateway_users and uses_other_etcd(host, desired):
+        print_progress(f"{host.name} must log in again: restart it, if it ran before this switch")
 
 
 def _stop_script(target: ClientTarget) -> Script:

@@ -16,12 +16,14 @@ from etcd_cluster.operations.plan.client_hosts.restore import with_api_server_st
 from etcd_cluster.operations.plan.planner import refuse_foreign
 from etcd_cluster.operations.plan.preview.summary import health_summary
 from etcd_cluster.operations.plan.restore.abort import abort_participants, plan_abort
+from etcd_cluster.operations.plan.restore.unfinished import begun_restore
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.restores import SnapshotClients
 
 # Seconds for the start of the previous members. They may not have been healthy before either.
 PATIENCE = 60.0
@@ -34,6 +36,8 @@ async def abort_restore(
     taking_part = refuse_foreign(seen, desired) or abort_participants(seen, desired, options.lost)
     if isinstance(taking_part, Refusal):
         raise taking_part.error()
+    begun = begun_restore(seen)
+    snapshot = begun.clients if begun else SnapshotClients()
     done: list[Step] = []
     seen = await follow_plan(_plan_steps, taking_part, hosts, done)
     started = {host.name for host in seen.hosts if host.data and host.unit.is_started}
@@ -42,9 +46,7 @@ async def abort_restore(
     seen = await observe(desired, hosts)
     is_healthy = not health_issues(seen, desired)
     state = health_summary(seen, desired)
-    clients = await finish_clients(
-        done, seen, desired, hosts, is_restored=False, waits=seen.has_quorum
-    )
+    clients = await finish_clients(done, seen, desired, hosts, snapshot, is_restored=False)
     if options.json:
         result = {
             "aborted": True,

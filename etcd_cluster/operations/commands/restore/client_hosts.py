@@ -1,15 +1,17 @@
 """The hosts of clients before and after a restore."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from etcd_cluster.etcd import kubeadm
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.client_hosts.waits import (
     started_api_servers,
     wait_for_api_servers,
 )
 from etcd_cluster.operations.apply.reconcile import Planner, follow_plan
 from etcd_cluster.operations.errors import OperationError, StoppedError
+from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
 from etcd_cluster.operations.plan.client_hosts.kubeadm_config import (
     config_problems,
@@ -22,14 +24,21 @@ from etcd_cluster.operations.plan.client_hosts.order import (
 from etcd_cluster.operations.plan.client_hosts.passwords import password_notes
 from etcd_cluster.operations.plan.client_hosts.restore import own_api_servers
 from etcd_cluster.operations.plan.client_hosts.updates import observed_pairs
+from etcd_cluster.operations.plan.restore.clients import (
+    gateway_clients,
+    may_have_patroni,
+    notes_after_abort,
+    notes_after_restore,
+)
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.client_hosts.hosts import uses_other_etcd
+from etcd_cluster.operations.state.client_hosts.hosts import uses_other_etcd, with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, way
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.restores import SnapshotClients
 
 OTHER_COMPONENTS = "restart kube-scheduler, kube-controller-manager and every kubelet"
 
@@ -89,7 +98,7 @@ class ClientsAfterRestore:
 
     @property
     def as_json(self) -> dict[str, object]:
-        """The keys for programs; none if no client has hosts."""
+        """The keys for programs; none if there is nothing to report."""
         if not self.started and not self.notes:
             return {}
         servers = {name: {"ready": not why, "problem": why} for name, why in self.started.items()}
@@ -111,22 +120,33 @@ async def finish_clients(
     seen: Observation,
     desired: Desired,
     hosts: Hosts,
+    snapshot: SnapshotClients,
     *,
     is_restored: bool,
-    waits: bool = True,
 ) -> ClientsAfterRestore:
     """Waits for the API servers that these steps have started, and updates other clients."""
+    notes_for_people = notes_after_restore if is_restored else notes_after_abort
+    by_hand = tuple(notes_for_people(snapshot, desired))
     if not desired.declared:
-        return ClientsAfterRestore()
-    names = started_api_servers(done) if waits else []
+        return ClientsAfterRestore(notes=by_hand)
+    # A `reload` can start Patroni, and on a replica first.
+    stopped = gateway_clients(desired) if may_have_patroni(snapshot, desired) else set()
+    desired = with_only_endpoints(desired)
+    others = tuple(client for client in desired.declared if client.name not in stopped)
+    names = started_api_servers(done) if is_restored or seen.has_quorum else []
     if names:
         print_progress(f"wait until these API servers are ready: {', '.join(names)}")
     started = await wait_for_api_servers(names, desired, hosts)
-    notes = await _update_clients(plan_plain_endpoints, desired, hosts) if is_restored else []
+    notes = list(by_hand)
+    if is_restored:
+        notes += await _update_clients(
+            plan_plain_endpoints, copy_with(desired, declared=others), hosts
+        )
     if is_restored and any(client.update_kubeadm_config for client in desired.declared):
         notes += await _update_clients(plan_kubeadm_configs, desired, hosts)
     seen = await with_client_hosts(seen, desired, hosts)
     if is_restored:
+        notes += _stopped_client_notes(stopped, seen, desired)
         notes += password_notes(seen, desired)
         notes += map(str, config_problems(seen, desired))
         notes += uncompared_reminders(own_api_servers(seen, desired), seen, desired)
@@ -148,6 +168,21 @@ async def _update_clients(planner: Planner, desired: Desired, hosts: Hosts) -> l
     except OperationError as error:
         return [str(error)]
     return []
+
+
+def _stopped_client_notes(
+    clients: Collection[str], seen: Observation, desired: Desired
+) -> Iterator[str]:
+    """What the hosts of these clients lack, because the restore has not changed them."""
+    own = [host for one, host in observed_pairs(seen, desired) if one.client.name in clients]
+    outdated = {step.members[0] for step in plan_plain_endpoints(seen, desired)}
+    if names := [host.name for host in own if host.name in outdated]:
+        yield f"When Patroni runs, 'pulumi up' updates the endpoints of {', '.join(names)}."
+    if names := [host.name for host in own if uses_other_etcd(host, desired)]:
+        yield (
+            f"These hosts use another etcd: {', '.join(names)}. In place of steps 2 to 4, "
+            f"switch them as {manual_page('patroni')} describes."
+        )
 
 
 def _unreachable_note(names: Sequence[str]) -> str:

@@ -24,6 +24,7 @@ from etcd_cluster.operations.commands.restore.finish import (
     finish_restore,
 )
 from etcd_cluster.operations.commands.restore.options import RestoreOptions
+from etcd_cluster.operations.commands.restore.patroni import check_patroni
 from etcd_cluster.operations.commands.restore.prepare import (
     abandon_restore,
     choose_file_sets,
@@ -46,7 +47,10 @@ from etcd_cluster.operations.plan.restore.participants import (
     reinstalled_members,
 )
 from etcd_cluster.operations.plan.restore.snapshot import refuse_unreadable_rest
-from etcd_cluster.operations.plan.restore.unfinished import begun_restore, members_still_restoring
+from etcd_cluster.operations.plan.restore.unfinished import (
+    begun_restore,
+    members_still_restoring,
+)
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.connections import Connections
@@ -79,6 +83,10 @@ def restore_cluster(options: RestoreOptions, desired: Desired) -> Answer:
         return prepared
     try:
         ask_for_consent(prepared.proposal.questions)
+        # Patroni may have started while the question was open.
+        clients = prepared.proposal.snapshot.clients
+        check = partial(check_patroni, options, clients, prepared.seen, prepared.desired)
+        _run_connected(prepared.desired, check)
     except OperationError:
         _run_connected(prepared.desired, partial(abandon_restore, prepared.desired))
         raise
@@ -123,7 +131,10 @@ async def _restore_until_question(
         restored = await choose_file_sets(options, taking_part, seen, begun.minor, hosts)
         if too_old := refuse_unreadable_rest(seen, restored, begun.minor):
             raise too_old.error()
-        return await finish_restore(options, taking_part, restored, reinstalled, hosts)
+        await check_patroni(options, begun.clients, seen, taking_part, hosts)
+        return await finish_restore(
+            options, taking_part, restored, reinstalled, hosts, snapshot=begun.clients
+        )
     if not options.yes and is_unattended():
         raise no_terminal_refusal()
     still_lost = tuple(name for name in options.lost if name not in reinstalled)

@@ -15,6 +15,7 @@ from etcd_cluster.operations.errors import NotHealthyError, OperationError, Scri
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.client_hosts.restore import with_api_server_steps
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
+from etcd_cluster.operations.plan.restore.clients import may_have_kubernetes
 from etcd_cluster.operations.plan.restore.file_sets import not_as_configured
 from etcd_cluster.operations.plan.restore.planner import plan_restore
 from etcd_cluster.operations.plan.restore.quota import larger_quota_actions
@@ -31,7 +32,6 @@ from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import UNLOCK, denial_text, tools_user
 from etcd_cluster.operations.state.causes import damage_cause
-from etcd_cluster.operations.state.client_hosts.hosts import with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
@@ -42,6 +42,7 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.restores import SnapshotClients
 from etcd_cluster.operations.state.space import database_sizes
 
 
@@ -63,9 +64,15 @@ async def begin_restore(options: RestoreOptions, prepared: PreparedRestore, host
             return refusal("another run changed the cluster in the meantime.", way(AGAIN))
         return plan_restore(seen, desired, prepared.proposal.snapshot)
 
-    reinstalled = prepared.proposal.reinstalled
+    proposal = prepared.proposal
     return await finish_restore(
-        options, prepared.desired, prepared.restored, reinstalled, hosts, planner=plan_steps
+        options,
+        prepared.desired,
+        prepared.restored,
+        proposal.reinstalled,
+        hosts,
+        snapshot=proposal.snapshot.clients,
+        planner=plan_steps,
     )
 
 
@@ -76,6 +83,7 @@ async def finish_restore(
     reinstalled: tuple[str, ...],
     hosts: Hosts,
     *,
+    snapshot: SnapshotClients,
     planner: Planner = plan_restore,
 ) -> Answer:
     """Does all steps that are left, also those of a restore that an earlier run has begun.
@@ -96,10 +104,8 @@ async def finish_restore(
         raise _unfinished_error(error, seen, desired, restored) from None
     await _test_as_client(seen, desired, hosts)
     result = restore_result(seen, desired, not_as_configured(restored, desired), reinstalled)
-    clients = await finish_clients(
-        done, seen, with_only_endpoints(desired), hosts, is_restored=True
-    )
-    result = replace(result, clients=clients)
+    clients = await finish_clients(done, seen, desired, hosts, snapshot, is_restored=True)
+    result = replace(result, clients=clients, has_kubernetes=may_have_kubernetes(snapshot, desired))
     return _result_answer(options, result, str(result))
 
 

@@ -19,6 +19,9 @@ SWITCHES = {
         "start all members as the last `pulumi up` asked for, "
         "and not with their last good file sets"
     ),
+    "--skip-patroni-check": (
+        "go on although Patroni runs, or may run; it can then promote a replica that lacks rows"
+    ),
     "--abort": "give up a restore that is not finished, and get the previous data back",
 }
 
@@ -34,6 +37,7 @@ class RestoreOptions(CommandOptions):
     disable_auth: bool
     no_checksum: bool
     as_configured: bool
+    skip_patroni_check: bool
     abort: bool
 
     @classmethod

@@ -4,6 +4,7 @@ import secrets
 from contextlib import suppress
 from datetime import UTC, datetime
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.commands.backups.store import is_corrupt, is_store_read_only
 from etcd_cluster.operations.commands.restore.client_hosts import declared_servers
@@ -14,6 +15,7 @@ from etcd_cluster.operations.commands.restore.finish import (
     untried_members,
 )
 from etcd_cluster.operations.commands.restore.options import RestoreOptions
+from etcd_cluster.operations.commands.restore.patroni import check_patroni
 from etcd_cluster.operations.commands.restore.proposal import Proposal
 from etcd_cluster.operations.commands.restore.script_errors import with_fix
 from etcd_cluster.operations.commands.restore.snapshot_file import another_source
@@ -28,6 +30,7 @@ from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.observe.last_good import read_last_good
 from etcd_cluster.operations.plan.client_hosts.restore import refuse_manifest_copies
 from etcd_cluster.operations.plan.planner import refuse_foreign
+from etcd_cluster.operations.plan.restore.clients import lines_before, may_have_kubernetes
 from etcd_cluster.operations.plan.restore.file_sets import not_as_configured, with_healthy_file_sets
 from etcd_cluster.operations.plan.restore.installation import refuse_restore_without_files
 from etcd_cluster.operations.plan.restore.obstacles import (
@@ -52,6 +55,7 @@ from etcd_cluster.operations.plan.restore.snapshot import (
     refuse_later_data,
 )
 from etcd_cluster.operations.plan.restore.steps import Snapshot
+from etcd_cluster.operations.snapshot.clients import read_snapshot_clients
 from etcd_cluster.operations.snapshot.contents import SnapshotContents, read_on_host
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
@@ -75,12 +79,13 @@ async def prepare_restore(
     if copies := refuse_manifest_copies(seen, desired):
         raise copies.error()
     servers = declared_servers(seen, desired)
-    clients = await connected_clients(desired, hosts)
+    connected = await connected_clients(desired, hosts)
     await hosts.lock(desired.names)
     source = await choose_source(
         options.source, desired, seen, hosts, no_checksum=options.no_checksum
     )
     reinstalled = reinstalled_members(seen)
+    with_clients = seen
     seen = Observation(hosts=tuple(host for host in seen.hosts if host.name not in reinstalled))
     if is_restored(seen, source.sha256) and not options.again:
         source.close()
@@ -92,7 +97,13 @@ async def prepare_restore(
         accounts = None if _starts_without_authentication(options, desired) else contents.accounts
         _check_snapshot(contents.minor, accounts, seen, desired, restored)
         quota = await _check_file_sets(contents.size, seen, restored, hosts)
+        clients = await read_snapshot_clients(
+            desired.names[0], RESTORED, hosts, desired.limits.whole
+        )
+        clients = copy_with(clients, keeps_users=accounts is not None)
+        patroni = await check_patroni(options, clients, with_clients, desired, hosts)
         snapshot = describe_snapshot(options, desired, seen, source, contents)
+        snapshot = copy_with(snapshot, clients=clients)
         ready = await follow_plan(
             lambda seen, desired: plan_preparation(seen, desired, snapshot),
             without_client_hosts(restored),
@@ -120,7 +131,9 @@ async def prepare_restore(
         members=desired.names,
         lost=options.lost,
         reinstalled=reinstalled,
-        clients=clients,
+        clients=tuple(lines_before(clients, desired, connected)),
+        patroni=patroni,
+        has_kubernetes=may_have_kubernetes(clients, desired),
         servers=servers,
         rescued=source.rescued,
         from_file=source.file is not None and not source.member,
@@ -139,7 +152,7 @@ async def prepare_restore(
         blamed=_blamed_member(source, seen),
         releases=_changed_releases(seen, restored),
     )
-    return PreparedRestore(seen=seen, desired=desired, restored=restored, proposal=proposal)
+    return PreparedRestore(seen=with_clients, desired=desired, restored=restored, proposal=proposal)
 
 
 async def choose_file_sets(

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from etcd_cluster.operations.commands.restore.client_hosts import OTHER_COMPONENTS, DeclaredServers
 from etcd_cluster.operations.commands.restore.consent import Question
 from etcd_cluster.operations.commands.restore.result import PREVIOUS_DATA, RESTART_KUBERNETES
+from etcd_cluster.operations.plan.restore.patroni import PatroniSigns
 from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP
 from etcd_cluster.operations.plan.restore.steps import Snapshot
 from etcd_cluster.operations.state.backups.reports import Backup
@@ -13,7 +14,7 @@ from etcd_cluster.operations.state.backups.reports import Backup
 
 @dataclass(frozen=True, kw_only=True)
 class Proposal:
-    """What will be lost, which hosts change, and what Kubernetes needs."""
+    """What will be lost, which hosts change, and what clients need."""
 
     cluster: str
     stack: str
@@ -23,7 +24,9 @@ class Proposal:
     member_revisions: Mapping[str, int]  # of the members that answer
     members: tuple[str, ...]
     lost: tuple[str, ...]  # members whose hosts are lost for good
-    clients: tuple[str, ...]  # the addresses of connected clients
+    clients: tuple[str, ...]  # lines about what they need
+    patroni: PatroniSigns = field(default_factory=PatroniSigns)
+    has_kubernetes: bool = False  # it may be a client
     servers: DeclaredServers = field(default_factory=DeclaredServers)
     reinstalled: tuple[str, ...] = ()  # members that are left out, because their hosts are bare
     # The snapshot is from a member that does not answer, or from a copy of its database.
@@ -59,8 +62,10 @@ class Proposal:
             *self._content_lines(),
             self._hosts_line(),
             *self._absent_member_lines(),
+            *self.clients,
+            *(f"Warning: {sign}" for sign in self.patroni.lines()),
             *self.servers.proposal_lines(has_lost=bool(self.lost)),
-            self._kubernetes_line(),
+            *self._kubernetes_lines(),
         ]
         return "\n".join(["", *lines, ""])
 
@@ -202,9 +207,12 @@ class Proposal:
     def _absent_member_lines(self) -> Iterator[str]:
         if self.lost:
             servers = "every other API server" if self.servers.own else "every API server"
+            place = "the endpoints of every client without `hosts` in the configuration"
+            if self.has_kubernetes:
+                place = f"--etcd-servers of {servers}"
             yield (
-                f"Lost members: {', '.join(self.lost)}. First remove them from --etcd-servers of "
-                f"{servers}. Keep their hosts switched off until they are reinstalled: "
+                f"Lost members: {', '.join(self.lost)}. First remove them from {place}. "
+                "Keep their hosts switched off until they are reinstalled: "
                 "with their old data, they can become a second cluster that accepts writes."
             )
         if self.reinstalled:
@@ -213,19 +221,15 @@ class Proposal:
                 "After the restore, 'pulumi up' installs etcd there, and the cluster grows."
             )
 
-    def _kubernetes_line(self) -> str:
-        connected = "No client is connected now."
-        if self.clients:
-            connected = f"Connected now: {', '.join(self.clients)}."
+    def _kubernetes_lines(self) -> Iterator[str]:
+        if not self.has_kubernetes:
+            return
         before = "stop all API servers before you continue"
         after = RESTART_KUBERNETES
         if self.servers.own:
             before = "if there are other API servers, stop them before you continue"
             after = OTHER_COMPONENTS
-        return (
-            f"Kubernetes: {before}. {connected} "
-            f"Clients cannot connect until all members are healthy. After the restore, {after}."
-        )
+        yield f"Kubernetes: {before}. After the restore, {after}."
 
 
 def _backup_name(backup: Backup) -> str:

@@ -32,20 +32,23 @@ class RestoreResult:
     kept: tuple[str, ...] = ()
     unconfigured: tuple[str, ...] = ()  # members that have left the configuration
     has_vms: bool = False
+    has_kubernetes: bool = False  # it may be a client
     clients: ClientsAfterRestore = field(default_factory=ClientsAfterRestore)
 
     def __str__(self) -> str:
         """The text for the user."""
         names = ", ".join(self.members)
         lines = [
-            f"{self.cluster} is restored: {names} healthy, revision {self.revision}.",
+            f"{self.cluster} is restored on {names}, at revision {self.revision}.",
             (
                 f"Each host that had data keeps them in {self.previous}. "
                 "Delete them when nobody needs them any more."
             ),
             *self.clients.lines(),
-            f"Kubernetes: {OTHER_COMPONENTS if self.clients.started else RESTART_KUBERNETES}.",
         ]
+        if self.has_kubernetes:
+            restarts = OTHER_COMPONENTS if self.clients.started else RESTART_KUBERNETES
+            lines.append(f"Kubernetes: {restarts}.")
         if self.kept:
             lines.append(
                 f"The last good file set runs on {', '.join(self.kept)}. "
@@ -62,10 +65,10 @@ class RestoreResult:
         """How the cluster gets the members back that were left out."""
         still_configured = tuple(name for name in self.lost if name not in self.unconfigured)
         if still_configured:
-            note = (
-                "When they have joined, "
-                "put their addresses into --etcd-servers of every API server again."
-            )
+            place = "the endpoints of every client without `hosts`"
+            if self.has_kubernetes:
+                place = "--etcd-servers of every API server"
+            note = f"When they have joined, put their addresses into {place} again."
             if self.clients.started:
                 note = "The API servers get their endpoints in that run."
             remove = RemoveMembers(members=still_configured)

@@ -13,6 +13,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import (
     ObservedClientHost,
     client_key,
 )
+from etcd_cluster.operations.state.client_hosts.texts import PASSWORD
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
@@ -28,6 +29,10 @@ from etcd_cluster.operations.state.fixes import (
 )
 
 EMPTY_ETCD = "Restore them first: with an empty etcd, Kubernetes stops all its pods."
+NEW_LOGIN = (
+    "Restart the client after the switch: with a password, it must log in again. "
+    f"For Patroni, first read {manual_page('patroni')}: the order of its hosts counts."
+)
 
 
 class ClientProblem(Record):
@@ -82,6 +87,8 @@ def other_etcd(
     key = client_key(target.client.name, "switch_to")
     when = "this cluster has the data that the client needs"
     note = EMPTY_ETCD if target.is_kubeadm else ""
+    if PASSWORD in target.texts:
+        note = NEW_LOGIN
     ways = [way(SetKey(key=key, value=one), UP, when=when, note=note) for one in cluster_ids]
     return ClientProblem(
         name=target.name,

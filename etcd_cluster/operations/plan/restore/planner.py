@@ -187,6 +187,7 @@ def _recorded_snapshot(record: RestoreRecord) -> Snapshot:
         bump=record.bump,
         minor=record.minor,
         auth_switch=record.auth_switch,
+        clients=record.clients,
     )
 
 

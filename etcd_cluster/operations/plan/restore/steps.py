@@ -2,7 +2,7 @@
 
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.state.desired import Record
-from etcd_cluster.operations.state.restores import Origin
+from etcd_cluster.operations.state.restores import Origin, SnapshotClients
 
 
 class Snapshot(Record):
@@ -14,6 +14,7 @@ class Snapshot(Record):
     bump: int  # revisions that etcd skips, so that no client takes the new data for old ones
     minor: str = ""  # the version of etcd that it needs; empty for 3.5
     auth_switch: int = 0  # its byte that turns authentication off; 0: nothing is turned off
+    clients: SnapshotClients = SnapshotClients()
     again: bool = False  # also if the cluster was restored from this snapshot before
 
 
@@ -55,7 +56,7 @@ class CheckRestored(Step):
 
 
 class FinishRestore(Step):
-    """Records on all hosts that there is no way back.
+    """Ends the locks of the snapshot, and records on all hosts that there is no way back.
 
     Then opens each client port, and deletes the files of the restore.
     """

@@ -13,17 +13,18 @@ import pytest
 from pydantic import SecretStr
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.commands.restore import command, finish, prepare, sources
+from etcd_cluster.operations.commands.restore import command, finish, patroni, prepare, sources
 from etcd_cluster.operations.commands.restore.proposal import Proposal
 from etcd_cluster.operations.commands.restore.sources import SnapshotSource
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError, StoppedError
 from etcd_cluster.operations.plan.restore.participants import participants
+from etcd_cluster.operations.plan.restore.patroni import PatroniSigns
 from etcd_cluster.operations.plan.restore.planner import LEAST_BUMP
 from etcd_cluster.operations.snapshot.contents import SnapshotContents
 from etcd_cluster.operations.state.accounts import READ, Accounts, Permission
 from etcd_cluster.operations.state.backups.reports import HostBackups
 from etcd_cluster.operations.state.observed import Observation, Unreachable
-from etcd_cluster.operations.state.restores import Origin, RestoreRecord
+from etcd_cluster.operations.state.restores import Origin, RestoreRecord, SnapshotClients
 from tests.operations.commands.backup_hosts import ENDLESS, NEW, appears, connections
 from tests.operations.commands.calls import options_of
 from tests.operations.drawn import confirmed
@@ -239,6 +240,17 @@ def test_users_that_lock_a_certificate_out_are_refused_before_the_question(
 def test_users_that_fit_are_restored_and_their_limits_are_named(monkeypatch: pytest.MonkeyPatch, capsys) -> None:
     snapshot_has(monkeypatch, SnapshotContents(accounts=Accounts(users=USERS, roles=ROLES), auth_switch=99))
     assert "with the users of the snapshot: monitor can only read '/'." in question(capsys, clients=CLIENTS)
+
+
+def test_a_patroni_that_starts_while_the_question_is_open_stops_the_restore(monkeypatch, tmp_path: Path) -> None:
+    clients = SnapshotClients(patroni=("/service/orders/",))
+    signs = [PatroniSigns(), PatroniSigns(running=("db1",))]
+    monkeypatch.setattr(prepare, "read_snapshot_clients", lambda *_: asyncio.sleep(0, clients))
+    monkeypatch.setattr(patroni, "connected_clients", prepare.connected_clients)
+    monkeypatch.setattr(patroni, "_search_hosts", lambda *_: asyncio.sleep(0, signs.pop(0)))
+    with pytest.raises(RefusalError, match="Patroni runs on db1"):
+        answered(typed="s\n")
+    assert not (tmp_path / FILE).exists()
 
 
 def test_the_alarm_corrupt_in_a_snapshot_is_named(monkeypatch: pytest.MonkeyPatch, capsys) -> None:

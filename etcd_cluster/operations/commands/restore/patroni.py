@@ -1,0 +1,82 @@
+"""Looks whether Patroni runs, and keeps a restore from going on beside it."""
+
+import asyncio
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+
+from etcd_cluster.operations.commands.restore.clients import connected_clients
+from etcd_cluster.operations.commands.restore.options import RestoreOptions
+from etcd_cluster.operations.errors import ScriptError, UnreachableError
+from etcd_cluster.operations.plan.client_hosts.updates import observed_pairs
+from etcd_cluster.operations.plan.restore.clients import (
+    gateway_clients,
+    knows_gateway_hosts,
+    may_have_patroni,
+)
+from etcd_cluster.operations.plan.restore.patroni import PatroniSigns, refuse_running_patroni
+from etcd_cluster.operations.plan.restore.unfinished import begun_restore, is_finished_somewhere
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.client_hosts.hosts import uses_other_etcd
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.restores import SnapshotClients
+
+
+async def check_patroni(
+    options: RestoreOptions,
+    snapshot: SnapshotClients,
+    seen: Observation,
+    desired: Desired,
+    hosts: Hosts,
+) -> PatroniSigns:
+    """RefusalError if Patroni may run. Returns the signs that the user has chosen to pass over."""
+    begun = begun_restore(seen)
+    is_too_late = begun is not None and is_finished_somewhere(seen, begun.token)
+    if is_too_late or not may_have_patroni(snapshot, desired):
+        return PatroniSigns()
+    signs = await _search_hosts(seen, desired, hosts)
+    if not begun:  # afterwards, the client ports are closed
+        others = _unknown_places(await connected_clients(desired, hosts), seen, desired)
+        signs = replace(signs, unchecked=(*signs.unchecked, *others))
+    refusal = refuse_running_patroni(signs, is_serving=seen.has_quorum and not begun)
+    if refusal and not options.skip_patroni_check:
+        raise refusal.error()
+    return signs
+
+
+async def _search_hosts(seen: Observation, desired: Desired, hosts: Hosts) -> PatroniSigns:
+    """Looks for its process on the hosts of members, and on those of clients of the gateway."""
+    logins = {name: name for name in desired.names}
+    running = set()
+    unchecked = set()
+    for target, host in observed_pairs(seen, desired):
+        if target.client.name not in gateway_clients(desired) or uses_other_etcd(host, desired):
+            continue
+        if host.unreachable and not host.is_unreadable:
+            unchecked.add(f"the host {target.host.name} is unreachable: {host.unreachable}")
+        else:
+            logins[target.name] = target.host.name
+
+    async def search(login: str) -> None:
+        try:
+            if await hosts.run(login, Script("find_patroni"), desired.limits.observe):
+                running.add(logins[login])
+        except (ScriptError, UnreachableError) as error:
+            unchecked.add(f"the processes of {logins[login]} cannot be read: {error.reason}")
+
+    await asyncio.gather(*map(search, logins))
+    return PatroniSigns(running=tuple(sorted(running)), unchecked=tuple(sorted(unchecked)))
+
+
+def _unknown_places(
+    connected: Collection[str], seen: Observation, desired: Desired
+) -> Iterator[str]:
+    """Why Patroni may run on further hosts. It stays connected only while etcd serves."""
+    known = {member.address for member in desired.members}
+    known.update(host.login.address for client in desired.declared for host in client.hosts)
+    if others := [address for address in connected if address not in known]:
+        yield f"the connected clients at {', '.join(others)} may be Patroni"
+    is_whole = seen.has_quorum and not seen.unreachable
+    if not is_whole and not knows_gateway_hosts(desired):
+        yield "etcd cannot show all its clients now, and `clients` lacks the `hosts` of some"

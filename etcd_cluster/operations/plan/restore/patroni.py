@@ -1,0 +1,92 @@
+"""What Patroni needs before and after a restore. Pure.
+
+Patroni promotes the host that the leader key names. Without that key, it promotes the first host
+that starts. Either can be a replica that lacks rows. So no Patroni may run during a restore, and
+the host with the newest data must start first. Only a person knows all of its hosts.
+"""
+
+import shlex
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.plan.refusals import refusal
+from etcd_cluster.operations.plan.steps import Refusal
+from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, way
+
+SKIP_CHECK = "--skip-patroni-check"
+# They decide which host may become the primary. Patroni writes them again.
+ROLE_KEYS = ("leader", "sync", "failover", "failsafe")
+PAUSE = ByHand(task="pause_patroni", words="run 'patronictl pause --wait' on a host of Patroni")
+STOP = ByHand(
+    task="stop_patroni",
+    words="run 'systemctl stop patroni' on every host of Patroni (replicas first)",
+)
+
+
+@dataclass(frozen=True, kw_only=True)
+class PatroniSigns:
+    """Where Patroni runs, or may run."""
+
+    running: tuple[str, ...] = ()  # hosts
+    unchecked: tuple[str, ...] = ()  # each with its reason
+
+    def lines(self) -> list[str]:
+        """The signs in words; none if Patroni is stopped."""
+        running = [f"Patroni runs on {', '.join(self.running)}."] if self.running else []
+        return [*running, *(f"Not checked: {reason}." for reason in self.unchecked)]
+
+
+def role_keys(scopes: Sequence[str]) -> list[str]:
+    """The keys that a restore deletes for the clusters of Patroni with these prefixes."""
+    return [scope + name for scope in scopes for name in ROLE_KEYS]
+
+
+def refuse_running_patroni(signs: PatroniSigns, *, is_serving: bool) -> Refusal | None:
+    """The refusal, unless Patroni is known to be stopped. A pause needs an etcd that serves."""
+    if not signs.lines():
+        return None
+    problem = (
+        "Patroni must be stopped for this restore. Otherwise it can promote a replica that lacks "
+        f"rows, or leave PostgreSQL without a primary. {manual_page('patroni')} has all steps."
+    )
+    stops = "This also stops PostgreSQL, unless Patroni is paused."
+    ways = [way(STOP, AGAIN, note=stops)]
+    if is_serving:
+        ways = [
+            way(PAUSE, STOP, AGAIN, note="PostgreSQL keeps running."),
+            way(STOP, AGAIN, when="the pause fails", note=stops),
+        ]
+    when = "you have made sure that Patroni is stopped on every host, and stays so"
+    skip = way(Again(add=(SKIP_CHECK,)), when=when, loses_data=True)
+    return refusal("\n".join([problem, *signs.lines()]), *ways, skip)
+
+
+def start_lines(scopes: Sequence[str], *, is_restored: bool) -> Iterator[str]:
+    """How a person starts Patroni after a restore, or after `restore --abort`."""
+    yield (
+        "Patroni: start it in this order, because the first host becomes the primary. "
+        "Until then, do not run 'pulumi up', which can start it."
+    )
+    steps = [
+        (
+            "Run 'pg_controldata DATA_DIR' on every host. The host with the newest data has the "
+            'highest TimeLineID, and then the highest "Latest checkpoint location". '
+            'If these are equal, prefer the state "in production".'
+        ),
+        "Run 'systemctl restart patroni' on that host.",
+        (
+            "Run 'patronictl list' there, until it shows that host as Leader. "
+            "If it shows \"Maintenance mode: on\", run 'patronictl resume'."
+        ),
+        "Run 'systemctl restart patroni' on the other hosts.",
+    ]
+    yield from (f"  {number}. {step}" for number, step in enumerate(steps, 1))
+    if is_restored and scopes:
+        yield (
+            "Patroni then gets the settings of the snapshot. "
+            "To keep later changes of 'patronictl edit-config', run this "
+            "on the host of a member before step 2:"
+        )
+        for scope in scopes:
+            yield f"  etcdctl del {shlex.quote(f'{scope}config')}"
