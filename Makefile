@@ -91,7 +91,7 @@ test-vm: venv ## run the tests of the dev stack on VMs (root)
 # This only saves time. The engine tests build what is missing, for example if the end of the lab has stopped a build.
 engine-builds: venv
 	-./lab/release 3.5.37 && ./lab/release 3.7.5 && ./tests/writer/build && ./lab/s3/build && ./lab/restic 13 && nice ./lab/image 13
-	-nice ./lab/stand-in el && nice ./lab/stand-in ubuntu && nice ./lab/kubernetes
+	-nice ./lab/stand-in el && nice ./lab/stand-in ubuntu && nice ./lab/kubernetes && nice ./lab/patroni
 
 # The tests on VMs end with `make down`, so the engine tests must wait for them.
 test-machines: lint-go test-vm engine-builds ## run `lint-go`, `test-vm` and `test-engine` (root, Go, micromamba)

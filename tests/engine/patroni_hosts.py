@@ -113,10 +113,13 @@ class Database:
         self.wait(lambda: all('"pause": true' in self.run(host, settings) for host in HOSTS))
 
     def make_primary(self, host: str) -> None:
+        """Switches over by a clean stop. `patronictl switchover` gives a busy candidate only two seconds."""
         [other] = HOSTS.keys() - {host}
         if self.answer(host, "select pg_is_in_recovery()") != "f":
             self.wait_for_roles(other)
-            self.run(host, f"patronictl switchover --force --leader {other} --candidate {host}")
+            self.run(other, "systemctl stop patroni")
+            self.wait(lambda: self.answer(host, "select pg_is_in_recovery()") == "f")
+            self.run(other, "systemctl start patroni")
         self.wait_for_roles(host)
 
     def started_at(self, host: str) -> str:

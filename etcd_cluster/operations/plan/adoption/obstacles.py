@@ -70,7 +70,8 @@ def _tls_obstacles(former: FormerEtcd) -> Iterator[AdoptionObstacle]:
         yield AdoptionObstacle(
             "use_tls",
             "etcd accepts clients or peers without TLS, or without a certificate of an authority",
-            f"change the cluster to TLS, as {manual_page('adoption')} describes",
+            f"change the cluster to TLS, as {manual_page('adoption')} describes "
+            f"(if only Patroni uses it, {manual_page('patroni')} has a shorter way)",
         )
 
 
