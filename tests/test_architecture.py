@@ -93,7 +93,7 @@ FLOORS = [
     {"engine", "artifacts", "late_spec", "component", "arguments", "arguments_source"},
 ]
 # What the SDK does not document. tests/toolchain/test_assumptions.py runs each use of it.
-INSIDE_OF_SDK = re.compile(r"from pulumi\.[\w.]+ import|noqa: SLF001|Output\.__module__|sys\.tracebacklimit")
+INSIDE_OF_SDK = re.compile(r"from pulumi\.[\w.]+ import|Output\.__module__|sys\.tracebacklimit")
 MAY_USE_INSIDE = ("components/engine/", ENGINE, "config/load.py", "components/plugin/server.py", "toolchain/language/")
 
 
@@ -168,9 +168,24 @@ def test_a_folder_of_components_imports_only_those_below_it() -> None:
             assert not above, f"{module} imports {above}"
 
 
+def foreign_private_attributes(tree: ast.Module) -> set[str]:
+    """The attributes with an underscore that the module uses on other objects, and never on `self`."""
+    private = [node for node in ast.walk(tree) if isinstance(node, ast.Attribute) and re.match("_[^_]", node.attr)]
+    own = {node.attr for node in private if ast.unparse(node.value) in {"self", "cls", "super()"}}
+    return {node.attr for node in private} - own - {"_asdict", "_make", "_replace", "_exit"}  # public in Python
+
+
+def uses_inside_of_sdk(path: Path) -> bool:
+    return bool(INSIDE_OF_SDK.search(path.read_text()) or foreign_private_attributes(parsed(path)))
+
+
+def test_a_private_attribute_of_another_class_is_found() -> None:
+    assert foreign_private_attributes(ast.parse("resource._protect, self._spec, other._spec")) == {"_protect"}
+
+
 def test_the_inside_of_pulumi_is_used_only_in_its_places() -> None:
-    sources = [str(path.relative_to(PROJECT)) for path in tracked(".py") if "tests" not in path.parts]
-    users = [name for name in sources if INSIDE_OF_SDK.search((PROJECT / name).read_text())]
+    sources = [str(path.relative_to(PROJECT)) for path in tracked(".py")]
+    users = [name for name in sources if not name.startswith("tests/") and uses_inside_of_sdk(PROJECT / name)]
     assert [name for name in users if not name.startswith(MAY_USE_INSIDE)] == []
 
 

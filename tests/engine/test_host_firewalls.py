@@ -71,7 +71,7 @@ def create(machines: Machines, stack: Stack) -> None:
     shutil.copy(PROJECT / ".cache/release" / VERSION / "etcdctl", shared_folder(machines))
     login = {key: machines.machines[3][key] for key in ("address", "host_key")}
     client = {"hosts": {"m4": login}, "directory": "/etc/app", "check": CHECK}
-    stack.configure({"open_firewall": True, "clients": {"app": client}, "allow": ["even_size"]})
+    stack.configure({"open_firewall": True, "clients": {"app": client}, "allow": ["even_size", "no_backups"]})
     set_members(stack, machines, "m1", "m2")
     resolve(machines, "a.test")
     stack.up()
@@ -151,7 +151,7 @@ def follow_the_advice(machines: Machines, stack: Stack) -> None:
 def troubles(stack: Stack) -> list[tuple[str, str]]:
     done = stack.attempt_operation("status", "--json")
     assert done.returncode == 4
-    return [(one["kind"], *one["members"]) for one in json.loads(done.stdout)["findings"] if one["kind"] != "risk"]
+    return [(one["kind"], *one["members"]) for one in json.loads(done.stdout)["findings"]]
 
 
 def name_a_closed_port_and_a_rule_that_no_boot_keeps(machines: Machines, stack: Stack) -> None:

@@ -9,6 +9,7 @@ from etcd_cluster.operations.plan.steps import (
     PromoteLearner,
     RecordNewMember,
     Refusal,
+    RemoveMember,
     Roll,
     Start,
     SwitchFileSet,
@@ -94,8 +95,10 @@ def test_an_added_learner_joins_before_another_member_is_replaced() -> None:
     hosts = tuple(copy_with(host, entries=tuple(unstarted)) for host in seen.hosts)
     seen = changed(changed(Observation(hosts=hosts), "m2", **BARE), "m4", **BARE)
     steps = plan(seen, wanted)
-    assert kinds(steps[: len(COME_IN)]) == [*COME_IN]
-    assert {step.members for step in steps[: len(COME_IN)]} == {("m4",)}
+    assert [(type(step), *step.members) for step in steps] == [
+        *((kind, "m4") for kind in COME_IN),
+        *((kind, "m2") for kind in (RemoveMember, *JOIN)),
+    ]
 
 
 def test_a_voter_is_recorded_before_it_switches_to_another_minor() -> None:
