@@ -4,6 +4,15 @@ source "$LIBRARY/etcdctl.sh"
 
 DENIED="permission denied|user name not found|user not found"
 
+# Whether authentication is on, and the certificate lacks the role root. Only root may ask for a
+# hash, and etcd checks that before it refuses the revision. This needs no quorum, and leaves nothing
+# in the log or in the journal of etcd.
+is_denied() { # SECONDS [OPTIONS for another certificate...]
+  local answer
+  answer=$(here --command-timeout="$1s" "${@:2}" endpoint hashkv --rev=9223372036854775807 2>&1) || true
+  [[ "$answer" =~ $DENIED || "$answer" == *"user name is empty"* ]]
+}
+
 # Somebody may have turned authentication on before the member has switched to a tools certificate
 # for root, and that switch can need the role itself. `install` has brought the certificate before.
 use_newest_tools_if_denied() {

@@ -49,12 +49,10 @@ async def apply_membership_step(
         case ArchiveData():
             await hosts.run(name, Script("archive_data"))
         case AddLearner():
-            through = _best_voter(seen, desired, besides=name)
-            endpoint = desired.member(through.name).loopback_client_url
+            through, endpoint = _voter_to_ask(seen, desired, name)
             await etcdctl.add_learner(through.name, endpoint, desired.member(name), hosts)
         case StartLearner():
-            through = _best_voter(seen, desired, besides=name)
-            endpoint = desired.member(through.name).loopback_client_url
+            through, endpoint = _voter_to_ask(seen, desired, name)
             await cancel_unreported_downgrade(through, endpoint, hosts)
             await hosts.run(name, _start_learner_script(seen, desired, name))
         case PromoteLearner():
@@ -92,6 +90,12 @@ def _best_voter(seen: Observation, desired: Desired, *, besides: str) -> Observe
         return unlinked <= {away}, not unlinked, name not in unhealthy, applied[name], name
 
     return seen[max(applied, key=rank)]
+
+
+def _voter_to_ask(seen: Observation, desired: Desired, learner: str) -> tuple[ObservedHost, str]:
+    """The host that sends the requests about this learner, and the endpoint of its own member."""
+    through = _best_voter(seen, desired, besides=learner)
+    return through, desired.member(through.name).loopback_client_url
 
 
 def _promoter(seen: Observation, desired: Desired, learner: str) -> tuple[ObservedHost, str]:

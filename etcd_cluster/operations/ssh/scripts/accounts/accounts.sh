@@ -17,10 +17,7 @@ read_key() { here --command-timeout="${SECONDS_EACH}s" "$@" get "$TEST_KEY" --ke
 # one, so the server certificate comes first: its name is seldom a user.
 has_authentication() {
   local answer
-  # As in inspect.sh: etcd logs a denied read, but no denied hash.
-  answer=$(here --command-timeout="${SECONDS_EACH}s" --cert="$ROOT/ssl/server.crt" --key="$ROOT/ssl/server.key" \
-    endpoint hashkv --rev=9223372036854775807 2>&1) || true
-  [[ ! "$answer" =~ $DENIED ]] || return 0
+  is_denied "$SECONDS_EACH" --cert="$ROOT/ssl/server.crt" --key="$ROOT/ssl/server.key" && return 0
   answer=$(read_key --user=etcd-cluster:none) && return 1
   [[ "$answer" == *"authentication failed"* ]] || fault 66 etcd_error output="${answer##*$'\n'}"
 }

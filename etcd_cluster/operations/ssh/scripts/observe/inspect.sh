@@ -2,7 +2,7 @@
 # Prints facts that no health check needs, one word and its value on each line. Changes nothing;
 # needs ROOT, UNIT, HELD, ENDPOINT and PORTS. With WHOLE, it reads every byte of the release.
 # A part that cannot look prints "unchecked PROBE REASON". state/inspection.py lists the probes.
-source "$LIBRARY/etcdctl.sh"
+source "$LIBRARY/as_root.sh"
 source "$LIBRARY/links.sh"
 source "$LIBRARY/next_boot.sh"
 source "$LIBRARY/stores.sh"
@@ -69,17 +69,9 @@ print_past() { # for observe/past.py
     sed -E 's/,"stacktrace":".*/}/; /^unchecked /!s/^/past /'
 }
 
-# Only root may ask for a hash, and etcd checks that before it refuses the revision. This needs no
-# quorum, and leaves nothing in the log or in the journal of etcd.
-is_denied() { # [OPTIONS for another certificate...]
-  local answer
-  answer=$(here --command-timeout=2s "$@" endpoint hashkv --rev=9223372036854775807 2>&1) || true
-  [[ "$answer" =~ "permission denied"|"user name"|"user not found" ]]
-}
-
 print_authentication() { # the name in the server certificate is no user
-  is_denied --cert="$file_set/ssl/server.crt" --key="$file_set/ssl/server.key" || return 0
-  if is_denied; then echo "authentication denied"; else echo "authentication on"; fi
+  is_denied 2 --cert="$file_set/ssl/server.crt" --key="$file_set/ssl/server.key" || return 0
+  if is_denied 2; then echo "authentication denied"; else echo "authentication on"; fi
 }
 
 print_lock
