@@ -66,9 +66,12 @@ def value_violations(
         tag = _tag_key(detail)
         if tag:
             place = (*place, tag)
-        is_hidden = bool(place) and place[0] in hidden_keys
-        value = None if not tag and _may_be_secret(detail, location) else _wrong_value(detail, tag)
-        value = HIDDEN if is_hidden else value
+        may_be_secret = not tag and _may_be_secret(detail, location)
+        if place and place[0] in hidden_keys:
+            # Pulumi does not report which values below the key are encrypted, so none is shown.
+            value = HIDDEN if may_be_secret and detail["type"] != "missing" else None
+        else:
+            value = None if may_be_secret else _wrong_value(detail, tag)
         problem, fix = _problem_and_fix(detail, root)
         yield Violation(key=key_path(place), value=value, problem=problem, fix=fix)
 

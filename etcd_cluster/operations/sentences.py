@@ -1,6 +1,13 @@
-"""Joins a problem and its fix to one text."""
+"""Builds the sentences of messages: a number with its noun, and a problem with its fix."""
 
 from collections.abc import Iterable
+
+
+def count_text(count: int, singular: str, plural: str = "") -> str:
+    """The number with the words that fit it. Without `plural`, the singular gets an s."""
+    if count == 1:
+        return f"1 {singular}"
+    return f"{count} {plural or singular + 's'}"
 
 
 def join_sentences(*texts: str) -> str:

@@ -176,7 +176,7 @@ def parse_desired(desired_json: str) -> Desired:
     """The desired state in this JSON. InvalidInputError shows no value: some are private keys."""
     if not desired_json.strip():
         raise InvalidInputError(
-            "there is no desired state on standard input: name the stack with --stack NAME"
+            "name the stack with --stack NAME. The selected stack is used only in a terminal"
         )
     try:
         return Desired.model_validate_json(desired_json)

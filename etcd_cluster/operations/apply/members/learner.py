@@ -52,12 +52,22 @@ async def _refusal_reason(
 ) -> str:
     """How much the learner has received, and the error if etcd refuses for another reason."""
     size = through.status.db_size // MIB if through.status else 0
-    progress = f"{await received_mebibytes(name, hosts)} of {size} MiB received"
+    progress = progress_text(await received_mebibytes(name, hosts), size)
     if BEHIND in error.stderr:
         return progress
     # Only the last line: the others have the time, which would look like progress.
     last_line = error.stderr.splitlines()[-1]
     return f"{progress}; {last_line.removeprefix('Error: ')}"
+
+
+def progress_text(received: str, size: int) -> str:
+    """How many MiB the learner has, and of how many, if that says something.
+
+    etcd grows its file ahead of the data, so the learner can have more than the size.
+    """
+    if received.isdigit() and int(received) >= size:
+        return f"{received} MiB received"
+    return f"{received} of {size} MiB received"
 
 
 async def _count_restarts(name: str, desired: Desired, hosts: Hosts) -> int:

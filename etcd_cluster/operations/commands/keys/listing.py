@@ -9,6 +9,7 @@ from etcd_cluster.operations.commands.shared.declaration import Answer, CommandG
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.plan.keys.differences import STATES, KeyComparison
 from etcd_cluster.operations.plan.keys.earlier import earlier_way
+from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.keys import printable_key
@@ -24,8 +25,9 @@ async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answ
     lines.append(summary_table(f"{desired.cluster}, compared with {source.words}:", comparison))
     totals = comparison.totals
     lines.append(
-        f"Of {sum(totals.values())} keys, {totals['missing']} are missing, {totals['changed']} "
-        f"changed and {totals['same']} the same. {totals['leased']} have leases, and are left out."
+        f"{count_text(sum(totals.values()), 'key')}: {totals['missing']} missing, "
+        f"{totals['changed']} changed, {totals['same']} the same, "
+        f"{totals['leased']} left out because of a lease."
     )
     if not totals["missing"]:
         lines.append(str(earlier_way(source.earlier, options.choice, desired.stack)).rstrip())

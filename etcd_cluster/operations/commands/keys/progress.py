@@ -2,6 +2,7 @@
 
 from etcd_cluster.operations.commands.shared.transfer import QUIET
 from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.ssh.interface import Hosts
 
 
@@ -11,7 +12,7 @@ class KeyProgress:
     def __init__(self, hosts: Hosts, verb: str, total: int = 0) -> None:
         self._clock = hosts.clock
         self._verb = verb
-        self._of_total = f" of {total}" if total else ""
+        self._total = total
         self._done = 0
         self._reported_at = hosts.clock()
 
@@ -20,4 +21,5 @@ class KeyProgress:
         self._done += count
         if self._clock() - self._reported_at > QUIET:
             self._reported_at = self._clock()
-            print_progress(f"{self._verb} {self._done}{self._of_total} keys")
+            part = f"{self._done} of " if self._total else ""
+            print_progress(f"{self._verb} {part}{count_text(self._total or self._done, 'key')}")

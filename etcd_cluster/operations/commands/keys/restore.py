@@ -39,6 +39,7 @@ from etcd_cluster.operations.plan.keys.order import plan_transactions, writes_of
 from etcd_cluster.operations.plan.keys.outcome import KeyOutcome, outcome_lines
 from etcd_cluster.operations.plan.keys.races import find_races
 from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.desired import Desired
@@ -97,7 +98,8 @@ async def restore_keys(options: RestoreKeysOptions, desired: Desired, hosts: Hos
         if options.json:
             return Answer(json.dumps({"undone": undone, "kept": kept}, indent=2))
         return Answer(
-            f"{undone} keys are as before. {kept} were changed or deleted since, and stay."
+            f"{count_text(undone, 'key is', 'keys are')} as before. "
+            f"{count_text(kept, 'was', 'were')} changed or deleted since, and not undone."
         )
     async with open_source(options, desired, hosts) as source:
         comparison = await compare_keys(options, source, desired)
@@ -142,7 +144,8 @@ async def _put_back(
         await check_writes(writes, source, await observe_serving(desired, hosts), desired)
         await controllers.require_still_stopped()
 
-    print_progress(f"writing {len(writes)} keys. To undo that: {_undo_line(undo, desired)}")
+    keys = count_text(len(writes), "key")
+    print_progress(f"writing {keys}. To undo that: {_undo_line(undo, desired)}")
     writer = KeyWriter(live=source.live, undo=undo)
     await write_keys(transactions, source.keys, writer, overwrites=options.overwrite)
     if objects_of(writes):
@@ -173,8 +176,10 @@ def _proposal_lines(
     size = size_text(sum(difference.size for difference in writes))
     existing = "A key that exists stays."
     if options.overwrite:
-        existing = f"It overwrites {comparison.totals['changed']} values, and saves them first."
-    notes = [f"This writes {len(writes)} keys, {size}. {existing} No member restarts."]
+        changed = count_text(comparison.totals["changed"], "changed value")
+        existing = f"It first saves, and then overwrites {changed}."
+    keys = count_text(len(writes), "key")
+    notes = [f"This writes {keys}, {size}. {existing} No member restarts."]
     if source.is_of_other_cluster:
         notes.append("Warning: the backup is of another cluster.")
     if options.namespaces:

@@ -13,6 +13,7 @@ from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.plan.keys.differences import batches
 from etcd_cluster.operations.plan.keys.kubernetes import encryption_of
 from etcd_cluster.operations.plan.keys.undo import CreatedObject, refuse_undo
+from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.key_store import KeyStore
 from etcd_cluster.operations.state.desired import Desired
@@ -43,8 +44,9 @@ async def undo_keys(
 
     created = sum(entry.previous is None for entry in entries)
     proposal = (
-        f"This deletes {created} keys, and gives {len(entries) - created} keys their previous "
-        "values. A key that a client has changed since then stays."
+        f"This deletes {count_text(created, 'key')}, "
+        f"and puts {count_text(len(entries) - created, 'previous value')} back. "
+        "A key that a client has changed since then stays."
     )
     async with open_live(seen, desired, hosts) as live:
         await _check_objects(entries, live, is_chosen=bool(prefixes))

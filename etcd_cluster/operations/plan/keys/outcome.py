@@ -8,6 +8,7 @@ from etcd_cluster.operations.plan.keys import kubernetes, races
 from etcd_cluster.operations.plan.keys.differences import Difference, KeyComparison, objects_of
 from etcd_cluster.operations.plan.keys.kubernetes import StoredObject
 from etcd_cluster.operations.plan.keys.refusals import NEW_CLAIMS_WAY
+from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Way, way
 from etcd_cluster.operations.state.keys import printable_key
 
@@ -17,14 +18,14 @@ WITH_OWNERS = ByHand(
     task="choose_keys", words="restore them with their owners, or from an earlier source"
 )
 LOSSES: dict[Loss, tuple[str, Way]] = {  # what has happened, and what to do
-    "vanished": ("were deleted again", way(STOP_CLIENT, AGAIN)),
+    "vanished": ("Deleted again", way(STOP_CLIENT, AGAIN)),
     "created": (
-        "were created by another client during this run",
+        "Created by another client during this run",
         way(STOP_CLIENT, Again(add=("--overwrite",)), when="you want the former values"),
     ),
-    "busy": ("were changed too often to overwrite them", way(STOP_CLIENT, AGAIN)),
+    "busy": ("Changed too often for an overwrite", way(STOP_CLIENT, AGAIN)),
     "doomed": (
-        "do not stay, because their owners are missing or their deletion had begun",
+        "Deleted by Kubernetes soon, because owners are missing or the deletion had begun",
         way(WITH_OWNERS, note="If an owner exists with another UID, delete that owner first."),
     ),
 }
@@ -75,19 +76,20 @@ def outcome_lines(
     """The result for people."""
     totals = comparison.totals
     if outcome.written:
-        yield f"{outcome.written} keys were written, and read back."
+        yield f"{count_text(outcome.written, 'key was', 'keys were')} written, and read back."
     else:
         yield f"No key was written{_why_nothing(comparison, overwrites=overwrites)}."
     if totals["same"]:
-        yield f"{totals['same']} keys have the same value already."
+        yield f"{count_text(totals['same'], 'key has', 'keys have')} the same value already."
     if totals["changed"] and not overwrites:
-        hint = "--overwrite replaces their values."
-        yield f"{totals['changed']} keys exist, and stay as they are. {hint}"
+        changed = count_text(totals["changed"], "key has", "keys have")
+        yield f"{changed} another value, which stays. --overwrite replaces such values."
         objects = objects_of(one for one in comparison.differences if not is_transient(one))
         replaced = [key for key, stored in objects.items() if stored.is_replaced]
-        yield from _listed("of them are new objects with another UID", replaced)
+        yield from _listed("Of these, replaced by a new object with another UID", replaced)
     if totals["leased"]:
-        yield f"{totals['leased']} keys have leases, and were left out."
+        leased = count_text(totals["leased"], "key with a lease was", "keys with leases were")
+        yield f"{leased} left out."
     yield from _loss_lines(outcome.losses, comparison)
     if outcome.are_controllers_stopped:
         yield f"Now start {races.EVERYWHERE}\n{races.START}"
@@ -110,17 +112,18 @@ def _loss_lines(losses: Mapping[bytes, Loss], comparison: KeyComparison) -> Iter
     claims = {one.key for one in comparison.differences if one.kind == kubernetes.CLAIMS}
     new_claims = {key for key in claims if losses.get(key) == "created"}
     if losses:
-        yield f"The restore is not complete: {len(losses)} keys are not back."
+        lost = count_text(len(losses), "key is", "keys are")
+        yield f"The restore is not complete: {lost} not back."
     if new_claims:
-        yield from _listed("claims were created anew, so their volumes can be empty", new_claims)
+        yield from _listed("Replaced by a new claim, whose volume can be empty", new_claims)
         yield str(NEW_CLAIMS_WAY)
     for loss, (event, advice) in LOSSES.items():
         if keys := [key for key in losses.keys() - new_claims if losses[key] == loss]:
-            yield from _listed(f"keys {event}", keys)
+            yield from _listed(event, keys)
             yield str(advice)
 
 
 def _listed(heading: str, keys: Collection[bytes]) -> Iterator[str]:
     if keys:
-        yield f"{len(keys)} {heading}:"
+        yield f"{heading} ({count_text(len(keys), 'key')}):"
         yield from (f"  {printable_key(key)}" for key in sorted(keys))

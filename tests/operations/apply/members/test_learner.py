@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.operations.apply.members.learner import progress_text
 from etcd_cluster.operations.errors import NotHealthyError, ScriptError
 from etcd_cluster.operations.ssh.script import Script
 from tests.operations.runs import grown, run
@@ -36,14 +37,19 @@ def test_a_learner_that_receives_data_for_longer_than_the_limit_becomes_a_voter(
     run(place)
     assert place.healthy("m4")
     assert not place.learners
-    assert "waiting: m4: 300 of " in capsys.readouterr().err
+    assert "waiting: m4: 300 MiB received" in capsys.readouterr().err
 
 
 def test_a_learner_that_receives_no_more_data_is_reported_after_the_limit() -> None:
     place = slow({0: 0, 5: 700, 90: 800})
-    with pytest.raises(NotHealthyError, match=r"m4 cannot be promoted to a voter: 700 of 0 MiB received\. This did"):
+    with pytest.raises(NotHealthyError, match=r"m4 cannot be promoted to a voter: 700 MiB received\. This did"):
         run(place)
     assert place.now < 30
+
+
+def test_the_progress_never_has_more_than_the_whole() -> None:
+    assert progress_text("16", 500) == "16 of 500 MiB received"
+    assert progress_text("16", 0) == "16 MiB received"
 
 
 def test_a_learner_that_crashes_is_reported_before_the_limit() -> None:

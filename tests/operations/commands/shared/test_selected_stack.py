@@ -120,7 +120,7 @@ def test_other_errors_of_pulumi_are_printed(calls: Path, monkeypatch: pytest.Mon
 def test_a_script_never_gets_the_selected_stack(calls: Path) -> None:
     done = run_program("converge")
     assert done.returncode == 2
-    assert "there is no desired state on standard input: name the stack with --stack NAME" in done.stderr
+    assert "name the stack with --stack NAME. The selected stack is used only in a terminal" in done.stderr
     assert not calls.read_text()
 
 

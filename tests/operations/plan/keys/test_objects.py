@@ -166,6 +166,17 @@ def test_only_a_claim_with_another_uid_is_refused_and_no_advice_leaves_out_its_n
     assert "--without" not in str(refuse_replaced_claims(with_tenth.differences).error())
 
 
+@pytest.mark.parametrize(("count", "written", "lost"), [(1, "1 key was", "1 key is"), (2, "2 keys were", "2 keys are")])
+def test_the_result_counts_one_key_in_the_singular(count: int, written: str, lost: str) -> None:
+    outcome = KeyOutcome(written=count, losses=dict.fromkeys([b"/a", b"/b"][:count], "vanished"))
+    assert list(outcome_lines(outcome, compared({}), overwrites=False))[:4] == [
+        f"{written} written, and read back.",
+        f"The restore is not complete: {lost} not back.",
+        f"Deleted again ({lost.rpartition(' ')[0]}):",
+        "  /a",
+    ]
+
+
 def test_a_claim_that_was_created_during_the_run_gets_no_hint_to_overwrite_it() -> None:
     outcome = KeyOutcome(written=1, losses={f"/prod/{CLAIM}".encode(): "created"})
     text = "\n".join(outcome_lines(outcome, compared({CLAIM: built_in("old")}), overwrites=False))
