@@ -64,7 +64,6 @@ from etcd_cluster.operations.state.backups.history import recorded_cluster_ids
 from etcd_cluster.operations.state.backups.reports import Backup
 from etcd_cluster.operations.state.client_hosts.hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.inventory import MISSING_USER
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import Origin
 
@@ -204,7 +203,7 @@ def _starts_without_authentication(options: RestoreOptions, desired: Desired) ->
 
 
 def _check_hosts(seen: Observation, desired: Desired) -> None:
-    without_user = [name for name in desired.names if MISSING_USER in seen[name].missing]
+    without_user = [name for name in desired.names if seen[name].lacks_user]
     refusal = (
         refuse_foreign(seen, desired)
         or refuse_restore_without_files(seen, desired, without_user)

@@ -41,7 +41,6 @@ from etcd_cluster.operations.state.alarms import cluster_alarms
 from etcd_cluster.operations.state.causes import damage_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import health_issues, is_outdated
-from etcd_cluster.operations.state.inventory import MISSING_USER
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.restores import RestoreRecord
 
@@ -152,7 +151,7 @@ def _start_steps(seen: Observation, desired: Desired, replaced: Collection[str])
 
 def _needs_start(host: ObservedHost) -> bool:
     """If the user etcd is missing, the check names `pulumi up`, which creates it."""
-    can_get_its_files = host.fails_for_its_owner and MISSING_USER not in host.missing
+    can_get_its_files = host.fails_for_its_owner and not host.lacks_user
     return not host.unit.is_started or can_get_its_files
 
 

@@ -343,7 +343,7 @@ def test_giving_up_needs_a_restore_that_has_begun_and_takes_no_source() -> None:
 def test_a_host_that_lacks_a_part_of_the_installation_gets_it_first(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, missing: str
 ) -> None:
-    known = {"backups": HostBackups(every=1), "clock": 43200, "missing": (missing,)}
+    known = {"backups": HostBackups(every=1), "clock": 43200, "missing": (missing,), "lacks_user": "user" in missing}
     seen = Observation(hosts=(copy_with(confirmed()[0].hosts[0], **known),))
     monkeypatch.setattr(command, "observe", lambda *_: asyncio.sleep(0, seen))
     with pytest.raises(RefusalError, match=f"the host of m1 lacks {missing}. Only 'pulumi up' installs this"):
