@@ -1,17 +1,14 @@
 """The errors of a configuration, and how they are printed."""
 
 import json
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-HIDDEN = "[secret]"
+from etcd_cluster.config.urls import HIDDEN, hide_url_secrets
+
+__all__ = ["HIDDEN", "LONGEST_VALUE", "InvalidConfigError", "Violation", "format_value"]
+
 LONGEST_VALUE = 80
-SECRETS_IN_URL = (  # each pattern ends with the secret
-    re.compile(r"(://[^:/@]*:).*(?=@)"),  # a password
-    re.compile(r"(https?://)[^:/@]+(?=@)"),  # a token in the place of a user
-    re.compile(r'(://[^?]*\?).*(?=")'),  # a query
-)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -44,7 +41,9 @@ def format_value(value: object) -> str | None:
     """The value as an error prints it: short, on one line, as JSON. None if there is no value."""
     if value is None:
         return None
+    if isinstance(value, str):
+        value = hide_url_secrets(value)
     line = " ".join(json.dumps(value, ensure_ascii=False).split())
-    for pattern in SECRETS_IN_URL:
-        line = pattern.sub(rf"\1{HIDDEN}", line)
+    if not isinstance(value, str):
+        line = hide_url_secrets(line)
     return line if len(line) <= LONGEST_VALUE else f"{line[:LONGEST_VALUE]}..."

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import BinaryIO
 from urllib.parse import urlsplit
 
+from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.state.units import size_text
@@ -25,8 +26,7 @@ class DownloadError(OperationError):
     """This machine cannot download a file."""
 
     def __init__(self, url: str, reason: object) -> None:
-        # The query may contain a token.
-        super().__init__(f"this machine cannot download {url.partition('?')[0]}: {reason}")
+        super().__init__(f"this machine cannot download {hide_url_secrets(url)}: {reason}")
         self.reason = str(reason)
 
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.schema_walk import Place, key_path
+from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.config.values import UNSET, ConfiguredValue, Values
 from etcd_cluster.operations.environments.edits import Edit, outer_edits
 from etcd_cluster.operations.invocation import PROGRAM
@@ -13,7 +14,6 @@ from etcd_cluster.version import VERSION
 
 UNKNOWN = "(not known yet)"
 EMPTY: Mapping[Place, str] = {("client_networks",): "(all)", ("metrics_networks",): "(none)"}
-URL_SECRETS = re.compile(r"(?<=://)[^/@\s]*:[^/@\s]*@|(?<=\?)\S*=\S*")  # a login, or a token
 DIGEST = re.compile(r"\b([0-9a-f]{12})[0-9a-f]{52}\b")
 HOST_KEY = re.compile(r"\bAAAA[A-Za-z0-9+/]{40,}([A-Za-z0-9+/]{12}=*)")
 NOT_COMPARED = (
@@ -51,6 +51,11 @@ class Changes:
     def text(self, *place: str | int) -> str:
         """The configured value, also if it is a secret."""
         return self.values.get(place, UNSET).text
+
+    def previous_text(self, *place: str | int) -> str:
+        """The value of the last run."""
+        edited = (edit.before.text for edit in self.edits if edit.place == place)
+        return next(edited, self.text(*place))
 
     def shown(self, *place: str | int) -> str:
         """The configured value for a person."""
@@ -118,7 +123,7 @@ def shown_text(place: Place, value: ConfiguredValue) -> str:
         return UNKNOWN
     if value.is_secret:
         return "(secret)"
-    return URL_SECRETS.sub("...", value.text) or EMPTY.get(place, "(not set)")
+    return hide_url_secrets(value.text) or EMPTY.get(place, "(not set)")
 
 
 def _short_text(text: str) -> str:
@@ -127,7 +132,8 @@ def _short_text(text: str) -> str:
 
 def _edit_row(edit: Edit, changes: Changes) -> ChangeRow:
     if edit.after.is_group:
-        return ChangeRow(key=edit.key, text=", ".join(["added", *_details(edit.place, changes)]))
+        verb = "set" if edit.place[2:] == ("access",) else "added"
+        return ChangeRow(key=edit.key, text=", ".join([verb, *_details(edit.place, changes)]))
     if edit.before.is_group:
         return ChangeRow(key=edit.key, text="removed")
     before, after = shown_text(edit.place, edit.before), shown_text(edit.place, edit.after)

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from etcd_cluster.config.rules.backup import SET_SECRET
+from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.init.backend import EXPORT_PASSPHRASE, SERVICE
 from etcd_cluster.operations.commands.init.folder import ProjectFolder
@@ -175,11 +176,9 @@ def _source_text(source: Keys, config: Keys) -> str:
 def _backend_text(url: str) -> str:
     if url == SERVICE:
         return "in the Pulumi service of your login"
-    place = url.partition("?")[0]
-    if not place.startswith("file://"):
-        scheme, _, rest = place.partition("://")
-        return f"in {scheme}://{rest.rpartition('@')[2]}"  # the URL of a database has a password
-    directory = place.removeprefix("file://").rstrip("/")
+    if not url.startswith("file://"):
+        return f"in {hide_url_secrets(url)}"
+    directory = url.partition("?")[0].removeprefix("file://").rstrip("/")
     return f"in {directory}/.pulumi; it has the keys of the cluster, so back it up"
 
 

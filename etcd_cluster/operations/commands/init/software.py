@@ -16,6 +16,7 @@ from etcd_cluster.config.files import CHECKSUMS, LocalFiles, checksum_beside, pa
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.rules.releases import BINARIES
 from etcd_cluster.config.types import SHA256_DIGITS, WEB_URL
+from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.versions import DURABLE_DEFRAGMENTATION, version_numbers
 from etcd_cluster.operations.commands.bundle.install import RELEASES
 from etcd_cluster.operations.commands.init.members import Keys
@@ -163,7 +164,7 @@ def _mirrored_source(publisher: Publisher, url: str, architecture: str) -> Keys:
         if not name or _typed_version(name) or "." not in name:
             directory = urlsplit(url)._replace(path=f"{path.rstrip('/')}/").geturl()
             names = download_checksums(directory)
-            name = _file_in(publisher, directory.partition("?")[0], names, architecture)
+            name = _file_in(publisher, hide_url_secrets(directory), names, architecture)
             url = _url_beside(directory, name)
         return _url_source(publisher, url, architecture)
     except DownloadError as error:
@@ -179,7 +180,7 @@ def _url_source(publisher: Publisher, url: str, architecture: str) -> Keys:
     _require_architecture(publisher, name, architecture)
     sha256 = download_checksums(url).get(name, "")
     if len(sha256) != SHA256_DIGITS:
-        checksums = _url_beside(url, CHECKSUMS).partition("?")[0]
+        checksums = hide_url_secrets(_url_beside(url, CHECKSUMS))
         raise InvalidInputError(
             f"{checksums} has no checksum of {name}.\nCorrect {publisher.option}."
         )

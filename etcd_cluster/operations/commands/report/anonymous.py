@@ -6,6 +6,9 @@ from collections.abc import Iterable
 from functools import partial
 from ipaddress import ip_address
 
+from etcd_cluster.config.urls import hide_url_secrets
+
+URL = re.compile(r'\w{0,8}://[^\s"\\]+')
 MAC = r"\b(?:[0-9a-f]{2}:){5}[0-9a-f]{2}\b"
 IPV4 = r"(?<![\d.])(?:\d{1,3}\.){3}\d{1,3}(?![\d.]*\d)"
 IPV6 = r"(?<![\w:.])[0-9a-f]*:[0-9a-f:]*:[0-9a-f:.]*(?![\w:])"
@@ -21,8 +24,6 @@ PATTERNS = (
     ("name", re.compile(rf"(\bname(?=:){BEFORE_VALUE}){VALUE}")),  # of a user or a role
     ("name", re.compile(r'("(?:user-roles|role-names)":\[)([^\]]+)(\])')),
     ("ssh-key", re.compile(r"(\b(?:ssh|ecdsa)-[\w-]+ )(AAAA[\w+/=]+)()")),
-    # A URL can have a token in its query, and a password after its user.
-    ("secret", re.compile(r"(://[^\s\"\\?]+\?)([^\s\"\\]+)()")),
     ("user", re.compile(r"(://)([^/\s\"@]+)(@)")),
     ("host", re.compile(rf"(://(?:[\w.-]+@)?)({DOMAIN})()", re.IGNORECASE)),
     ("text", re.compile(r"(proxy\s+command\s[^(]*\(output:\s)(.*)(\))")),
@@ -64,6 +65,7 @@ def anonymize_text(text: str, names: Iterable[str], texts: Iterable[str] = ()) -
     private = {one for one in texts if any(map(str.isalnum, one))} - set(names)
     if private:
         text = _texts_pattern(private).sub(partial(replace_value, "text"), text)
+    text = URL.sub(lambda match: hide_url_secrets(match[0]), text)
     for kind, pattern in PATTERNS:
         text = pattern.sub(partial(replace_value, kind), text)
     if not names:

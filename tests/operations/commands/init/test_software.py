@@ -91,10 +91,10 @@ def test_without_internet_it_names_the_files_to_fetch(monkeypatch: pytest.Monkey
     [
         ("3.6.99", "etcd has no release 3.6.99"),
         ("3.6", "no version such as 3.6.18"),
-        ("http://me:secret@127.0.0.1/etcd.tar.gz", "without a password"),
+        ("http://me:hush@127.0.0.1/etcd.tar.gz", "without a password"),
         (f"{{}}/v3.6.18/{ARM}", "does not run on the hosts"),
         ("{}/v3.6.18/etcd.tar.gz", "has no checksum of etcd.tar.gz"),
-        (f"{{}}/{ARCHIVE}?token=secret", "SHA256SUMS: 404"),
+        (f"{{}}/{ARCHIVE}?token=hush", r"SHA256SUMS\?\[secret\]: 404"),
         ("damaged", "does not match its published checksum"),
         ("alone", f"there is no SHA256SUMS with {ARCHIVE}"),
         (".", "has no etcd for the hosts"),
@@ -106,4 +106,4 @@ def test_a_release_that_cannot_be_used_is_named(server: str, typed: str, error: 
     typed = typed.format(server)
     with pytest.raises(OperationError, match=error) as caught:
         require_source(software.ETCD, typed) or find_etcd(typed, "amd64")
-    assert "secret" not in str(caught.value)
+    assert "hush" not in str(caught.value)
