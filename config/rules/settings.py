@@ -13,6 +13,7 @@ from etcd_cluster.etcd.versions import MINORS, is_known
 
 HEARTBEATS = 5  # per election timeout; etcd does not start with fewer
 LONGEST_ELECTION = timedelta(seconds=50)  # etcd does not start with more
+SMALLEST_QUOTA = SIZES["MiB"]
 SEGMENT = 64 * SIZES["MiB"]  # of the write-ahead log
 SNAPSHOTS = 128 * SIZES["MiB"]  # of Raft, in addition to the log
 HTTP2_SUITE = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
@@ -40,6 +41,17 @@ def check_election_timeout(draft: Draft) -> Iterator[Violation]:
             value=format_duration(election),
             problem=f"is more than {longest}, and etcd does not start with such a timeout",
             fix=f"write {longest} or less",
+        )
+
+
+def check_small_quota(draft: Draft) -> Iterator[Violation]:
+    """A cluster with a tiny quota is healthy, but accepts no writes."""
+    if draft.settings and draft.settings.quota < SMALLEST_QUOTA:
+        yield Violation(
+            key="settings.quota",
+            value=format_size(draft.settings.quota),
+            problem="leaves no room for data",
+            fix=f"write {format_size(SMALLEST_QUOTA)} or more",
         )
 
 
@@ -163,6 +175,7 @@ def check_lease_checkpoints(draft: Draft) -> Iterator[Violation]:
 
 RULES = (
     check_election_timeout,
+    check_small_quota,
     check_large_quota,
     check_quota_on_disk,
     check_quota_in_memory,

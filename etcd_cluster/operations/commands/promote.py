@@ -19,6 +19,8 @@ from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.spelling import normalize_mapping
 from etcd_cluster.config.stack_names import in_one_organization, is_outputs_file
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.quantities import format_size, parse_size
+from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.operations.commands.shared.argument_changes import argument_changes
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
@@ -117,11 +119,27 @@ def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
         f"{path.name} was changed. "
         f"'pulumi preview --stack {stack}' shows what this changes in the cluster"
     )
+    _warn_of_lower_quota(configuration, changes)
     for reason in reasons_to_wait:
         print_progress(f"{stack} refuses this change for now. {reason}")
     if options.json:
         return Answer(json.dumps(changes, indent=2))
     return Answer(_difference(path.name, text, new_text))
+
+
+def _warn_of_lower_quota(
+    configuration: Mapping[str, object], changes: config_changes.ConfigChanges
+) -> None:
+    settings = parse_draft(configuration, files=LocalFiles(), secrets=frozenset()).settings
+    before = getattr(settings, "quota", 0)  # a draft lacks a value that is not valid
+    written = changes.get("settings.quota")
+    after = parse_size(written) if written else Settings().quota
+    if "settings.quota" in changes and after < before:
+        print_progress(
+            f"warning: this lowers settings.quota from {format_size(before)} to "
+            f"{format_size(after)}. The preview refuses that if the database does not fit. "
+            "To keep the quota, write it again, and add settings.quota to promotion.except"
+        )
 
 
 def _read_own_cluster(stack: str, typed: str) -> RecordedCluster:

@@ -3,11 +3,14 @@
 from collections.abc import Collection
 
 from etcd_cluster.operations.plan import refusals
+from etcd_cluster.operations.plan.questions import outdated_members
 from etcd_cluster.operations.plan.steps import DisarmAlarms, Plan, Refusal
-from etcd_cluster.operations.state.alarms import ended_alarms, lasting_alarms
+from etcd_cluster.operations.state.alarms import cluster_alarms, ended_alarms, lasting_alarms
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, RemoveKey, way
+from etcd_cluster.operations.state.fixes import UP, Command, RaiseKey, RemoveKey, way
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.space import database_sizes
+from etcd_cluster.operations.state.units import size_text
 
 
 def refuse_alarms(seen: Observation, desired: Desired) -> Refusal | None:
@@ -18,6 +21,27 @@ def refuse_alarms(seen: Observation, desired: Desired) -> Refusal | None:
     if alarms := lasting_alarms(seen, desired):
         return refusals.lasting_alarms(alarms, desired.stack)
     return None
+
+
+def refuse_small_quota(seen: Observation, desired: Desired) -> Refusal | None:
+    """The refusal if a member with the desired quota raises the alarm, which stops all writes.
+
+    No health check shows this: etcd compares the sizes only at the next write.
+    """
+    size = max(database_sizes(seen).values(), default=0)
+    quota = desired.preflight.quota
+    if not 0 < quota <= size or cluster_alarms(seen) or not outdated_members(seen, desired):
+        return None
+    return refusals.refusal(
+        f"the database has {size_text(size)}, but settings.quota is {size_text(quota)}. "
+        "With this quota, etcd accepts no writes.",
+        way(RaiseKey(key="settings.quota"), UP),
+        way(
+            Command(arguments=("free-space",), stack=desired.stack),
+            UP,
+            when="the current values fit into this quota",
+        ),
+    )
 
 
 def refuse_pause_in_alarm(

@@ -16,6 +16,7 @@ from etcd_cluster.operations.plan.adoption.refusals import (
     refuse_unfinished_takeover,
 )
 from etcd_cluster.operations.plan.adoption.takeover import plan_adoption
+from etcd_cluster.operations.plan.alarms import refuse_small_quota
 from etcd_cluster.operations.plan.bootstrap import finish_bootstrap, plan_bootstrap
 from etcd_cluster.operations.plan.client_hosts.order import with_client_steps
 from etcd_cluster.operations.plan.client_hosts.passwords import with_passwords_on_hosts
@@ -71,7 +72,7 @@ def plan_early_joins(seen: Observation, desired: Desired, *names: str) -> Plan |
     """The steps of `join`, which Pulumi runs before the rollout."""
     if not seen.identities or members_to_take_over(seen, desired):
         return ()  # the rollout bootstraps these members, or takes them over
-    refusal = refuse_any_change(seen, desired)
+    refusal = refuse_any_change(seen, desired) or refuse_small_quota(seen, desired)
     return refusal or plan_joins(seen, desired, *names, rule=refuse_new_host)
 
 

@@ -69,6 +69,14 @@ def test_an_encrypted_release_stays_and_the_settings_change(
     assert f"Pulumi.production.yaml: {place} is encrypted, so release was not changed" in capsys.readouterr().err
 
 
+@pytest.mark.parametrize(("quota", "warns"), [("8GiB", True), ("1GiB", False)])
+def test_a_lower_quota_has_a_warning(
+    project: Path, capsys: pytest.CaptureFixture[str], quota: str, warns: bool
+) -> None:
+    promoted(project, f"config:\n  etcd-cluster:release: {RELEASE}\n  etcd-cluster:settings:\n    quota: {quota}\n")
+    assert (f"lowers settings.quota from {quota} to 2GiB" in capsys.readouterr().err) == warns
+
+
 def test_an_encrypted_image_stays(project: Path, capsys: pytest.CaptureFixture[str]) -> None:
     text = f"config:\n  etcd-cluster:release: {RELEASE}\n  etcd-cluster:image: {{source: {{secure: v1:abc}}}}\n"
     assert "{source: {secure: v1:abc}}" in promoted(project, text, "--image")

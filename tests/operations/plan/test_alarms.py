@@ -3,7 +3,7 @@
 import pytest
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.plan.planner import plan
+from etcd_cluster.operations.plan.planner import plan, plan_early_joins
 from etcd_cluster.operations.plan.steps import DisarmAlarms, Refusal, Roll
 from etcd_cluster.operations.state.desired import DesiredPreflight
 from etcd_cluster.operations.state.observed import Observation
@@ -49,3 +49,12 @@ def test_a_corrupt_alarm_is_refused_with_any_quota() -> None:
     refused = plan(corrupt, copy_with(desired(3), preflight=DesiredPreflight(quota=4 * GIB)))
     assert isinstance(refused, Refusal)
     assert "'etcdctl alarm disarm', raise `rebuild`" in refused.words
+
+
+def test_no_member_gets_a_quota_that_one_database_has_reached() -> None:
+    seen = with_status(confirmed()[0], "m2", db_size=GIB)
+    lower = copy_with(desired(3, file_set("lower")), preflight=DesiredPreflight(quota=GIB))
+    for refused in (plan(seen, lower), plan_early_joins(seen, lower, "m1")):
+        assert "With this quota, etcd accepts no writes" in refused.words
+    assert kinds(plan(seen, copy_with(lower, preflight=DesiredPreflight(quota=2 * GIB))))[-1] is Roll
+    assert plan(seen, copy_with(desired(3), preflight=lower.preflight)) == ()

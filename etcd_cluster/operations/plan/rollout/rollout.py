@@ -4,7 +4,12 @@ from collections.abc import Collection, Iterable
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.alarms import plan_disarm, refuse_alarms, refuse_pause_in_alarm
+from etcd_cluster.operations.plan.alarms import (
+    plan_disarm,
+    refuse_alarms,
+    refuse_pause_in_alarm,
+    refuse_small_quota,
+)
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members.join import JoinRule, refuse_moved, refuse_renamed
 from etcd_cluster.operations.plan.members.membership import plan_membership, refuse_minority
@@ -76,6 +81,7 @@ def _plan_changes(seen: Observation, desired: Desired, rule: JoinRule) -> Plan |
         or refuse_moved(seen, desired)
         or refuse_release(seen, desired)
         or refuse_rebuild_of_only_member(seen, desired)
+        or refuse_small_quota(seen, desired)
     )
     if refusal:
         return refusal
