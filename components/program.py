@@ -40,8 +40,10 @@ from etcd_cluster.components.pki.copies import record_copies
 from etcd_cluster.components.pki.pki import Pki, request_first_signatures
 from etcd_cluster.components.private_files import WriteGate, cluster_folders
 from etcd_cluster.components.stack import neighbours, protection
+from etcd_cluster.components.stack.applied import known_changes, refuse_fixed_keys
 from etcd_cluster.components.stack.default_profile import with_default_profile
 from etcd_cluster.components.stack.memory import Memory, read_memory
+from etcd_cluster.components.stack.review import reviewed_refusals
 from etcd_cluster.config.rules.compaction import compaction_warnings
 from etcd_cluster.config.rules.risks import risk_warnings
 from etcd_cluster.operations.invocation import manual_page
@@ -109,7 +111,8 @@ class Cluster(Component, ClusterOutputs):
         self, resource_name: str, late: LateSpec, memory: Memory, opts: pulumi.ResourceOptions
     ) -> ClusterParts:
         # The configuration, and whether this stack may apply it
-        adoption, phases = _settle_configuration(late, memory)
+        with reviewed_refusals(late.spec.name, partial(known_changes, late, memory)):
+            adoption, phases = _settle_configuration(late, memory)
         spec = late.spec
         signatures = read_signatures(spec, memory, phases.now)
         uploads = files_to_upload(spec)
@@ -220,6 +223,7 @@ def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, Rot
     accounts.print_warnings(spec, memory)
     for warning in (*compaction_warnings(spec), *risk_warnings(spec)):
         pulumi.log.warn(warning)
+    refuse_fixed_keys(spec, memory)
     promotion.check_changes(spec, memory)
     adoption = Adoption(late, memory)
     phases = adoption.phases(spec)
@@ -243,10 +247,11 @@ def _after_checks(
 
     async def check() -> list[pulumi.Resource]:
         await neighbours.refuse_shared_hosts(late, earlier, memory)
-        await refuse_blocked_replacements(late, memory)
-        await check_before_vms(late.spec, memory)
-        await adoption.check()
-        await departures.check()
+        with reviewed_refusals(late.spec.name, partial(known_changes, late, memory)):
+            await refuse_blocked_replacements(late, memory)
+            await check_before_vms(late.spec, memory)
+            await adoption.check()
+            await departures.check()
         return []
 
     own_options = pulumi.ResourceOptions(

@@ -15,6 +15,7 @@ from etcd_cluster.operations.environments import edits
 from etcd_cluster.operations.environments.values import feature_values
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.review.changes import Changes, with_secrets
+from etcd_cluster.operations.review.fixed import fixed_keys_refusal
 from etcd_cluster.operations.stack import project
 from etcd_cluster.operations.stack.recorded import ROLLOUT
 
@@ -43,7 +44,23 @@ def applied_outputs(
 
 async def read_changes(late: LateSpec, memory: Memory) -> Changes:
     """How the configuration differs from that of the last run. It waits for all Outputs in it."""
-    values = await _current_values(late)
+    return _changes_to(await _current_values(late), memory)
+
+
+def known_changes(late: LateSpec, memory: Memory) -> Changes:
+    """The edits of all values that are no Outputs. It waits for nothing."""
+    changes = _changes_to(with_secrets(configured_values(late.spec), _secret_texts()), memory)
+    known = [edit for edit in changes.edits if edit.place not in late.outputs]
+    return replace(changes, edits=known)
+
+
+def refuse_fixed_keys(spec: ClusterSpec, memory: Memory) -> None:
+    """RunError if a key was edited that cannot change in a running cluster."""
+    if refusal := fixed_keys_refusal(_changes_to(configured_values(spec), memory)):
+        raise pulumi.RunError(f"refused: {refusal}")
+
+
+def _changes_to(values: Values, memory: Memory) -> Changes:
     if not memory.is_bootstrapped:
         return Changes(values=values, is_first_run=True)
     rollout = memory.recorded_input(ROLLOUT)

@@ -10,6 +10,8 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components.engine import stack_state
+from etcd_cluster.components.stack.review import reviewed_refusals
+from etcd_cluster.operations.review.changes import Changes
 from etcd_cluster.operations.stack.clusters import STACK_SENTINEL
 from etcd_cluster.operations.stack.recorded import (
     COMPONENT,
@@ -75,7 +77,8 @@ def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memor
     own_name = _stashed_name(resources, sentinel_name(resource_name, is_stack_cluster=False))
     stack_name = _stashed_name(resources, STACK_SENTINEL)
     is_stack_cluster = not own_name and (wants_stack or stack_name == cluster)
-    _refuse_other_name(cluster, stack_name if is_stack_cluster else own_name)
+    with reviewed_refusals(cluster, Changes):
+        _refuse_other_name(cluster, stack_name if is_stack_cluster else own_name)
     last = _component_outputs(resources, cluster)
     if last == LastRun() and is_stack_cluster:
         last = stack_state.last_outputs(pulumi.get_stack())

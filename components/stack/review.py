@@ -1,10 +1,14 @@
 """Prints the review of a preview, or hands it to `etcd-cluster preview`."""
 
 import os
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.config.errors import InvalidConfigError
+from etcd_cluster.operations.review.changes import Changes
 from etcd_cluster.operations.review.review import FOLDER_VARIABLE, Review
 
 
@@ -21,3 +25,18 @@ def show_review(review: Review) -> None:
         log(review.text)
         if review.cautions:
             pulumi.log.warn(review.caution_text)
+
+
+@contextmanager
+def reviewed_refusals(cluster: str, read_changes: Callable[[], Changes]) -> Iterator[None]:
+    """Hands a RunError of the checks before the plan to `etcd-cluster preview`, as a refusal."""
+    try:
+        yield
+    except pulumi.RunError as error:
+        is_unreadable = isinstance(error.__context__, InvalidConfigError)
+        if os.environ.get(FOLDER_VARIABLE) and not is_unreadable:
+            state = f"{cluster}: its health was not checked"
+            refusal = str(error).removeprefix("refused: ")
+            review = Review(cluster=cluster, state=state, refusal=refusal)
+            show_review(review.with_changes(read_changes(), ()))
+        raise

@@ -105,10 +105,13 @@ def test_the_name_of_a_cluster_cannot_change(cluster: Stack) -> None:
 
 def test_the_client_port_of_a_cluster_cannot_change(cluster: Stack) -> None:
     cluster.set_key("ports.client", "2479")
-    failed = cluster.run("preview")
+    failed = cluster.attempt_operation("preview", "--json")
     cluster.pulumi("config", "rm", "--path", "etcd-cluster:ports")
-    assert failed.code != 0
-    assert "etcd was started with another ports.client, which cannot change in a running cluster" in failed.text
+    assert failed.returncode == 3
+    [review] = json.loads(failed.stdout)["clusters"]
+    assert "ports.client" in [row["key"] for row in review["changes"]]
+    assert review["refusal"].startswith("ports.client cannot change in a running cluster")
+    assert "members healthy" not in failed.stdout
 
 
 def test_preview_warns_of_an_unreachable_host_and_prints_no_plan(cluster: Stack, machines: Machines) -> None:

@@ -9,6 +9,7 @@ from collections.abc import Iterable
 
 import pulumi
 
+from etcd_cluster.components.hosts.libvirt.moves import refuse_moved_volumes
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm, recorded_prefix
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
@@ -28,6 +29,7 @@ WAY_BACK = (
 
 async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
     """RunError with all that stops this run, each with its fix. It prints the warnings."""
+    refuse_moved_volumes(spec, memory)
     if not spec.probe:
         return
     report = await _read_report(spec, memory)

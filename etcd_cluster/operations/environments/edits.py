@@ -4,7 +4,8 @@ import json
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict, dataclass
 
-from etcd_cluster.config.schema_walk import Place, key_path
+from etcd_cluster.config.schema import Configuration
+from etcd_cluster.config.schema_walk import Mark, Place, key_path, marks_at
 from etcd_cluster.config.values import GROUP, UNSET, ConfiguredValue, Values, model_values
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.operations.environments.history import History, running_values
@@ -38,6 +39,10 @@ class Edit:
     def is_secret(self) -> bool:
         """Whether its values must not be shown."""
         return self.before.is_secret or self.after.is_secret
+
+    def marks(self, kind: type[Mark]) -> list[Mark]:
+        """What the schema declares for this key: its effect, or its cautions."""
+        return marks_at(Configuration, self.place, kind)
 
     def is_below(self, *patterns: Place) -> bool:
         """Whether it is at or below one of these places. `*` stands for every name."""
@@ -128,6 +133,9 @@ def with_rollout_values(values: Values, rollout: RecordedInput) -> Values:
         result["members", member.name, "address"] = ConfiguredValue(text=member.address)
         if release := member.revision.get("release"):
             result["release", "version"] = ConfiguredValue(text=release_version(release))
+    for key, port in (("client", rollout.client_port), ("peer", rollout.peer_port)):
+        if port:
+            result["ports", key] = ConfiguredValue(text=str(port))
     networks = {
         "client_networks": rollout.client_networks,
         "metrics_networks": rollout.metrics_networks,

@@ -3,19 +3,14 @@
 from collections.abc import Collection, Iterator
 from ipaddress import ip_network
 
-from etcd_cluster.etcd.quantities import parse_duration
+from etcd_cluster.config.schema_walk import Place
+from etcd_cluster.etcd.effects import Caution, Effect
+from etcd_cluster.etcd.quantities import parse_duration, parse_size
+from etcd_cluster.etcd.versions import Version
 from etcd_cluster.operations.environments.edits import Edit
 from etcd_cluster.operations.review.changes import Changes
 
-LOCKOUTS = {  # by the key and its new value
-    ("authentication", "true"): "only the configured clients can use keys from now on",
-    ("open_firewall", "false"): "firewalld and ufw lose their rules for etcd, and can block it",
-    ("adopted_certificates", "replace"): "clients with their former certificates are locked out",
-    ("settings.tls_min_version", "TLS1.3"): "clients without TLS 1.3 are locked out",
-    ("certificates.authority.revoke_former", "now"): (
-        "clients with a certificate of the previous authority are locked out at once"
-    ),
-}
+MACHINE_KEYS = ("machine_id", "former_host_key", "host_key")  # the first that is set counts
 NO_BACKUPS = "the cluster makes no further backups"
 
 
@@ -25,15 +20,75 @@ def find_cautions(
     """One sentence for each. Pulumi creates the machines of the `recreated` members."""
     if changes.is_first_run:
         return ()
-    found = []
+    found = [*_fewer_members(changes), *_rebuilds(changes)]
     for edit in changes.edits:
-        found += [*_losses(edit, changes), *_lockouts(edit, changes)]
+        found += [
+            *_declared_cautions(edit, changes),
+            *_losses(edit, changes),
+            *_lockouts(edit, changes),
+        ]
     for name in sorted(changes.file_sets.keys() & recreated):
         machine = "VM" if changes.text("members", name, "kind") == "libvirt" else "machine"
         found.append(f"the {machine} of {name} is replaced")
     if stops_service:
         found.append("clients cannot use the cluster while a member restarts")
     return tuple(dict.fromkeys(found))
+
+
+def _declared_cautions(edit: Edit, changes: Changes) -> Iterator[str]:
+    for caution in edit.marks(Caution):
+        if caution.to not in {"", edit.after.text} or _is_added_or_removed(edit.place[:2], changes):
+            continue
+        if not caution.if_lower or _amount(edit.after.text) < _amount(edit.before.text):
+            yield caution.words
+
+
+def _is_added_or_removed(place: Place, changes: Changes) -> bool:
+    edits = (edit for edit in changes.edits if edit.place == place)
+    return any(edit.before.is_group or edit.after.is_group for edit in edits)
+
+
+def _amount(text: str) -> int:
+    return int(text) if text.isdecimal() else parse_size(text)
+
+
+def _fewer_members(changes: Changes) -> Iterator[str]:
+    entries = [edit for edit in changes.edits if edit.place[:-1] == ("members",)]
+    after = len(changes.names("members"))
+    before = after + sum(edit.before.is_group - edit.after.is_group for edit in entries)
+    survived = (after - 1) // 2
+    if after < before and survived == 0:
+        yield f"{before} members become {after}: each failure or restart stops the cluster"
+    elif after < before and survived < (before - 1) // 2:
+        yield f"{before} members become {after}: the cluster stops if {survived + 1} of them fail"
+
+
+def _rebuilds(changes: Changes) -> Iterator[str]:
+    names = [name for name in changes.names("members") if _is_rebuilt(name, changes)]
+    if names:
+        yield (
+            "these members leave, and join again without their data, so the cluster has one "
+            f"member less meanwhile: {', '.join(names)}"
+        )
+
+
+def _is_rebuilt(name: str, changes: Changes) -> bool:
+    member = ("members", name)
+    if _is_added_or_removed(member, changes):
+        return False
+    if changes.keys_below((*member, "rebuild"), (*member, "kind")):
+        return True
+    if changes.text(*member, "kind") == "libvirt":
+        # Another source of the same image changes nothing.
+        disks = [edit for edit in changes.edits if edit.is_below(("image", "sha256"), ("machine",))]
+        is_renamed = bool(changes.keys_below((*member, "hypervisor")))
+        return is_renamed or any(Effect.REBUILD in edit.marks(Effect) for edit in disks)
+    places = [(*member, key) for key in MACHINE_KEYS]
+    if any(edit.after.is_unknown for edit in changes.edits if edit.place in places):
+        return False  # only `pulumi up` knows
+    before = filter(None, (changes.previous_text(*place) for place in places))
+    after = filter(None, (changes.text(*place) for place in places))
+    return next(before, "") != next(after, "")
 
 
 def _losses(edit: Edit, changes: Changes) -> Iterator[str]:
@@ -43,6 +98,14 @@ def _losses(edit: Edit, changes: Changes) -> Iterator[str]:
             yield f"the VM of {name} is deleted, with its data volume"
         case ("members", name) if before and changes.text("on_leave") == "delete_data":
             yield f"the data of {name} are deleted on its host"
+        case ("release", "version") if Version.parse(after) < Version.parse(before):
+            yield "this is a downgrade: etcd loses the fixes and features of the newer release"
+        case ("backup", "password") if not changes.keys_below(("backup", "store")):
+            if changes.text("backup") and changes.previous_text("backup"):
+                yield (
+                    "a store keeps its password, so 'pulumi up' fails unless this one opens it. "
+                    "For a new password, also write a new backup.store"
+                )
         case ("backup",) if before:
             yield NO_BACKUPS
         case ("backup", "read_only") if after == "true":
@@ -64,8 +127,6 @@ def _keeps_less(key: str, edit: Edit) -> bool:
 
 
 def _lockouts(edit: Edit, changes: Changes) -> Iterator[str]:
-    if text := LOCKOUTS.get((edit.key, edit.after.text)):
-        yield text
     removed = _entries(edit.before.text) - _entries(edit.after.text)
     match edit.place:
         case ("client_networks",) if _excludes_addresses(edit):
@@ -74,8 +135,6 @@ def _lockouts(edit: Edit, changes: Changes) -> Iterator[str]:
             yield "clients of TLS 1.2 without one of settings.cipher_suites are locked out"
         case ("certificates", "names") | ("members", _, "names" | "endpoint_name") if removed:
             yield f"clients that use a name that {edit.key} no longer has are locked out"
-        case ("certificates", "authority", "generation"):
-            yield "clients without `hosts` are locked out unless they get new files in the rotation"
         case ("clients", name, *rest):
             yield from _client_lockouts(str(name), tuple(rest), edit, changes)
 

@@ -22,6 +22,7 @@ FILE_SET_KEYS = (
     ("settings",),
     ("ports",),
     ("certificates", "authority", "generation"),
+    ("certificates", "authority", "validity"),
     ("certificates", "leaf"),
     ("certificates", "names"),
     ("authentication",),

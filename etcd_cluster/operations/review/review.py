@@ -15,6 +15,7 @@ from etcd_cluster.operations.review.changes import (
     change_rows,
     removal_note,
 )
+from etcd_cluster.operations.review.unused import unused_notes
 
 # `etcd-cluster preview` sets it. Each cluster then writes its review there, and prints none.
 FOLDER_VARIABLE = "ETCD_CLUSTER_REVIEWS"
@@ -39,7 +40,8 @@ class Review:
 
     def with_changes(self, changes: Changes, cautions: Sequence[str]) -> Self:
         """The review with these changes."""
-        notes = filter(None, ("" if changes.is_whole else NOT_COMPARED, removal_note(changes)))
+        gap = "" if changes.is_whole else NOT_COMPARED
+        notes = filter(None, (gap, removal_note(changes), *unused_notes(changes)))
         remarks = (*(textwrap.fill(note, WIDTH) for note in notes), *self.remarks)
         return replace(self, changes=change_rows(changes), remarks=remarks, cautions=cautions)
 

@@ -78,6 +78,8 @@ class RecordedInput:
     stack: str = ""
     founder: str = ""  # `Desired.token_prefix`
     members: Sequence[RecordedMember] = ()
+    client_port: int = 0
+    peer_port: int = 0
     client_networks: Sequence[str] = ()
     metrics_networks: Sequence[str] = ()
     stamps: str | None = None

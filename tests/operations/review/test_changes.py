@@ -23,15 +23,18 @@ from etcd_cluster.operations.environments.edits import (
 from etcd_cluster.operations.plan.steps import AddLearner, MoveLeader, Roll, Start, UpdateFirewall
 from etcd_cluster.operations.review.cautions import find_cautions
 from etcd_cluster.operations.review.changes import NOT_COMPARED, UNKNOWN, Changes, change_rows, with_secrets
+from etcd_cluster.operations.review.fixed import fixed_keys_refusal
 from etcd_cluster.operations.review.reasons import REPAIR, with_reason
 from etcd_cluster.operations.review.result import result_lines
 from etcd_cluster.operations.review.review import Review
 from etcd_cluster.operations.stack.recorded import LastRun, RecordedInput, RecordedMember, RolloutOutput
-from tests.components.stacks import RELEASE, S3, VIRTUAL, existing, virtual
+from tests.components.stacks import RELEASE, S3, VIRTUAL, existing, host_key, virtual
 from tests.config.fixtures import changed
 from tests.operations.targets import desired
 
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1", "m2", "m3"), "backup": S3}
+FIVE = existing("m1", "m2", "m3", "m4", "m5")
+REPLACED = {"members": {"m3": None, "m4": FIVE["m4"]}}
 USERS = {"authentication": True, "certificates": {"clients": []}}
 
 
@@ -179,6 +182,28 @@ def test_of_an_earlier_release_only_what_it_has_recorded_is_compared() -> None:
     assert [remark.split() for remark in review(changes).remarks] == [NOT_COMPARED.split()]
 
 
+def test_a_cluster_of_an_earlier_release_keeps_its_ports() -> None:
+    rollout = RecordedInput(members=[RecordedMember(name="m1")], client_port=3379, peer_port=2380)
+
+    def refusal(now: Values) -> str:
+        return fixed_keys_refusal(Changes(edits=find_edits(applied_values(LastRun(), rollout, now), now)))
+
+    assert 'Set ports.client to "3379"' in refusal(values({}))
+    assert refusal(values({"ports": {"client": 3379}})) == ""
+
+
+def test_a_key_that_the_cluster_does_not_use_is_named_when_it_is_written() -> None:
+    unused = {"machine": {"vcpus": 4}, "clients": {"app": {"reload": "true"}}}
+    notes = (
+        "No effect, because no member is a VM: machine",
+        "No effect, because the client has no `hosts`: clients.app.reload",
+    )
+    assert review(edited(unused)).remarks == notes
+    assert review(Changes(values=values(unused), is_first_run=True)).remarks == notes
+    assert review(edited({"defrag": False}, unused)).remarks == ()
+    assert review(edited({"clients": {"app": {"directory": "/app", "hosts": {"m1": {}}}}})).remarks == ()
+
+
 def test_a_first_run_has_a_summary() -> None:
     assert list(rows(Changes(values=values({}), is_first_run=True))) == ["cluster", "members", "clients", "backup"]
 
@@ -209,8 +234,21 @@ def app(access: object) -> dict[str, Any]:
         (app({"write": ["/a/"]}), app({"read": ["/a/"]}), "app loses rights"),
         (app("all"), {"clients": {}}, "app is locked out"),
         ({"clients": {"app": {}}}, {"clients": {}}, ""),
-        ({"allow": ["even_size"], "on_leave": "delete_data"}, {"members": {"m3": None}}, "data of m3 are deleted"),
-        ({"allow": ["even_size"]}, {"members": {"m3": None}}, ""),
+        ({"on_leave": "delete_data"}, REPLACED, "data of m3 are deleted"),
+        ({}, REPLACED, ""),
+        ({}, {"members": {"m2": None, "m3": None}}, "3 members become 1"),
+        ({"members": FIVE}, {"members": {}}, "the cluster stops if 2 of them fail"),
+        ({}, {"members": FIVE}, ""),
+        ({}, {"members": {"m2": {"rebuild": 1}}}, "less meanwhile: m2"),
+        ({}, {"members": {"m2": {"host_key": host_key(9)}}}, "less meanwhile: m2"),
+        ({}, {"members": {"m2": {"host_key": host_key(9), "former_host_key": host_key(2)}}}, ""),
+        ({}, {"release": {"version": "3.5.37", "downgrade": "3.5"}}, "downgrade"),
+        ({}, {"release": {"version": "3.6.17"}}, ""),
+        ({}, {"settings": {"quota": "512MiB"}}, "lower quota"),
+        ({}, {"settings": {"max_txn_ops": 64}}, "transactions above"),
+        ({}, {"backup": {"password": "p" * 16}}, "a store keeps its password"),
+        ({"backup": None}, {"backup": {"password": "p" * 16}}, ""),
+        ({}, {"hypervisors": VIRTUAL["hypervisors"]}, ""),
     ],
 )
 def test_only_a_change_that_can_hurt_has_a_caution(before: dict[str, Any], after: dict[str, Any], caution: str) -> None:

@@ -1,0 +1,61 @@
+"""Refuses edits that need the volumes of a VM in another place. It asks no hypervisor.
+
+With another hypervisor, Pulumi deletes the VM, and then fails: the data volume has stayed behind.
+With another pool, it deletes all VMs of the hypervisor at once, together with their base volume.
+"""
+
+import re
+
+import pulumi
+
+from etcd_cluster.components.hosts.libvirt.recorded_vm import SHORT, VOLUME
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.stack.recorded import HYPERVISOR, of_type
+
+OTHER_WAY = (
+    "Nothing was changed. To move a member, first set machine.protect_data to false and run "
+    "'pulumi up'. Then replace it with a member that has another name, another address and "
+    f"another entry of `hypervisors` ({manual_page('members')})"
+)
+
+
+def refuse_moved_volumes(spec: ClusterSpec, memory: Memory) -> None:
+    """RunError if a member has a data volume in another place than the configured one."""
+    problems = {_problem(member, spec, memory) for member in spec.vm_members} - {""}
+    if problems:
+        raise pulumi.RunError("refused: " + "\n".join([*sorted(problems), OTHER_WAY]))
+
+
+def _problem(member: str, spec: ClusterSpec, memory: Memory) -> str:
+    pool = memory.recorded(VOLUME, f"-{member}-data").outputs.get("pool")
+    if not pool:
+        return ""
+    name = spec.vm_members[member].hypervisor
+    wanted = spec.hypervisors[name]
+    previous = _previous_hypervisor(member, memory) or name
+    uri = memory.recorded(HYPERVISOR, f"-{previous}").outputs.get("uri")
+    if previous != name and uri != wanted.uri:
+        return (
+            f"{member} cannot move to {name}, because its data volume stays on {previous}. "
+            f'Set members.{member}.hypervisor to "{previous}".'
+        )
+    if previous == name and pool != wanted.pool and memory.is_bootstrapped:
+        return (
+            f"another pool deletes all VMs on {name} at once, with their data. "
+            f'Set hypervisors.{name}.pool to "{pool}".'
+        )
+    return ""
+
+
+def _previous_hypervisor(member: str, memory: Memory) -> str:
+    """The name that the base volume of this VM has; empty if there is none."""
+    base = memory.recorded(VOLUME, f"-{member}-root").outputs.get("baseVolumeId", "")
+    prefix = f"{memory.cluster}-"
+    names = [
+        one.name.removeprefix(prefix)
+        for one in of_type(memory.resources, HYPERVISOR)
+        if one.name.startswith(prefix) and re.search(rf"-{one.name}-\w{{{SHORT}}}$", base)
+    ]
+    return max(names, key=len, default="")

@@ -1,0 +1,139 @@
+"""Previews many edits with Pulumi's mocks, each on the state that a first run has left.
+
+Each edit runs in a fork: the SDK has global state, and the imports take longer than a run. It connects to no host.
+"""
+
+import asyncio
+import gc
+import hashlib
+import json
+import logging
+import os
+import sys
+from dataclasses import dataclass
+from typing import Any
+from unittest.mock import patch
+
+import pulumi
+from pulumi.runtime import mocks
+
+from etcd_cluster import EtcdCluster
+from etcd_cluster.operations.stack.recorded import COMPONENT
+from tests.program import OUTPUTS
+
+SECRETS = [f"etcd-cluster:{key}" for key in ("ssh", "backup", "clients")]
+
+
+class Providers(mocks.Mocks):
+    """Other inputs give another certificate, and a volume has its name in its ID."""
+
+    def __init__(self, state: dict[str, Any]) -> None:
+        self.state = state
+        self.inputs: dict[str, Any] = {}
+
+    def new_resource(self, args: mocks.MockResourceArgs) -> tuple[str, dict[str, Any]]:
+        inputs = json.dumps(args.inputs, sort_keys=True, default=lambda _: "a file")
+        if args.custom:
+            self.inputs[args.name] = json.loads(inputs)
+        digest = hashlib.sha256(inputs.encode()).hexdigest() + "\n"
+        outputs = {key: digest if key.startswith("cert_") else one for key, one in OUTPUTS.get(args.typ, {}).items()}
+        if "cert_pem" in outputs:
+            outputs["certPem"] = outputs.pop("cert_pem")  # its name in the state
+        if "input" in args.inputs:
+            outputs["output"] = args.inputs["input"]
+        return f"/{args.inputs.get('size')}/{args.inputs.get('name', args.name)}", args.inputs | outputs
+
+    def call(self, args: mocks.MockCallArgs) -> tuple[dict[str, Any], list[Any]]:
+        return {"outputs": self.state if args.token.endswith("readStackResourceOutputs") else {}}, []
+
+
+class Monitor(mocks.MockMonitor):
+    """Keeps the outputs of components too."""
+
+    def RegisterResourceOutputs(self, request: Any) -> Any:  # noqa: N802
+        if request.urn in self.resources:
+            self.resources[request.urn].state.update(pulumi.runtime.rpc.deserialize_properties(request.outputs))
+        return super().RegisterResourceOutputs(request)
+
+
+@dataclass(frozen=True)
+class MockedRun:
+    inputs: dict[str, Any]  # by the name of the resource
+    state: dict[str, Any]
+    messages: list[str]  # without the list of the changes, which has every edit
+    error: str
+
+    @property
+    def memory(self) -> dict[str, Any]:
+        """What commands read later. The copy of the configuration and the times do not count."""
+        [outputs] = [one["outputs"] for one in self.state.values() if one["type"] == COMPONENT]
+        return {key: outputs.get(key) for key in ("authority_renew_days", "client_copies")}
+
+    @property
+    def member(self) -> dict[str, Any]:
+        return json.loads(self.inputs["c-rollout"]["stdin"]["value"])["members"][0]
+
+
+async def run_program(config: dict[str, Any], state: dict[str, Any]) -> MockedRun:
+    providers = Providers(state)
+    monitor = Monitor(providers)
+    messages: list[str] = []
+    logger = logging.Logger("program", logging.INFO)  # one for each run
+    logger.addFilter(lambda record: messages.append(record.getMessage()))
+    mocks.set_mocks(providers, project="etcd-cluster", stack="test", preview=True, monitor=monitor, logger=logger)
+    texts = {key: one if isinstance(one, str) else json.dumps(one) for key, one in (config | {"probe": False}).items()}
+    pulumi.runtime.set_all_config({f"etcd-cluster:{key}": text for key, text in texts.items()}, SECRETS)
+    registered = asyncio.get_running_loop().create_future()
+    registered.set_result(None)
+    hooks = "pulumi.resource_hooks.register"
+    try:
+        with patch(f"{hooks}_resource_hook", lambda _: registered), patch(f"{hooks}_error_hook", lambda _: registered):
+            await pulumi.runtime.stack.run_pulumi_func(EtcdCluster)
+    except pulumi.RunError as error:
+        return MockedRun({}, {}, [], str(error))
+    recorded = {
+        urn: {"type": urn.split("::")[2].rpartition("$")[2], "outputs": one.state}
+        for urn, one in monitor.resources.items()
+    }
+    return MockedRun(providers.inputs, recorded, sorted(one for one in messages if "\nchanges: " not in one), "")
+
+
+def differences(before: MockedRun, after: MockedRun) -> dict[str, Any]:
+    """How the run with the edit differs from the one without it."""
+    if after.error:
+        return {"error": after.error}
+
+    def differs(resource: str, key: str) -> bool:
+        return before.inputs[resource].get(key) != after.inputs[resource].get(key)
+
+    has_other_rebuild = before.member.get("rebuild") != after.member.get("rebuild")
+    return {
+        "rebuilds": differs("c-m1-membership", "triggers") or has_other_rebuild,
+        "replaces_vm": before.inputs.get("c-m1-domain") != after.inputs.get("c-m1-domain"),
+        "restarts": before.member["revision"]["restart"] != after.member["revision"]["restart"],
+        "switches_files": before.member["revision"] != after.member["revision"],
+        "changes": (before.inputs, before.memory) != (after.inputs, after.memory),
+        "says": "\n".join(sorted(set(before.messages) ^ set(after.messages))),
+    }
+
+
+async def print_and_exit(edited: dict[str, Any], state: dict[str, Any], before: MockedRun) -> None:
+    sys.stdout.write(json.dumps(differences(before, await run_program(edited, state))) + "\n")
+    sys.stdout.flush()
+    os._exit(0)  # a refused run leaves tasks that never end
+
+
+def print_differences(config: dict[str, Any], *edits: dict[str, Any]) -> None:
+    first = asyncio.run(run_program(config, {}))
+    assert not first.error, first.error
+    unchanged = asyncio.run(run_program(config, first.state))
+    for edited in edits:
+        if not (child := os.fork()):
+            asyncio.run(print_and_exit(edited, first.state, unchanged))
+        assert os.waitpid(child, 0)[1] == 0, edited
+
+
+if __name__ == "__main__":
+    gc.disable()
+    with patch("etcd_cluster.components.pki.kept_keys.keys_to_check", return_value=[]):  # mocks have no real keys
+        print_differences(*json.load(sys.stdin))
