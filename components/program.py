@@ -32,7 +32,7 @@ from etcd_cluster.components.late_spec import LateSpec, read_arguments
 from etcd_cluster.components.members import recovery_sheet
 from etcd_cluster.components.members.backup import backup_password
 from etcd_cluster.components.members.member import SharedInputs, member_files
-from etcd_cluster.components.members.release import files_to_upload, warn_of_known_faults
+from etcd_cluster.components.members.release import files_to_upload
 from etcd_cluster.components.outputs import next_steps
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs, ClusterParts
 from etcd_cluster.components.pki.company import read_signatures
@@ -44,7 +44,6 @@ from etcd_cluster.components.stack.applied import known_changes, refuse_fixed_ke
 from etcd_cluster.components.stack.default_profile import with_default_profile
 from etcd_cluster.components.stack.memory import Memory, read_memory
 from etcd_cluster.components.stack.review import reviewed_refusals
-from etcd_cluster.config.rules.compaction import compaction_warnings
 from etcd_cluster.config.rules.risks import risk_warnings
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.stack.recorded import COMPONENT
@@ -219,9 +218,8 @@ def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, Rot
     spec = with_default_profile(late.spec, memory)
     spec = replace(spec, by_name=not memory.is_stack_cluster)
     late.spec = spec = accounts.with_root_tools(spec, memory)
-    warn_of_known_faults(spec)
     accounts.print_warnings(spec, memory)
-    for warning in (*compaction_warnings(spec), *risk_warnings(spec)):
+    for warning in risk_warnings(spec):
         pulumi.log.warn(warning)
     refuse_fixed_keys(spec, memory)
     promotion.check_changes(spec, memory)

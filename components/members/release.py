@@ -17,7 +17,6 @@ from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.members import relayed
 from etcd_cluster.components.operation_input import resolve_member
 from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
-from etcd_cluster.etcd.versions import authentication_fault, known_fault
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.preflight.network_checks import sftp_error
 from etcd_cluster.operations.ssh.script import Script
@@ -73,14 +72,6 @@ class Software(Component):
             return upload_file(resource, host, file, remote_path, trigger=trigger, opts=options)
 
         return installed.register(resource, register)
-
-
-def warn_of_known_faults(spec: ClusterSpec) -> None:
-    """Prints a warning for each fault that a later patch of etcd repairs."""
-    if fault := known_fault(spec.version):
-        pulumi.log.warn(fault)
-    if spec.authentication and (fault := authentication_fault(spec.version)):
-        pulumi.log.warn(fault)
 
 
 def files_to_upload(spec: ClusterSpec) -> dict[str, Upload]:

@@ -1,14 +1,28 @@
-"""Risks of a valid configuration. An entry of `allow` accepts each."""
+"""Risks of a valid configuration. `pulumi up` prints them, and records them for `status`."""
 
 from collections import defaultdict
 from collections.abc import Iterator
 from urllib.parse import urlsplit
 
+from etcd_cluster.config.rules.compaction import compaction_warnings
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
+from etcd_cluster.etcd.versions import authentication_fault, known_fault
 
 
 def risk_warnings(spec: ClusterSpec) -> list[str]:
-    """The risks that the configuration does not accept."""
+    """Known faults of the release, a missing compaction, and what `allow` does not accept."""
+    return [*_release_faults(spec), *compaction_warnings(spec), *unaccepted_risks(spec)]
+
+
+def _release_faults(spec: ClusterSpec) -> Iterator[str]:
+    if fault := known_fault(spec.version):
+        yield fault
+    if spec.authentication and (fault := authentication_fault(spec.version)):
+        yield fault
+
+
+def unaccepted_risks(spec: ClusterSpec) -> list[str]:
+    """The risks that need an entry of `allow`, and have none."""
     risks = dict(_risks(spec))
     return [
         f"{words}. To accept this risk, add {consent} to the list `allow`"

@@ -1,10 +1,9 @@
 """The warnings about releases of etcd."""
 
-import pulumi
 import pytest
 
-from etcd_cluster.components.members.release import warn_of_known_faults
 from etcd_cluster.config.parse import parse
+from etcd_cluster.config.rules.risks import risk_warnings
 from tests.config.fixtures import FakeFiles, base
 
 
@@ -19,12 +18,10 @@ from tests.config.fixtures import FakeFiles, base
     ],
 )
 def test_a_release_that_lets_clients_leave_their_prefixes_is_named_with_authentication(
-    monkeypatch, version, authentication, repaired
+    version, authentication, repaired
 ) -> None:
-    warnings = []
-    monkeypatch.setattr(pulumi.log, "warn", warnings.append)
     keys = base() | {"authentication": authentication, "clients": {"apiserver": {"access": "all"}}}
     keys["release"]["version"] = version
-    warn_of_known_faults(parse(keys, files=FakeFiles()))
+    warnings = risk_warnings(parse(keys, files=FakeFiles()))
     about_rights = [one for one in warnings if "outside of its prefixes" in one]
     assert [one.partition("Change release to ")[2].split()[0] for one in about_rights] == repaired

@@ -6,7 +6,7 @@ import pytest
 
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
-from etcd_cluster.config.rules.risks import risk_warnings
+from etcd_cluster.config.rules.risks import risk_warnings, unaccepted_risks
 from tests.components.stacks import S3, VIRTUAL, existing, virtual
 from tests.config.fixtures import changed
 
@@ -37,9 +37,16 @@ def spread(*machines: str) -> dict[str, Any]:
 )
 def test_a_risk_is_a_warning_until_it_is_accepted(change: dict[str, Any], accepted_by: str) -> None:
     config = {key: value for key, value in (CONFIG | change).items() if value is not None}
-    warnings = risk_warnings(parse(config, secrets=["backup"]))
+    warnings = unaccepted_risks(parse(config, secrets=["backup"]))
     assert [f"add {accepted_by} to" in warning for warning in warnings] == ([True] if accepted_by else [])
-    assert risk_warnings(parse(config | {"allow": [accepted_by or "even_size"]}, secrets=["backup"])) == []
+    assert unaccepted_risks(parse(config | {"allow": [accepted_by or "even_size"]}, secrets=["backup"])) == []
+
+
+def test_a_known_fault_of_etcd_and_a_missing_compaction_are_risks_too() -> None:
+    clients = {"clients": {"app": {}}, "certificates": {"clients": []}}
+    fault, compaction = risk_warnings(parse(CONFIG | clients, secrets=["backup"]))
+    assert fault.startswith("etcd 3.6.16 can lose writes")
+    assert compaction.startswith("settings.auto_compaction is not set")
 
 
 def test_one_key_makes_certificates_last_as_long_as_their_authority() -> None:

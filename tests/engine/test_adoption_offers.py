@@ -55,6 +55,7 @@ def follow_the_advice_on_authentication(machines: Machines, folder: Path) -> Non
         former.former_etcdctl(machines, arguments)
     advice = former.init(machines, folder / "denied", "m1")[0].text
     assert "set client-cert-auth to true" in advice
+    assert "it was not checked whether the common name" in " ".join(advice.split())
     for member in NAMES:
         machines.run(member, "echo ETCD_CLIENT_CERT_AUTH=true >>/etc/etcd.env && systemctl restart etcd")
     for arguments in re.findall(r"'etcdctl (user [^']+)'", advice):

@@ -38,12 +38,12 @@ def result_text(cluster: str, lines: Sequence[str]) -> str:
 def _attention_notes(changes: Changes, run: RolloutOutput, status: str) -> Iterator[str]:
     if run.waiting:
         yield f"{', '.join(run.waiting)} wait for pause_after"
-    if note := removal_note(changes):
-        yield note.removesuffix(".")
     if run.warnings:  # no number: other commands and providers print warnings too
         yield "Read the warnings under Diagnostics"
     if run.state is None or run.problems:
-        yield f"Run: {status}"
+        yield f"Run '{status}'"
+    if note := removal_note(changes):  # the last one: Pulumi cuts a long output
+        yield note.removesuffix(".")
 
 
 def _listed(entries: Sequence[str]) -> str:

@@ -158,7 +158,6 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
         yield "sudo", f"with a password; {result.folder.stack_file} has an encrypted copy"
     yield "state", _backend_text(result.folder.backend_url)
     yield "team", f"{manual_page('team')} shows how to share the project and its state"
-    yield "output", "'pulumi up --suppress-outputs' leaves out the long list of outputs"
     yield "written", ", ".join(result.folder.new_names)
 
 
@@ -236,4 +235,4 @@ def _next_commands(result: InitResult) -> list[str]:
     if cluster := result.proposal.cluster:
         adopt = f"pulumi config set{option} etcd-cluster:adopt {cluster.cluster_id}"
         return [*commands, adopt, f"pulumi preview{option}"]
-    return [*commands, f"pulumi up{option}"]
+    return [*commands, f"pulumi up --suppress-outputs{option}"]

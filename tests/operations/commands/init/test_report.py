@@ -34,7 +34,7 @@ RESULT = InitResult(
 COMMANDS = [
     "pulumi install",
     "pulumi config set --stack prod --secret --path 'etcd-cluster:backup.credentials' < FILE",
-    "pulumi up --stack prod",
+    "pulumi up --suppress-outputs --stack prod",
 ]
 
 
