@@ -132,15 +132,23 @@ def _short_text(text: str) -> str:
 
 def _edit_row(edit: Edit, changes: Changes) -> ChangeRow:
     if edit.after.is_group:
-        verb = "set" if edit.place[2:] == ("access",) else "added"
+        previous_clients = changes.previous_text("certificates", "clients")
+        has_existed = edit.place[2:] == ("access",) or _is_listed(edit.place, previous_clients)
+        verb = "set" if has_existed else "added"
         return ChangeRow(key=edit.key, text=", ".join([verb, *_details(edit.place, changes)]))
     if edit.before.is_group:
-        return ChangeRow(key=edit.key, text="removed")
+        stays = _is_listed(edit.place, changes.text("certificates", "clients"))
+        return ChangeRow(key=edit.key, text="removed, but the client stays" if stays else "removed")
     before, after = shown_text(edit.place, edit.before), shown_text(edit.place, edit.after)
     if edit.is_secret or before == after:
         return ChangeRow(key=edit.key, text=_secret_change(edit))
     text = _short_text(f"{before} -> {after}")
     return ChangeRow(key=edit.key, text=text, before=before, after=after)
+
+
+def _is_listed(place: Place, listed: str) -> bool:
+    """Whether this is a client that exists without an entry. `listed` is certificates.clients."""
+    return place[:-1] == ("clients",) and place[-1] in {ADMIN, *listed.split(", ")}
 
 
 def _secret_change(edit: Edit) -> str:

@@ -126,6 +126,12 @@ def test_changes_have_the_words_of_the_configuration() -> None:
     ]
 
 
+def test_a_client_that_exists_without_its_entry_is_neither_added_nor_removed_with_it() -> None:
+    entry = values({"authentication": True, "clients": {"apiserver": {"access": "all"}}})
+    assert rows(between(values({}), entry))["clients.apiserver"] == "set, may read and write all keys"
+    assert rows(between(entry, values({})))["clients.apiserver"] == "removed, but the client stays"
+
+
 def test_another_spelling_is_no_change() -> None:
     before = {"client_networks": ["10.1.0.0/16", "10.2.0.0/16"]}
     spelled = {
