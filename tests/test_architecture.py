@@ -169,9 +169,10 @@ def test_a_folder_of_components_imports_only_those_below_it() -> None:
 
 
 def foreign_private_attributes(tree: ast.Module) -> set[str]:
-    """The attributes with an underscore that the module uses on other objects, and never on `self`."""
+    """The attributes with an underscore that the module uses on other objects, and that its classes lack."""
     private = [node for node in ast.walk(tree) if isinstance(node, ast.Attribute) and re.match("_[^_]", node.attr)]
     own = {node.attr for node in private if ast.unparse(node.value) in {"self", "cls", "super()"}}
+    own |= {node.name for node in ast.walk(tree) if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)}
     return {node.attr for node in private} - own - {"_asdict", "_make", "_replace", "_exit"}  # public in Python
 
 
