@@ -58,6 +58,7 @@ def restore_ways(seen: Observation, desired: Desired) -> Fix:
         *_mount_before_restore(seen, desired),
         _restore_way(seen, desired),
         *restore_from_damaged(seen, desired),
+        *_restore_from_removed(seen, desired),
     )
 
 
@@ -128,6 +129,21 @@ def restore_from_damaged(seen: Observation, desired: Desired) -> Fix:
     return (restore,)
 
 
+def _restore_from_removed(seen: Observation, desired: Desired) -> Fix:
+    """The last way, if only a removed member has data."""
+    name = removed_member(seen)
+    if newest_member(seen) or not name:
+        return ()
+    restore = way(
+        *_mount_empty_disks(seen),
+        Command(arguments=("restore", "--from", name, *_lost_option(seen)), stack=desired.stack),
+        when="there is no snapshot at all",
+        note=f"{name} was removed from the cluster, and lacks all writes since then.",
+        loses_data=True,
+    )
+    return (restore,)
+
+
 def refuse_replacing_only_voter(seen: Observation, desired: Desired, name: str) -> Refusal | None:
     """The refusal if its data were deleted while etcd runs. No other member can send them."""
     entry = listed_entry(seen, desired, name)
@@ -164,14 +180,24 @@ def install_before_restore(seen: Observation, when: str = "") -> Way:
 def newest_member(seen: Observation) -> str:
     """The member with the newest data, as far as members answer.
 
-    Empty if no host has data that etcd can read.
+    Empty if no member has data that etcd can read. A removed member does not count.
     """
     applied = {}
-    for name in sorted(members_with_data(seen)):
-        host = seen[name]
-        if not host.unmounted and not damage_cause(host, seen):
-            applied[name] = (not was_removed(host), host.status.applied if host.status else 0)
+    for host in _hosts_with_readable_data(seen):
+        if not was_removed(host, seen):
+            applied[host.name] = host.status.applied if host.status else 0
     return max(applied, key=lambda name: applied[name], default="")
+
+
+def removed_member(seen: Observation) -> str:
+    """A removed member whose host still has its outdated data; empty if there is none."""
+    hosts = _hosts_with_readable_data(seen)
+    return next((host.name for host in hosts if was_removed(host, seen)), "")
+
+
+def _hosts_with_readable_data(seen: Observation) -> list[ObservedHost]:
+    hosts = [seen[name] for name in sorted(members_with_data(seen))]
+    return [host for host in hosts if not host.unmounted and not damage_cause(host, seen)]
 
 
 def _mount_empty_disks(seen: Observation) -> list[Mount]:

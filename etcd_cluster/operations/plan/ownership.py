@@ -4,7 +4,7 @@ from statistics import mode
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.lost_quorum import mount_way, newest_member
+from etcd_cluster.operations.plan.lost_quorum import mount_way, newest_member, removed_member
 from etcd_cluster.operations.plan.questions import (
     can_repairs_bring_quorum,
     names_of,
@@ -33,7 +33,7 @@ def refuse_other_stack(
     seen: Observation, desired: Desired, theirs: Observation, more_ways: Fix
 ) -> Refusal:
     """The refusal for `theirs`: the hosts whose cluster another stack has bootstrapped."""
-    source = theirs.reached.get(newest_member(theirs))
+    source = theirs.reached.get(newest_member(theirs) or removed_member(theirs))
     move_data = refusals.into_new_stack(theirs, source, desired.stack)
     take_over = fix_before_new_cluster(seen, desired) or _after_repairs(theirs, desired, move_data)
     left_out = _unconfigured_members(theirs, desired)

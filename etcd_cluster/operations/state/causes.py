@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import (
+    AGAIN,
     UP,
     Action,
     ByHand,
@@ -31,11 +32,13 @@ from etcd_cluster.operations.state.units import size_text
 # Errors of the write-ahead log, the raft log and the database (etcd: storage/wal, raft; bbolt:
 # errors). Other errors also name these files, for example if the disk is full or the owner wrong.
 DAMAGE = re.compile(
-    r"^(?:error|fatal|panic): .*?("
-    r"walpb: crc mismatch|\[wal\] max entry size"
+    r"^(?=(?:error|fatal|panic|fatal error): ).*?("
+    r"^fatal error: fault$"  # SIGBUS: etcd has mapped its database, and reads beyond its end
+    r"|walpb: crc mismatch|\[wal\] max entry size"
     r"|wal: (?:conflicting|slice bounds|snapshot|file (?:not found|sequence))"
     r"|failed to (?:read|repair) WAL|Was the raft log corrupted|failed to recover v3 backend"
     r"|invalid database|checksum error|file size too small|assertion failed: Page|freepages: failed"
+    r"|invalid freelist page"
     r"|proto:\s(?:cannot parse|wrong wireType|illegal|\w+: (?:illegal|wiretype))"
     r").*"
 )
@@ -110,8 +113,12 @@ def damage_cause(host: ObservedHost, seen: Observation) -> Cause | None:
     # Then only a restore, or its end, helps. That is no fix of one member.
     if not seen.has_quorum or host.has_begun_restore:
         return Cause(words=problem)
-    note = f"Then {host.name} gets the data from the other members."
-    return _cause_with_fix(problem, rebuild_action(host.name), note=note)
+    return Cause(words=problem, fix=(_rebuild_way(host.name),))
+
+
+def _rebuild_way(name: str, when: str = "") -> Way:
+    note = f"Then {name} gets the data from the other members."
+    return way(rebuild_action(name), UP, when=when, note=note)
 
 
 def _mask_cause(host: ObservedHost) -> Cause | None:
@@ -249,6 +256,8 @@ def _lost_files_cause(host: ObservedHost) -> Cause | None:
 def unknown_cause(host: ObservedHost, seen: Observation) -> Cause:
     """What is known if etcd does not answer, and no cause is found."""
     error = host.complaint or last_error(host)
+    if not error and host.unit.has_failed and not host.journal:
+        error = "the journal is empty for this start"
     detail = f"; {error}" if error else ""
     problem = f"etcd does not answer clients ({host.unit}{detail})"
     return Cause(words=problem, fix=_unknown_cause_fix(host, seen))
@@ -259,20 +268,42 @@ def _unknown_cause_fix(host: ObservedHost, seen: Observation) -> Fix:
         return ()
     if not host.data:
         return (way(UP),) if seen.has_quorum and host.identity else ()
-    if seen.has_quorum and _is_unlisted(host, seen):
+    if _is_unlisted(host, seen):
         return (way(UP),)
     if host.unit.has_failed and host.current == host.last_good:
-        instruction = "remove the cause that 'journalctl -u etcd' shows on the host"
-        return (way(by_hand_on(host.name, "read_journal", instruction), UP),)
+        return _journal_fix(host, seen)
     if host.identity and not host.unit.is_started:
         return (way(OnHost(members=(host.name,), command="systemctl start --no-block etcd")),)
     return ()
 
 
+def _journal_fix(host: ObservedHost, seen: Observation) -> Fix:
+    """The fix if only the journal can show why etcd ends."""
+    if not host.journal:
+        return (_empty_journal_way(host.name),)
+    instruction = "remove the cause that 'journalctl -u etcd' shows on the host"
+    read = way(by_hand_on(host.name, "read_journal", instruction), UP)
+    # Damaged data can crash etcd in more ways than DAMAGE lists.
+    if seen.has_quorum and last_error(host).startswith(("panic:", "fatal error:")):
+        return (read, _rebuild_way(host.name, when="the journal shows no fault of the host"))
+    return (read,)
+
+
+def _empty_journal_way(name: str) -> Way:
+    """The way to a journal that shows why etcd ends."""
+    words = "make journald keep messages ('Storage=auto' in journald.conf and its drop-ins)"
+    return way(
+        by_hand_on(name, "enable_journal", words),
+        OnHost(members=(name,), command="systemctl restart systemd-journald"),
+        Wait(until="etcd has ended once more"),
+        AGAIN,
+    )
+
+
 def _is_unlisted(host: ObservedHost, seen: Observation) -> bool:
     """Whether its cluster has removed this member. The journal does not always say so."""
     own = host.identity
-    if own is None or own.cluster_id not in seen.cluster_ids:
+    if not seen.has_quorum or own is None or own.cluster_id not in seen.cluster_ids:
         return False
     return all(entry.id != own.member_id for entry in seen.member_list)
 
@@ -286,9 +317,10 @@ def last_error(host: ObservedHost) -> str:
     return lines[-1] if lines else ""
 
 
-def was_removed(host: ObservedHost) -> bool:
-    """Whether etcd ends because the cluster has gone on without this member."""
-    return "permanently removed from the cluster" in _last_attempt(host)
+def was_removed(host: ObservedHost, seen: Observation) -> bool:
+    """Whether the cluster has gone on without this member."""
+    is_told = "permanently removed from the cluster" in _last_attempt(host)
+    return is_told or (not host.status and _is_unlisted(host, seen))
 
 
 def has_lost_first_data(host: ObservedHost) -> bool:

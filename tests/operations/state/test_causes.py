@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.sentences import problem_with_fix
@@ -42,6 +43,7 @@ def test_without_quorum_no_member_can_be_rebuilt() -> None:
         "panic: failed to recover v3 backend from snapshot: failed to find database snapshot file",
         "fatal: discovery failed: proto: wrong wireType = 2 for field Type",
         "panic: failed to open database: invalid database",
+        "unexpected fault address 0x7f3a\nfatal error: fault\n[signal SIGBUS: bus error code=0x2 addr=0x7f3a]",
         "panic: assertion failed: Page expected to be: 5, but self identifies as 6365935209750747224",
         "panic: tocommit(44) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?",
     ],
@@ -128,3 +130,27 @@ def test_an_unknown_error_points_to_the_journal_and_offers_no_rebuild() -> None:
     advice = preview(crashed("fatal: something new"), confirmed()[1]).advice
     assert "journalctl -u etcd" in advice
     assert "rebuild" not in advice
+
+
+def test_after_an_unknown_crash_the_rebuild_is_the_last_way() -> None:
+    [issue] = health_issues(crashed("panic: runtime error: index out of range"), confirmed()[1])
+    read, rebuild = map(str, issue.fix)
+    assert "journalctl -u etcd" in read
+    assert "raise `members.m3.rebuild`" in rebuild
+
+
+def test_an_empty_journal_is_named_and_nobody_is_sent_to_read_it() -> None:
+    [issue] = health_issues(changed(crashed(""), "m3", journal=""), confirmed()[1])
+    assert "the journal is empty" in issue.words
+    assert "Storage=auto" in str(issue)
+    assert "journalctl" not in str(issue)
+
+
+def test_a_snapshot_comes_before_the_data_of_a_removed_member() -> None:
+    seen = crashed("warn: server error: the member has been permanently removed from the cluster", quorum=False)
+    assert "--from m3" not in problem_with_fix("", restore_ways(seen, confirmed()[1]))
+    for name in ("m1", "m2"):
+        seen = changed(seen, name, data=False, status=None)
+    first, last = map(str, restore_ways(seen, confirmed()[1]))
+    assert "--from FILE" in first
+    assert "m3 was removed from the cluster, and lacks all writes" in last

@@ -99,10 +99,31 @@ report_expired() {
 end_of_journal() {
   local journal=(journalctl -u etcd.service --no-pager -o cat)
   local noise=$'^($|\t|goroutine |created by |[^ ]+\\(.*\\)$|\\{"level":"(info|debug)")'
+  ! is_failure_unlogged || return 0
   if [[ "$unit" == *NRestarts=0* && "$unit" != *SubState=auto-restart* ]] ||
     ! "${journal[@]}" -n 1000 | grep -vE "$noise" | grep -B 14 '^etcd.service: Failed with result' | tail -n 15; then
     "${journal[@]}" -n 15
   fi
+  print_removal
+}
+
+# After a change to Storage=none, the journal still has earlier starts, with other errors.
+is_failure_unlogged() {
+  [[ "$unit" == *SubState=auto-restart* && "$unit" =~ InvocationID=([0-9a-f]+) ]] || return 1
+  local id=${BASH_REMATCH[1]}
+  local last=(journalctl --quiet -n 1 "INVOCATION_ID=$id" + "_SYSTEMD_INVOCATION_ID=$id")
+  [[ -z "$("${last[@]}")" ]] || return 1
+  timeout 2 journalctl --sync # a busy journald is late
+  [[ -z "$("${last[@]}")" ]]
+}
+
+# A removed member reports that only while another member answers, and many lines before its end.
+# Lines from before its identity are those of a previous member.
+print_removal() {
+  [[ -e "$ROOT/identity.json" ]] || return 0
+  journalctl -u etcd.service --no-pager -o cat --reverse -n 3000 \
+    --since "@$(($(stat -c %Y "$ROOT/identity.json") + 1))" |
+    grep -m 1 'permanently removed from the cluster'
 }
 
 # Whether the files and links that `activate_revision` has made are still there.
@@ -141,7 +162,8 @@ report_reset_directory() {
   done
 }
 
-unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts -p MainPID)
+unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts -p MainPID \
+  -p InvocationID)
 # systemd repeats such a start for ever, without success. Only the step `start` repairs the unit.
 if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then
   unit=${unit/ActiveState=activating/ActiveState=failed}
