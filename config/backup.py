@@ -169,7 +169,8 @@ class BackupConfig(Strict):
     """Regular backups of the cluster."""
 
     store: Annotated[str, AfterValidator(parse_store), Kind("store")] = Field(
-        description=f"The place of the backups: {STORE_FORMS}.",
+        description=f"The place of the backups: {STORE_FORMS}. "
+        "No rule of the store may delete old files: that destroys all backups.",
         examples=["s3:https://s3.example.org:9000/etcd-backups"],
     )
     credentials: SecretLogin | None = Field(

@@ -157,11 +157,20 @@ cause() {
   return 1
 }
 
+# Prints the cause and the fix if the last locked_restic could not delete a file; otherwise it
+# fails. restic can end with 0 all the same.
+refused_deletion() {
+  local error
+  error=$(sed -nE '/Remove\(</ { s/.*(Remove\(<[^ ]+) [^:]*:/\1:/p; q }' "$BACKUP/restic.log")
+  has_cause "$error" no_delete && explain "" "$error"
+}
+
 write_error() { # prints the error if the store takes no file
   # Without --no-lock, restic writes a lock into the store. A lock of another host is no fault: that
   # host uses the store.
   local error seconds=${ANSWERS_WITHIN:-60}
   ! locked_restic "$seconds" cat config || return 0
+  ! refused_deletion >/dev/null || return 0 # such a store still takes backups
   error=$(last_error <<<"$ANSWER")
   has_cause "$error" locked || echo "${error:-restic wrote no lock within $seconds s}"
 }

@@ -16,6 +16,7 @@ from etcd_cluster.operations.state.backups.reports import (
     HostBackups,
     summarize_backups,
 )
+from etcd_cluster.operations.state.backups.store import ObservedStore, judged_at_store
 from etcd_cluster.operations.state.client_hosts.hosts import ObservedClientHost
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.inspection import Inspection, Probe
@@ -299,6 +300,7 @@ class Observation(Record):
     links_worked_at: float | None = Field(default=None, exclude=True)  # by `Hosts.clock`
     # The hosts of `Desired.departed`. No health check reads them either.
     departed: "Observation | None" = Field(default=None, exclude_if=_is_none)
+    store: ObservedStore | None = Field(default=None, exclude=True)  # only `status` opens it
     # Only for the findings: observe/findings.py reads them.
     inspections: Mapping[str, Inspection] = Field(default={}, exclude=True)
     closed_ports: tuple[BrokenLink, ...] = Field(default=(), exclude=True)  # for clients
@@ -447,4 +449,5 @@ class Observation(Record):
     @property
     def backups(self) -> BackupSummary | None:
         """The newest backup and drill, and all warnings; None if no host makes backups."""
-        return summarize_backups({host.name: host.backups for host in self.hosts}, self.clock)
+        summary = summarize_backups({host.name: host.backups for host in self.hosts}, self.clock)
+        return judged_at_store(summary, self.store) if summary and self.store else summary

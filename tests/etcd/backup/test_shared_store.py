@@ -13,9 +13,8 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.commands.backups.store import BACKUP_LIST
 from etcd_cluster.operations.commands.restore import sources
-from etcd_cluster.operations.state.backups.reports import parse_host_backups
+from etcd_cluster.operations.state.backups.reports import BACKUP_LIST, parse_host_backups
 from etcd_cluster.operations.state.observed import Identity, Observation
 from tests.etcd.backup_host import WITHOUT_TLS
 from tests.etcd.cases import RELEASES

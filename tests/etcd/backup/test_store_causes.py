@@ -45,6 +45,7 @@ ANSWERS = [
     ("clock", RETRIED.format("The difference between the request time and the current time is too large.")),
     ("login", OPEN.format("Stat: The AWS Access Key Id you provided does not exist in our records.")),
     ("login", SSH.format("b@s.example: Permission denied (publickey).")),
+    ("no_delete", "Remove(<lock/5f3c1b7a90>) failed: client.RemoveObject: Access Denied."),
     ("denied", OPEN.format("Stat: Access Denied.")),
     (
         "unknown_authority",
@@ -145,6 +146,29 @@ def test_a_read_only_store_is_named_before_an_upload(host: Host, program: str) -
     fails_at(host, '"$*" == "cat config"', dict(ANSWERS)["read_only"])
     assert cause_of(host.run(program)) == "read_only"
     assert not host.calls("backup")
+
+
+def test_a_rule_that_expires_files_is_named_before_any_new_path() -> None:
+    for name in ("no_repository", "password"):  # it has deleted `config`, or keys/
+        advice = KNOWN[name].advice
+        assert advice.index("remove that rule") < advice.index("a new path")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["unlock", "prune"])
+def test_a_store_that_forbids_deleting_takes_the_backup_and_is_named(host: Host, command: str) -> None:
+    refusal = "Remove(<lock/5f3c1b7a90>) returned error, retrying after 552.3ms: permission denied"
+    restic = host.root / "backup/restic"
+    host.program(restic, f"{restic.read_text()}[[ $1 != {command} ]] || echo '{refusal}' >&2\n")
+    assert host.run("backup", "now").returncode == 0
+    assert cause_named_in(host.state()["backup"]["reason"]) == KNOWN["no_delete"]
+
+
+def test_a_new_repository_in_a_bucket_gets_a_warning_about_lifecycle_rules(host: Host) -> None:
+    host.settings(FIRST="yes")
+    assert "lifecycle" not in host.run("check").stderr
+    (host.store / "config").unlink()
+    assert "warning: make sure that no lifecycle rule" in host.run("check").stderr
 
 
 def test_the_error_of_a_list_that_cannot_be_read_is_recorded(host: Host) -> None:

@@ -36,6 +36,7 @@ READING = {
     "clients",
     "find_keys",
     "last_good",
+    "open_store",
     "raft_log",
     "try_links",
     "try_packets",
@@ -406,7 +407,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         self.require(self.machine.backups, "the host makes no backups")
         match self["PROGRAM"]:
             case "list":
-                return f"0\n{json.dumps([self._listed(checksum) for checksum in self.world.store])}"
+                return f"0\n{self._open_store()}"
             case "fetch":
                 self.machine.restore.snapshot = self["ARGUMENTS"].split()[2]
                 return "0"
@@ -415,6 +416,9 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
                 return f"0\n{json.dumps(self._listed(self.world.store[-1]))}" if is_done else "> no quorum\n1"
             case other:
                 raise NotImplementedError(other)
+
+    def _open_store(self) -> str:
+        return json.dumps([self._listed(checksum) for checksum in self.world.store])
 
     def _listed(self, checksum: str) -> dict[str, object]:
         data, age = self.world.snapshots[checksum], len(self.world.store) - self.world.store.index(checksum)

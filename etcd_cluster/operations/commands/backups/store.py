@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
-from pydantic import TypeAdapter, ValidationError
+from pydantic import ValidationError
 
 from etcd_cluster.operations.commands.backups.program import run_program
 from etcd_cluster.operations.errors import (
@@ -14,15 +14,12 @@ from etcd_cluster.operations.errors import (
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.backups.reports import Backup, reason_kind
+from etcd_cluster.operations.state.backups.reports import BACKUP_LIST, Backup, lines_by_cause
 from etcd_cluster.operations.state.backups.store_causes import split_advice
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, ByHand, Way, way
-from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.unreachable import bring_back_way
-
-BACKUP_LIST: TypeAdapter[list[Backup]] = TypeAdapter(list[Backup])
 
 
 def members_with_backups(seen: Observation) -> list[str]:
@@ -86,7 +83,7 @@ async def stored_backups(names: Sequence[str], hosts: Hosts, login: str = "") ->
             result = await run_program(name, "list", hosts, login=login)
             if result.code == 0:
                 backups = _last_made_first(BACKUP_LIST.validate_json(result.output))
-                for line in _lines_by_cause(problems):
+                for line in lines_by_cause(problems):
                     print_progress(line)
                 return backups
             problems[name] = result.cause
@@ -100,17 +97,11 @@ async def stored_backups(names: Sequence[str], hosts: Hosts, login: str = "") ->
 def _unreadable_store_error(problems: Mapping[str, str]) -> OperationError:
     text = "no host can read the list of backups:\n"
     ways: list[Way] = []
-    for line in _lines_by_cause(problems):
+    for line in lines_by_cause(problems):
         problem, fix = split_advice(line)
         text += f"{problem}\n"
         ways += fix
     return OperationError(text, *dict.fromkeys(ways))
-
-
-def _lines_by_cause(problems: Mapping[str, str]) -> list[str]:
-    """One line for each cause, with the members that have it."""
-    texts = {reason_kind(text): text for text in problems.values()}
-    return group_by_text((name, texts[reason_kind(text)]) for name, text in problems.items())
 
 
 def _last_made_first(backups: list[Backup]) -> list[Backup]:

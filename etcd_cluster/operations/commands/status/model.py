@@ -21,6 +21,7 @@ from etcd_cluster.operations.commands.status.client_hosts import (
 )
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.observe.findings import with_inspections
+from etcd_cluster.operations.observe.store import with_store
 from etcd_cluster.operations.plan.findings.access import denied_users
 from etcd_cluster.operations.plan.findings.findings import is_trouble
 from etcd_cluster.operations.plan.findings.verdict import judge_cluster
@@ -137,7 +138,8 @@ async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
 async def observe_for_status(desired: Desired, hosts: Hosts) -> Observation:
     """All that the status is made of."""
     seen = await observe_with_clients(desired, hosts)
-    return await with_inspections(seen, desired, hosts, whole=True)
+    seen = await with_inspections(seen, desired, hosts, whole=True)
+    return await with_store(seen, hosts)
 
 
 def build_status(seen: Observation, desired: Desired) -> ClusterStatus:

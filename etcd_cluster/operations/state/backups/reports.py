@@ -6,13 +6,15 @@ So unknown keys are no error here.
 
 from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime, timedelta
+from operator import not_
 from typing import Literal
 
-from pydantic import AwareDatetime, BaseModel, ConfigDict, Field, ValidationError
+from pydantic import AwareDatetime, BaseModel, ConfigDict, Field, TypeAdapter, ValidationError
 
 from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.state.backups.store_causes import cause_named_in
 from etcd_cluster.operations.state.fixes import Fix
+from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.units import duration_text, size_text
 
 SHORT_ID_LENGTH = 8  # characters of an ID that people see, and that restic accepts
@@ -61,6 +63,9 @@ class Backup(HostReport):
     def rank(self) -> datetime:
         """Greater for a backup that was made later, also if a clock was wrong."""
         return self.order or self.time
+
+
+BACKUP_LIST: TypeAdapter[list[Backup]] = TypeAdapter(list[Backup])  # the output of bin/list
 
 
 class BackupAttempt(HostReport):
@@ -118,6 +123,7 @@ class BackupSummary(BaseModel):
     warnings: tuple[str, ...]
     # By cause, for each cause that a host has named for its last backup.
     fixes: Mapping[str, Fix] = Field(default={})
+    doubt: str = Field(default="", exclude_if=not_)  # why the store has not confirmed `newest`
 
     def __str__(self) -> str:
         """The newest backup and the newest drill in one line."""
@@ -127,7 +133,7 @@ class BackupSummary(BaseModel):
             backup = f"{duration_text(self.age)} ago, {size}, by {self.newest.member}"
         if self.drill:
             drill = f"{self.drill.ended} {duration_text(self.drill_age)} ago"
-        return f"newest backup: {backup}; newest drill: {drill}"
+        return f"newest backup: {self.doubt or backup}; newest drill: {drill}"
 
 
 Reports = Mapping[str, HostBackups]  # by member
@@ -184,6 +190,12 @@ def reason_kind(reason: str) -> str:
     if cause and reason.startswith(cause.problem):
         return cause.problem
     return reason
+
+
+def lines_by_cause(problems: Mapping[str, str]) -> list[str]:
+    """One line for each cause, with the members that have it."""
+    texts = {reason_kind(text): text for text in problems.values()}
+    return group_by_text((name, texts[reason_kind(text)]) for name, text in problems.items())
 
 
 def _newest_backup(reports: Reports) -> Backup | None:

@@ -54,6 +54,13 @@ UNLOCK = _by_hand(
     f"run '{BIN}/unlock' on the host of a member",
     "no restic uses the store on any machine",
 )
+# `config` and keys/ are the oldest files, so such a rule deletes them first.
+EXPIRED = way(
+    ByHand(task="remove_expiry_rule", words="remove that rule"),
+    *NO_COPY.actions,
+    when="a rule of the store deletes old files (lifecycle, expiry)",
+    note="Such a rule destroys all backups, also at a new path.",
+)
 CAUSES = (
     StoreCause(
         "password",
@@ -65,7 +72,8 @@ CAUSES = (
                 "the password on their recovery page",
                 "it has the backups of a former stack",
             ),
-            _set_key("store", NEW_PATH, "you do not need them"),
+            EXPIRED,
+            _set_key("store", NEW_PATH, "you do not need these backups"),
             _by_hand(
                 "put_back_store_files",
                 "put them back from a copy of the store",
@@ -99,6 +107,8 @@ CAUSES = (
                 "mount it",
                 "the disk with the repository is not mounted on the store",
             ),
+            _by_hand("put_back_store_files", "put it back", "it was moved, or you have a copy"),
+            EXPIRED,
             _set_key("store", NEW_PATH, "somebody deleted the repository"),
         ),
     ),
@@ -165,6 +175,18 @@ CAUSES = (
         r"Permission denied \(|Access Key| signature ",
         "the backup store refuses backup.credentials",
         (_set_key("credentials", "a login that the store accepts"),),
+    ),
+    StoreCause(
+        "no_delete",
+        r"Remove\(<.*([Dd]enied|not permitted|Forbidden|WORM)",
+        "the backup store forbids deleting, so old backups and locks pile up",
+        (
+            _by_hand(
+                "allow_deleting",
+                "let the login of the store delete files",
+                note="To protect backups, use versions or snapshots of the store.",
+            ),
+        ),
     ),
     StoreCause(
         "denied",
