@@ -195,6 +195,12 @@ def test_without_backup_in_the_configuration_everything_is_removed(host: Path) -
     assert not (host / "log").exists()
 
 
+def test_the_timers_of_a_previous_cluster_are_removed_also_without_their_programs(host: Path) -> None:
+    (host / "units/etcd-drill.timer").write_text("# Put here by etcd-cluster\n")
+    assert run(host, "no_backup.sh", [], "").returncode == 0
+    assert not (host / "units/etcd-drill.timer").exists()
+
+
 def test_the_backups_that_somebody_else_makes_stay(host: Path) -> None:
     (host / "etcd/backup").mkdir()
     theirs = [host / "etcd/backup/monday.db", host / "units/etcd-backup.timer"]

@@ -56,3 +56,10 @@ def test_a_host_with_a_defragmentation_of_its_own_keeps_it_and_gets_no_second_on
     done = install(host)
     assert (done.returncode, done.stdout) == (0, "")
     assert [path.read_text() for path in host.glob("*/*")] == ["mine\n"]
+
+
+def test_the_timer_of_a_previous_cluster_is_removed_also_without_its_program(host):
+    for suffix in ("service", "timer"):
+        (host / f"units/etcd-metrics.{suffix}").write_text(OURS)
+    assert "disable --now --quiet etcd-metrics.timer" in install(host, "").stdout
+    assert not list(host.glob("*/*"))

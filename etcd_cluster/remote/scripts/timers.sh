@@ -3,6 +3,7 @@
 # empty bundle removes them. Safe to run again.
 source "$LIBRARY/labels.sh"
 source "$LIBRARY/staging.sh"
+source "$LIBRARY/timer_units.sh"
 source "$LIBRARY/units.sh"
 
 units=/etc/systemd/system
@@ -38,11 +39,9 @@ remove_program() { # DIRECTORY
 }
 
 remove_timer() { # UNIT DIRECTORY
-  systemctl disable --now --quiet "$1.timer" || true
-  systemctl stop "$1.service" || true
-  rm -f "$units/$1".{service,timer}
-  systemctl daemon-reload
-  remove_program "$2"
+  # The units of a previous cluster stay if somebody has deleted only /opt/etcd.
+  if [ -e "$2/.bundle" ] || is_ours "$units/$1.timer"; then remove_timer_units "$units/$1"; fi
+  [ ! -e "$2/.bundle" ] || remove_program "$2"
 }
 
 # Adds its files to INSTALLED, and sets MISSING to one that does not exist.
@@ -58,7 +57,7 @@ list_timer() { # UNIT DIRECTORY BUNDLE
 
 update_timer() { # UNIT DIRECTORY BUNDLE
   if [ -z "$3" ]; then
-    [ ! -e "$2/.bundle" ] || remove_timer "$1" "$2"
+    remove_timer "$1" "$2"
   elif is_foreign "$1" "$2"; then
     fail "$FOREIGN exists, but this program did not create it: move it away, \
 then run 'pulumi up' again"
