@@ -26,7 +26,8 @@ UNIT = PurePosixPath("/etc/systemd/system/etcd.service")
 FIREWALL_UNIT = PurePosixPath("/etc/systemd/system/etcd-firewall.service")
 # Loads the etcd table again.
 AFTER_FLUSH = PurePosixPath("/etc/systemd/system/nftables.service.d/etcd-cluster.conf")
-# -> current/settings/etcdctl, unless the host has its own etcdctl
+ETCDCTL = CURRENT / "settings/etcdctl"  # with the endpoints and the certificate of the host
+# -> ETCDCTL, unless the host has its own etcdctl, or a read-only /usr
 WRAPPER = PurePosixPath("/usr/local/bin/etcdctl")
 TIME_SOURCES = PurePosixPath("/etc/chrony/sources.d/etcd-cluster.sources")
 HOSTS = PurePosixPath("/etc/hosts")

@@ -45,7 +45,8 @@ remove_own_unit() {
   fi
   rm -rf "$UNIT.d"
   for link in current proved cfg ssl check; do rm -f "$ROOT/$link"; done
-  [[ "$(readlink "$WRAPPER" || true)" != "$ROOT/current/"* ]] || rm "$WRAPPER"
+  # A read-only /usr must not keep the former etcd from starting.
+  [[ "$(readlink "$WRAPPER" || true)" != "$ROOT/current/"* ]] || rm "$WRAPPER" || true
   rm -f "$ROOT"/{identity.json,initial.yml}
 }
 

@@ -58,6 +58,13 @@ archive_data() { # etcd cannot start with these data again
     mv -T "$ROOT/data/member" "$ROOT/data/left-$(date -u +%Y%m%dT%H%M%SZ)"
 }
 
+print_archives() { # WORD: prints it before each directory of `archive_data`, the oldest one first
+  local file
+  for file in "$ROOT"/data/left-*Z/snap/db; do
+    [[ ! -e "$file" ]] || echo "$1 ${file%/snap/db}"
+  done
+}
+
 # Whether the host had data before this restore, which are now neither in their place nor beside it.
 has_lost_former_data() { # TOKEN
   [[ -e "$ROOT/restore/undo/had_data" && ! -e "$ROOT/data/before-$1" ]] || return 1

@@ -44,8 +44,10 @@ activate_revision() { # REVISION RELEASE SETTINGS CREDENTIALS RESTART
   compose_configuration "$1"
   touch "$made"
   install_unit "$made/settings/etcd.service"
-  # An etcdctl that this program did not install is not replaced.
-  [[ -e "$WRAPPER" || -L "$WRAPPER" ]] || ln -s "$ROOT/current/settings/etcdctl" "$WRAPPER"
+  # An etcdctl that this program did not install is not replaced. No script needs the link, and
+  # the preflight warns of a read-only /usr.
+  [[ -e "$WRAPPER" || -L "$WRAPPER" ]] ||
+    ln -s "$ROOT/current/settings/etcdctl" "$WRAPPER" 2>/dev/null || true
   put_link current/cfg "$ROOT/cfg"
   put_link current/ssl "$ROOT/ssl"
   put_link current/settings/check "$ROOT/check"

@@ -39,6 +39,7 @@ from etcd_cluster.operations.virsh import connection_errors, connection_problem
 # `vacate` imports them only when it needs them.
 LATE_IMPORTS = ("ssh.library", "stack.current_config")
 AGAIN = "then run 'pulumi destroy' again"
+ALL_HYPERVISORS = "the cluster has a hypervisor that does not answer"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -81,10 +82,14 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
 
 
 def _read_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
-    """None if the stack cannot be read, or if another stack has its recorded name by now."""
+    """The cluster that is destroyed; None, with a warning, if its recorded stack does not show it.
+
+    That is no refusal: after `pulumi stack rename`, the recorded name is wrong.
+    """
     try:
         clusters = recorded_clusters(export.read_resources(stack))
-    except OperationError:
+    except OperationError as error:
+        _warn_not_checked(ALL_HYPERVISORS, error.problem)
         return None
     for cluster in clusters.values():
         inputs = [
@@ -92,22 +97,33 @@ def _read_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
         ]
         if files in map(ClientFiles.model_validate_json, inputs):
             return cluster
+    _warn_not_checked(ALL_HYPERVISORS, f"the stack {stack} does not have this cluster any more")
     return None
 
 
+def _warn_not_checked(question: str, reason: str) -> None:
+    warn(
+        f"not checked whether {question}: {reason.rstrip('.')}. "
+        f"If a VM cannot be deleted, make its hypervisor reachable, {AGAIN}"
+    )
+
+
 async def _require_hypervisors(cluster: RecordedCluster) -> None:
-    """Those that still have volumes: after a `pulumi refresh`, a lost one has none."""
+    """Refuses if a hypervisor with volumes is down. After `pulumi refresh`, a lost one has none."""
     with_volumes = {one.parent for one in cluster.resources if one.type.startswith("libvirt:")}
     hypervisors = [one for one in of_type(cluster.resources, HYPERVISOR) if one.urn in with_volumes]
     uris = {one.name: str(one.outputs["uri"]) for one in hypervisors if "uri" in one.outputs}
     errors = await asyncio.gather(*map(connection_errors, uris.values()))
-    problems = [
-        connection_problem(name.removeprefix(f"{cluster.name}-"), uri, printed)
-        for (name, uri), printed in zip(uris.items(), errors, strict=True)
-    ]
-    if lines := list(filter(None, problems)):
+    problems = []
+    for (resource, uri), printed in zip(uris.items(), errors, strict=True):
+        name = resource.removeprefix(f"{cluster.name}-")
+        if problem := connection_problem(name, uri, printed):
+            problems.append(problem)
+        elif printed:  # the provider needs no virsh, and may still connect
+            _warn_not_checked(f"the hypervisor {name} answers", printed)
+    if problems:
         end = "Then run 'pulumi destroy' again. Nothing was deleted."
-        raise RefusalError("\n".join([*lines, end]))
+        raise RefusalError("\n".join([*problems, end]))
 
 
 def _import_later_commands() -> None:

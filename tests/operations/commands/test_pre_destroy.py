@@ -22,6 +22,10 @@ def destroy_with_a_hypervisor_that_is_down(folder: Path, monkeypatch: pytest.Mon
     (folder / "virsh").write_text("#!/bin/sh\necho 'ssh: connect to host kvm1: No route to host' >&2; exit 1\n")
     (folder / "virsh").chmod(0o755)
     monkeypatch.setenv("PATH", str(folder), prepend=":")
+    return destroy(folder, monkeypatch, *types)
+
+
+def destroy(folder: Path, monkeypatch: pytest.MonkeyPatch, *types: str) -> int:
     monkeypatch.chdir(folder)
     resources = component(wanted("c"))
     own = resources[0]["urn"]
@@ -42,3 +46,19 @@ def test_a_hypervisor_that_is_down_is_named_first(tmp_path: Path, monkeypatch: p
 
 def test_a_lost_hypervisor_without_volumes_is_not_needed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert destroy_with_a_hypervisor_that_is_down(tmp_path, monkeypatch) == 0
+
+
+def test_without_virsh_the_hypervisor_is_not_checked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+    assert destroy(tmp_path, monkeypatch) == 0
+    assert "not checked" not in capsys.readouterr().err
+    assert destroy(tmp_path, monkeypatch, "libvirt:index/volume:Volume") == 0
+    assert "not checked whether the hypervisor kvm1 answers: virsh is not on PATH" in capsys.readouterr().err
+
+
+def test_a_stack_that_cannot_be_read_is_not_checked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("sys.stdin", io.StringIO(INPUT))
+    assert answer_of("pre-destroy", "production", VERSION).code == 0
+    assert "not checked whether the cluster has a hypervisor" in capsys.readouterr().err

@@ -11,7 +11,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
     MemberOptions,
     Subcommand,
 )
-from etcd_cluster.operations.commands.shared.diagnostics import warn
+from etcd_cluster.operations.commands.shared.diagnostics import inform, warn
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts, for_member
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.invocation import typed_command
@@ -24,18 +24,11 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import LOCKED, Script
 from etcd_cluster.operations.stack.logins import read_current_spec, with_configured_host_key
 from etcd_cluster.operations.stack.roster import read_roster
+from etcd_cluster.operations.state import uninstall
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import Action, ByHand, OnHost, way
+from etcd_cluster.operations.state.lines import values_by_word
 from etcd_cluster.operations.state.subject import is_in_program
 
-STOP_UNITS = (
-    "systemctl disable --now etcd etcd-firewall $(cd /etc/systemd/system && ls etcd-*.timer)"
-)
-KEEP = "move /opt/etcd/data and /opt/etcd/snapshots to a safe place outside of /opt/etcd"
-DELETE = (
-    "delete the files of these units in /etc/systemd/system, /opt/etcd, /usr/local/bin/etcdctl, "
-    "and the etcd-cluster block in /etc/hosts"
-)
 CORRECT_LOGIN = (
     "Correct the user and ssh.private_key in the configuration, or allow this login on the host. "
 )
@@ -64,7 +57,7 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
     except ScriptError as error:
         if error.code == LOCKED:
             raise
-        warn(_left_behind_warning(error, desired, when="you have repaired the host"))
+        warn(_left_behind_warning(error, desired, when=uninstall.REPAIRED))
 
 
 async def _has_only_new_key(name: str, desired: Desired) -> bool:
@@ -101,12 +94,24 @@ async def _run_uninstall(name: str, desired: Desired, hosts: Hosts) -> None:
     values = {"DATA": data_action, "TOKEN_PREFIX": desired.token_prefix, "MEMBER": name}
     printed = await hosts.run(name, Script("uninstall", values))
     other = printed.strip()
-    if other == "foreign":
+    if " " in other:  # no name has a blank
+        _report_what_stays(name, desired, printed)
+    elif other == "foreign":
         print_progress(f"{name} {FOREIGN}")
     elif other:
         print_progress(
             f"{name}: the member on this host is {other} now, so etcd was not uninstalled"
         )
+
+
+def _report_what_stays(name: str, desired: Desired, printed: str) -> None:
+    lines = values_by_word(printed)
+    for warning in uninstall.failed_parts_warnings(name, lines["failed"], desired):
+        warn(warning)
+    if archives := ", ".join(lines["kept"]):
+        address = desired.target(name).address
+        is_destroyed = "destroy" in typed_command()
+        inform(uninstall.kept_data_note(name, address, archives, is_destroyed=is_destroyed))
 
 
 def _other_machine_warning(name: str) -> str:
@@ -121,16 +126,11 @@ def _other_machine_warning(name: str) -> str:
 def _left_behind_warning(
     error: UnreachableError | ScriptError, desired: Desired, *, when: str
 ) -> str:
-    names = (error.name,)
-    actions: list[Action] = [OnHost(members=names, command=STOP_UNITS)]
-    if desired.on_leave == "keep_data":
-        actions.append(ByHand(task="keep_data", words=KEEP, members=names))
-    actions.append(ByHand(task="delete_installation", words=DELETE, members=names))
     problem = (
         f"{error.problem.rstrip('.')}. etcd was not uninstalled from this host, "
         f"and the host still has the keys of {error.name}"
     )
-    return problem_with_fix(problem, [way(*actions, when=when)])
+    return problem_with_fix(problem, [uninstall.uninstall_by_hand_way(error.name, desired, when)])
 
 
 COMMAND = Subcommand(

@@ -12,6 +12,8 @@ from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.ssh.auth import failure_reason
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.lines import values_by_word
+from etcd_cluster.operations.state.uninstall import failed_parts_warnings
 from etcd_cluster.shell import library
 from tests.operations.directory import CLUSTER_FILES, Place
 from tests.operations.targets import desired
@@ -145,6 +147,49 @@ def test_files_of_other_programs_stay(tmp_path: object) -> None:
     assert (place.root / "backup/monday.db").exists()
     assert (place.root / "restore/monday.db").exists()
     assert "disable" not in (place.bin / "systemctl.log").read_text()
+
+
+def warnings_after(place: Place, program: str, argument: str) -> str:
+    """The warnings of an uninstall in which this program fails for this argument."""
+    real = "true" if program == "systemctl" else f"/bin/{program}"
+    refuse = f'[[ "$*" != *"{argument}"* ]] || {{ echo Read-only file system >&2; exit 1; }}'
+    (place.bin / program).write_text(f'#!/bin/bash\n{refuse}\nexec {real} "$@"\n')
+    (place.bin / program).chmod(0o755)
+    failures = values_by_word(place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stdout)["failed"]
+    return "\n".join(failed_parts_warnings("m1", failures, desired(1)))
+
+
+@pytest.mark.parametrize(
+    ("program", "argument", "words"),
+    [
+        ("rm", "/etcdctl", "remove the link /usr/local/bin/etcdctl by hand"),
+        ("mv", "/hosts.new", "remove the etcd-cluster block in /etc/hosts by hand"),
+        ("systemctl", "etcd-backup.timer", "remove the timers"),
+        ("systemctl", "daemon-reload", "etcd-firewall.service"),
+    ],
+)
+def test_a_failed_part_is_named_and_all_others_are_done(place: Place, program: str, argument: str, words: str) -> None:
+    assert words in warnings_after(place, program, argument)
+    assert [path.name for path in place.root.iterdir()] == ["data"]
+
+
+@pytest.mark.parametrize(("program", "argument"), [("systemctl", "etcd.service"), ("mv", "/data/member")])
+def test_data_that_cannot_be_archived_stay_usable_but_no_key_stays(place: Place, program: str, argument: str) -> None:
+    assert "Read-only file system. The keys of m1 were deleted" in warnings_after(place, program, argument)
+    names = ("credentials", "backup", "data/member", "initial.yml")
+    assert [name for name in names if (place.root / name).exists()] == ["data/member", "initial.yml"]
+
+
+def test_keys_that_cannot_be_deleted_are_named(place: Place) -> None:
+    assert "The keys of m1 are still on the host" in warnings_after(place, "rm", "/credentials")
+
+
+def test_a_member_is_installed_without_the_link_to_etcdctl(tmp_path: Path) -> None:
+    place = Place(tmp_path)
+    place.settings("s")
+    place.values["WRAPPER"] = str(tmp_path / "missing/etcdctl")
+    assert place.bootstrap("one", "s").returncode == 0
+    assert (place.root / "current").exists()
 
 
 class Answer:

@@ -3,6 +3,7 @@
 # not begin with TOKEN_PREFIX), or to another member, this script changes nothing and prints
 # 'foreign' or the name of that member. With DATA 'keep', the data get a dated name; with 'delete'
 # they are deleted. Units that this program did not install stay.
+# Prints 'failed PART ERROR' for each part that has failed, and 'kept PATH' for data that stay.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/firewall.sh"
 source "$LIBRARY/frozen.sh"
@@ -19,6 +20,38 @@ remove_unit() { # FILE
   rm -rf "$1" "$1.d"
 }
 
+remove_timers() {
+  local file
+  for file in "${UNIT%/*}"/etcd-{backup,defrag,drill,metrics}.{timer,service}; do
+    remove_unit "$file"
+  done
+}
+
+remove_service() {
+  if is_ours "$UNIT"; then
+    stop_if_frozen
+    systemctl stop etcd.service || true # `disable --now` stops nothing if /etc is read-only
+  fi
+  remove_unit "$UNIT"
+}
+
+remove_keys() {
+  local places=("$ROOT/credentials")
+  # Without bin/check, this program has not created the directory.
+  [[ ! -e "$ROOT/backup/bin/check" ]] || places+=("$ROOT/backup")
+  rm -rf "${places[@]}"
+}
+
+remove_firewall() {
+  remove_unit "$FIREWALL_UNIT"
+  rm -f "$AFTER_FLUSH"
+  rmdir "${AFTER_FLUSH%/*}" 2>/dev/null || true
+  systemctl daemon-reload
+  systemctl reset-failed etcd.service 2>/dev/null || true
+}
+
+remove_link() { [[ "$(readlink "$WRAPPER" || true)" != "$ROOT/"* ]] || rm "$WRAPPER"; }
+
 archive_or_delete_data() {
   # Data with these names and snapshots were always created by this program.
   rm -rf "$ROOT"/data/{restored-*,rescue} "$ROOT/key-source" # copies of other data
@@ -31,10 +64,7 @@ archive_or_delete_data() {
 remove_files() {
   local link
   for link in cfg ssl check; do [[ ! -L "$ROOT/$link" ]] || rm "$ROOT/$link"; done
-  [[ "$(readlink "$WRAPPER" || true)" != "$ROOT/"* ]] || rm "$WRAPPER"
-  rm -rf "$ROOT"/{current,proved,revisions,settings,releases,credentials}
-  # Without bin/check, this program has not created the directory.
-  [[ ! -e "$ROOT/backup/bin/check" ]] || rm -rf "$ROOT/backup"
+  rm -rf "$ROOT"/{current,proved,revisions,settings,releases}
   [[ ! -e "$ROOT/defrag/.bundle" ]] || rm -rf "$ROOT/defrag"
   if [[ -e "$ROOT/textfile/write" ]]; then
     "$ROOT/textfile/write" remove || true # node_exporter would serve the last values for ever
@@ -71,22 +101,33 @@ is_of_another_member() { # the member on this host may have got a new name in th
   [[ -n "$name" && "$name" != "$MEMBER" ]] && echo "$name"
 }
 
+# Runs a part up to its first error, and sets FAILED. Never call it in a condition: there, bash
+# ignores `set -e`.
+attempt() { # PART COMMAND...
+  local output
+  set +e
+  output=$(set -e; "${@:2}" 2>&1)
+  FAILED=$?
+  set -e
+  ((!FAILED)) || echo "failed $1 ${output##*$'\n'}"
+}
+
 lock
 if is_of_another_stack || is_of_another_member; then exit 0; fi
-for file in "${UNIT%/*}"/etcd-{backup,defrag,drill,metrics}.{timer,service}; do
-  remove_unit "$file"
-done
-if is_ours "$UNIT"; then stop_if_frozen; fi
-remove_unit "$UNIT"
-close_host_firewall
-remove_unit "$FIREWALL_UNIT"
-rm -f "$AFTER_FLUSH"
-rmdir "${AFTER_FLUSH%/*}" 2>/dev/null || true
-systemctl daemon-reload
-systemctl reset-failed etcd.service 2>/dev/null || true
-replace_hosts_block ''
-archive_or_delete_data
-remove_files
-remove_time_servers
-remove_uploads
-remove_user
+attempt timers remove_timers
+attempt service remove_service
+may_run=$FAILED
+attempt keys remove_keys
+attempt rules close_host_firewall
+attempt hosts replace_hosts_block ''
+attempt link remove_link
+attempt time remove_time_servers
+attempt uploads remove_uploads
+# An etcd that runs keeps its firewall and its data, and data in their place keep their identity.
+if ((!may_run)); then
+  attempt firewall remove_firewall
+  attempt data archive_or_delete_data
+  if ((!FAILED)); then attempt files remove_files; fi
+  attempt user remove_user
+fi
+print_archives kept

@@ -1,0 +1,69 @@
+"""What stays on a host after etcd was uninstalled, and what to do with it. Pure."""
+
+from collections.abc import Iterator, Sequence
+
+from etcd_cluster.etcd import paths
+from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.faults import with_sentences
+from etcd_cluster.operations.state.fixes import Action, ByHand, OnHost, Way, way
+
+STOP_UNITS = (
+    "systemctl disable --now etcd etcd-firewall $(cd /etc/systemd/system && ls etcd-*.timer)"
+)
+KEEP = "move /opt/etcd/data and /opt/etcd/snapshots to a safe place outside of /opt/etcd"
+DELETE = (
+    "delete the files of these units in /etc/systemd/system, /opt/etcd, /usr/local/bin/etcdctl, "
+    "and the etcd-cluster block in /etc/hosts"
+)
+REPAIRED = "you have repaired the host"
+# The parts of uninstall.sh that leave only one thing behind if they fail.
+LEFTOVERS = {
+    "timers": f"the timers etcd-* of this program in {paths.UNIT.parent}",
+    "firewall": f"{paths.FIREWALL_UNIT} and {paths.AFTER_FLUSH}",
+    "rules": "the rules for etcd in firewalld or ufw",
+    "hosts": f"the etcd-cluster block in {paths.HOSTS}",
+    "link": f"the link {paths.WRAPPER}",
+    "time": str(paths.TIME_SOURCES),
+    "uploads": "the files ~/.etcd-cluster-*.archive",
+    "user": "the user etcd",
+}
+PARTS_BY_HAND = ("timers", "firewall", "hosts", "link")  # `uninstall_by_hand_way` has them
+
+
+def uninstall_by_hand_way(name: str, desired: Desired, when: str) -> Way:
+    """The way that uninstalls etcd without this program."""
+    names = (name,)
+    actions: list[Action] = [OnHost(members=names, command=STOP_UNITS)]
+    if desired.on_leave == "keep_data":
+        actions.append(ByHand(task="keep_data", words=KEEP, members=names))
+    actions.append(ByHand(task="delete_installation", words=DELETE, members=names))
+    return way(*actions, when=when)
+
+
+def failed_parts_warnings(name: str, failures: Sequence[str], desired: Desired) -> Iterator[str]:
+    """The warnings for the parts that have failed. Each failure is a part, and then its error."""
+    errors = {}
+    for failure in failures:
+        part, _, printed = failure.partition(" ")
+        errors[part] = with_sentences(printed).partition(". ")[0] or "no error output"
+    serious = [error for part, error in errors.items() if part not in LEFTOVERS]
+    if serious:
+        keys = "are still on the host" if "keys" in errors else "were deleted"
+        problem = (
+            f"{name}: etcd was not uninstalled from this host completely: "
+            f"{serious[0].rstrip('.')}. The keys of {name} {keys}"
+        )
+        yield problem_with_fix(problem, [uninstall_by_hand_way(name, desired, REPAIRED)])
+    for part, error in errors.items():
+        if part in LEFTOVERS and not (serious and part in PARTS_BY_HAND):
+            yield f"{name}: remove {LEFTOVERS[part]} by hand. The uninstall could not: {error}"
+
+
+def kept_data_note(name: str, address: str, archive: str, *, is_destroyed: bool) -> str:
+    """Names the place of the data, and after a `pulumi destroy` also the way back."""
+    note = f"{name}: its data stay on {address} in {archive}"
+    if is_destroyed:
+        return f"{note}. {manual_page('troubleshooting')} has the way back"
+    return note
