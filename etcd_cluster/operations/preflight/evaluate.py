@@ -7,6 +7,7 @@ from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight import (
     adoption,
+    advice,
     firewall_checks,
     host_checks,
     network_checks,
@@ -18,7 +19,6 @@ from etcd_cluster.operations.preflight.finding import Finding, error, findings_t
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
 
-NO_ROUTE = ("Network is unreachable", "No route to host")
 REPAIR_HOST = f"repair this cause on the host. {manual_page('systems')} lists what a host needs"
 
 
@@ -52,6 +52,7 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     if name in visit.failed_scripts:
         yield error("system", visit.failed_scripts[name], REPAIR_HOST)
     yield from host_checks.check_system(target, facts)
+    yield from host_checks.check_etcdctl_link(facts)
     yield from programs.check_programs(target, facts, desired.preflight)
     yield from _check_restrictions(name, desired, visit)
     yield from host_checks.check_architecture(facts, visit.hosts)
@@ -73,6 +74,8 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     yield from host_checks.check_copy(target, facts, desired)
     yield from host_checks.check_latency(facts)
     yield from host_checks.check_leftovers(facts)
+    if is_before_bootstrap(visit) and not desired.adopt:
+        yield from host_checks.check_previous_data(facts)
 
 
 def _check_restrictions(name: str, desired: Desired, visit: HostVisit) -> Iterator[Finding]:
@@ -97,20 +100,7 @@ def _check_without_facts(
     elif host.script_failed:
         yield error("ssh", host.why, REPAIR_HOST)
     else:
-        yield error("ssh", host.why, _how_to_connect(target, host))
-
-
-def _how_to_connect(target: DesiredMember, unreachable: UnreachableHost) -> str:
-    place = f"{target.host.address} port {target.host.port}"
-    if not any(text in unreachable.why for text in NO_ROUTE):
-        return (
-            f"make sure that the user '{target.host.user}' can log in at {place}, "
-            "and is root or can use sudo"
-        )
-    fix = f"make sure that the host runs, and that this machine has a route to {place}"
-    if not target.data_volume:
-        fix += ". If SSH uses another address than etcd, set `ssh_address` or `jump`"
-    return fix
+        yield error("ssh", host.why, advice.login_advice(host.why, target))
 
 
 def is_before_bootstrap(visit: HostVisit) -> bool:

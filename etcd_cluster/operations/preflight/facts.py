@@ -72,6 +72,9 @@ class Facts(Strict):
     rooms: tuple[DiskRoom, ...]
     unsynchronised: bool  # no service synchronises the clock
     has_read_only_hosts: bool = False  # /etc/hosts is mounted like this
+    can_link_etcdctl: bool = True
+    archives: tuple[str, ...] = ()  # directories with the data of previous members
+    timers: tuple[str, ...] = ()  # enabled, with etcd in their names, and not of this program
 
     @property
     def is_running(self) -> bool:
@@ -182,6 +185,9 @@ def parse_facts(printed: str) -> Facts:
         rooms=tuple(map(_parse_room, lines["room"])),
         unsynchronised=lines["synchronised"] == ["no"],
         has_read_only_hosts=bool(lines["read_only_hosts"]),
+        can_link_etcdctl=not lines["no_link"],
+        archives=tuple(lines["archive"]),
+        timers=tuple(lines["timer"]),
     )
 
 

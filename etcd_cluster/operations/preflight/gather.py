@@ -136,7 +136,7 @@ async def _ask_facts(session: Session, seconds: float) -> Facts | UnreachableHos
         return _unreachable_host(error)
     except (ValueError, LookupError) as error:
         why = f"the output of 'preflight' is not valid: {type(error).__name__}"
-        return UnreachableHost(why=why, refuses=True)
+        return UnreachableHost(why=why, refuses=True, script_failed=True)
 
 
 def _host_with_failed_script(error: ScriptError) -> UnreachableHost:

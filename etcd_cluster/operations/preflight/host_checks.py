@@ -80,6 +80,16 @@ def check_hosts_file(facts: Facts) -> Iterator[Finding]:
         )
 
 
+def check_etcdctl_link(facts: Facts) -> Iterator[Finding]:
+    """The link to etcdctl is only a convenience."""
+    if not facts.can_link_etcdctl and not facts.is_running:
+        yield warning(
+            "system",
+            f"{paths.WRAPPER.parent} is read-only or missing, so it gets no link to etcdctl",
+            f"where a message or a page names etcdctl, run {paths.ETCDCTL}",
+        )
+
+
 def check_architecture(facts: Facts, hosts: Mapping[str, Facts]) -> Iterator[Finding]:
     """All hosts get the same release, so they need the same architecture."""
     architecture = facts.architecture
@@ -108,7 +118,8 @@ def check_name_and_address(target: DesiredMember, facts: Facts) -> Iterator[Find
         yield error(
             "address",
             f"{target.address} is not an address of this host ({', '.join(facts.addresses)})",
-            "set `address` to an address of this host: etcd listens on this address",
+            "set `address` to an address of this host: etcd listens on this address. "
+            "If only SSH uses the other one, as behind NAT, write that one into `ssh_address`",
         )
 
 
@@ -239,3 +250,22 @@ def check_leftovers(facts: Facts) -> Iterator[Finding]:
         )
     for leftover in facts.leftovers:
         yield warning("leftovers", leftover, "remove it if it is not needed any more")
+    if facts.timers and not facts.marks:
+        yield warning(
+            "leftovers",
+            f"timers that this program did not install: {', '.join(facts.timers)}",
+            "if they belong to a previous cluster, "
+            f"run 'systemctl disable --now {' '.join(facts.timers)}' on this host",
+        )
+
+
+def check_previous_data(facts: Facts) -> Iterator[Finding]:
+    """A new cluster should not begin unnoticed beside the data of a destroyed one."""
+    if facts.archives:
+        yield warning(
+            "data",
+            "a new cluster begins empty, "
+            f"but the data of a previous one are in {', '.join(facts.archives)}",
+            'if you need them, follow "The wrong stack was destroyed" '
+            f"in {manual_page('troubleshooting')} before clients connect",
+        )

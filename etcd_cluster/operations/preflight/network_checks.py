@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from etcd_cluster.etcd.members import Ports
+from etcd_cluster.operations.preflight.advice import download_advice, reach_advice
 from etcd_cluster.operations.preflight.facts import Facts, HostVisit
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
 from etcd_cluster.operations.preflight.firewall_checks import is_explained
@@ -33,8 +34,7 @@ def check_connections(host: str, desired: Desired, visit: HostVisit) -> Iterator
             yield error(
                 "reach",
                 f"{reach.source} cannot connect to port {reach.port}: {reach.failure}",
-                f"allow connections from {reach.source} to this port, "
-                f"in the firewalls on {', on '.join(places)}, and between them",
+                reach_advice(reach.failure, reach.source, places),
             )
 
 
@@ -70,8 +70,7 @@ def check_download(host: str, visit: HostVisit, url: str) -> Iterator[Finding]:
         yield error(
             "release",
             f"{url} cannot be downloaded: {failure}",
-            "correct release.url, make the URL reachable from this host, "
-            "or set `release.delivery: push` to upload the release",
+            download_advice(failure),
         )
 
 

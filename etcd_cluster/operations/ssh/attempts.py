@@ -72,8 +72,8 @@ class Attempts:
             return error
         if isinstance(error, ConnectionRefusedError):
             return OSError(
-                "Connection refused "
-                f"(sshd does not run, or ufw or fail2ban blocks this machine; {UNBLOCK})"
+                "Connection refused (sshd does not run or has another port, "
+                f"or ufw or fail2ban blocks this machine; {UNBLOCK})"
             )
         if isinstance(error, asyncssh.ConnectionLost | ConnectionResetError):
             return ClosedError(

@@ -4,6 +4,7 @@ import asyncio
 import os
 from collections.abc import AsyncIterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
+from socket import gaierror
 from typing import Any
 
 from etcd_cluster.operations.ssh.algorithms import algorithm_problem, has_other_host_key
@@ -141,6 +142,8 @@ def failure_reason(error: Exception) -> str:
     """Why the connection to a host failed, as a text for users."""
     if isinstance(error, TimeoutError):
         return str(error) or "no answer within the time limit"
+    if isinstance(error, gaierror):  # its numbers are not those of `strerror`
+        return f"its name cannot be resolved ({error.strerror})"
     if isinstance(error, OSError) and error.errno:
         return os.strerror(error.errno)
     if has_other_host_key(error):

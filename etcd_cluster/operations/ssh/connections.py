@@ -25,6 +25,7 @@ from etcd_cluster.operations.ssh.auth import (
 from etcd_cluster.operations.ssh.handover import Route, close_route, keep_route, take_route
 from etcd_cluster.operations.ssh.host_lock import HostLocks
 from etcd_cluster.operations.ssh.library import asyncssh
+from etcd_cluster.operations.ssh.no_shell import NO_SHELL, NO_SUDO, no_shell_reason
 from etcd_cluster.operations.ssh.overflow import Overflow
 from etcd_cluster.operations.ssh.proxy import ProxyProcess
 from etcd_cluster.operations.ssh.script import BEGUN, Script
@@ -43,12 +44,6 @@ ATTEMPT = 5.0  # seconds for one attempt to connect, and the longest time until 
 ATTEMPTS = 4  # at least so many attempts fit into limits.observe
 REFUSED = 30.0  # seconds until a new attempt after a refused login
 ANSWER = 30.0  # seconds for the first line of a session
-NEEDS_PASSWORD = "cannot use sudo without a password"  # noqa: S105
-SET_PASSWORD = "set the secret ssh.sudo_password"  # noqa: S105
-NO_SUDO = (
-    f"{NEEDS_PASSWORD}: allow this in sudoers (NOPASSWD: ALL), {SET_PASSWORD}, or log in as root"
-)
-NO_SHELL = "gets no shell: check the login shell of this user"
 
 # The errors of asyncssh are raised, and reported with the texts of auth.py.
 logging.getLogger("asyncssh").setLevel(logging.CRITICAL)
@@ -205,7 +200,7 @@ class Connections:
         if not begun:
             output = (login_errors.strip() or login_output.strip())[-ERROR_LENGTH:]
             problem = NO_SHELL if access.user == "root" else NO_SUDO
-            reason = f"the user {access.user} {problem} (output: {output or 'none'})"
+            reason = no_shell_reason(access.user, output, problem)
             return UnreachableError(name, reason, refused=True)
         return script_error(name, script.name, code, stderr)
 

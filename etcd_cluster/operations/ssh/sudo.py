@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import IO
 
 from etcd_cluster.operations.ssh.library import asyncssh
+from etcd_cluster.operations.ssh.no_shell import NOT_IN_SUDOERS, no_shell_reason
 from etcd_cluster.operations.state.desired import SshAccess
 from etcd_cluster.operations.state_home import state_home
 
@@ -64,10 +65,7 @@ async def start_root_shell(
             file.truncate(0)
             file.write(mark)
         elif not was_refused:
-            raise SudoError(
-                f"the user {access.user} cannot use sudo: allow all commands in sudoers, "
-                f"or log in as root (output: {printed.strip()[-SHOWN:] or 'none'})"
-            )
+            raise SudoError(no_shell_reason(access.user, printed.strip()[-SHOWN:], NOT_IN_SUDOERS))
         raise SudoError(_refusal_text(access, file.name))
 
 

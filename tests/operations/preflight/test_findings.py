@@ -52,6 +52,9 @@ CASES: dict[str, tuple[dict[str, Any], str, str, str]] = {
     "foreign etcd": ({"foreign": ("7 /usr/bin/etcd",)}, "leftovers", "error", "process 7 /usr/bin/etcd"),
     "masked": ({"masked": True}, "leftovers", "error", "etcd.service is masked"),
     "foreign unit": ({"unit": "/etc/systemd/system/etcd.service"}, "leftovers", "error", "unit of another etcd"),
+    "timer": ({"timers": ("etcd-snapshot.timer",)}, "leftovers", "warning", "etcd-snapshot.timer"),
+    "read-only /usr": ({"can_link_etcdctl": False}, "system", "warning", "no link to etcdctl"),
+    "destroyed": ({"archives": ("/opt/etcd/data/left-1Z",)}, "data", "warning", "are in /opt/etcd/data/left-1Z"),
     "package": ({"leftovers": ("the package etcd-server",)}, "leftovers", "warning", "package etcd-server"),
 }
 
@@ -139,6 +142,10 @@ def test_an_unsynchronised_clock_is_no_finding_on_a_new_machine_or_if_time_serve
     asked = wanted()
     asked = copy_with(asked, preflight=copy_with(asked.preflight, timed=True))
     assert not [one for one in all_findings(asked, seen) if one.level != "ok"]
+
+
+def test_archived_data_and_other_timers_are_no_findings_in_a_cluster_that_exists() -> None:
+    assert not bad(look("archive /opt/etcd/data/left-1Z", "timer etcd-snapshot.timer", "mark identity.json"))
 
 
 def test_data_of_a_member_are_no_finding() -> None:

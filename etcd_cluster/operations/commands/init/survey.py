@@ -32,7 +32,7 @@ from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, UnreachableError
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.auth import REJECTED, UNUSABLE
-from etcd_cluster.operations.ssh.connections import NEEDS_PASSWORD, SET_PASSWORD
+from etcd_cluster.operations.ssh.no_shell import NEEDS_PASSWORD, SET_PASSWORD
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.ssh.sudo import CORRECT_PASSWORD
 from etcd_cluster.operations.state.desired import SshAccess

@@ -3,6 +3,7 @@
 # dot ends each answer. Leaves no files, and writes none at all if the member's etcd runs. Needs
 # ROOT, UNIT, PORTS, ADDRESS, for `facts` PROGRAMS, and for `try_sandboxes` MEMBER_SANDBOX.
 # shellcheck disable=SC2153  # REAL and UNIT are not the variables of sandbox.sh in lower case
+source "$LIBRARY/data.sh"
 source "$LIBRARY/download.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/host_firewall_facts.sh"
@@ -11,6 +12,7 @@ source "$LIBRARY/login.sh"
 source "$LIBRARY/packages.sh"
 source "$LIBRARY/packets.sh"
 source "$LIBRARY/sandbox_trials.sh"
+source "$LIBRARY/units.sh"
 source "$LIBRARY/unpack.sh"
 
 running="" listening=""
@@ -34,6 +36,7 @@ system() {
   report hostname "$(uname -n)"
   report shell "$(login_shell)"
   if is_hosts_read_only; then report read_only_hosts yes; fi
+  [[ -e "$WRAPPER" || -L "$WRAPPER" || -w "${WRAPPER%/*}" ]] || report no_link yes
   report memory "$(sed -n 's/^MemTotal: *\([0-9]*\) kB/\1/p' /proc/meminfo)"
   { ip -o address show 2>/dev/null || true; } | awk '{ sub("/.*", "", $4); print "address", $4 }'
   # The addresses that the firewall of a running member allows.
@@ -110,6 +113,11 @@ leftovers() {
   for place in /var/lib/etcd /var/lib/etcd/default; do
     if [[ -d "$place/member" ]]; then report other_data "$place"; fi
   done
+  # `install` replaces or removes the timers of this program.
+  for place in "${UNIT%/*}"/timers.target.wants/*etcd*.timer; do
+    if [[ -e "$place" ]] && ! is_ours "$place"; then report timer "${place##*/}"; fi
+  done
+  print_archives archive
 }
 
 directory() {

@@ -1,0 +1,76 @@
+"""The advice for errors that have several usual causes. The first matching row counts. Pure."""
+
+import re
+from collections.abc import Sequence
+
+from etcd_cluster.operations.state.desired import DesiredMember
+
+PUSH = "or set `release.delivery: push` to upload the release"
+DOWNLOADS = (  # by the exit code of curl
+    (r"\(5\)|\b407\b", "correct the proxy in the environment of this host"),
+    (r"\(6\)", "correct the name in release.url or the name resolution of this host"),
+    (r"\((7|28)\)", "let this host connect to that server, in routes and firewalls"),
+    (r"\(22\).* 40[13]", "correct the login or the token in release.url"),
+    (r"\(22\).* 404", "correct the path in release.url"),
+    (r"\(60\).*(expired|not yet valid)", "check the clock of this host and that certificate"),
+    (r"\(60\).*subject name", "use a name in release.url that the certificate has"),
+    (r"\((60|77)\)", "make this host trust the certificate authority of that server"),
+    ("", "correct release.url, make the URL reachable from this host"),
+)
+
+
+def download_advice(failure: str) -> str:
+    """What to do about this error of curl."""
+    return f"{_first_match(DOWNLOADS, failure)}, {PUSH}"
+
+
+def reach_advice(failure: str, source: str, places: Sequence[str]) -> str:
+    """What to do if `source` cannot connect to a port. `places` are both hosts."""
+    route = f"give {source} a route to the `address` of this host"
+    allow = (
+        f"allow connections from {source} to this port, "
+        f"in the firewalls on {', on '.join(places)}, and between them"
+    )
+    rows = (
+        ("Network is unreachable", route),
+        # A firewall that rejects packets causes this error too.
+        ("No route to host", f"{allow}. If no firewall is in the way, {route}"),
+        ("", allow),
+    )
+    return _first_match(rows, failure)
+
+
+def login_advice(reason: str, target: DesiredMember) -> str:
+    """What to do if the login to the host of this member fails for this reason."""
+    user = target.host.user
+    place = f"{target.host.address} port {target.host.port}"
+    route = f"make sure that the host runs, and that this machine has a route to {place}"
+    if not target.data_volume:
+        route += ". If SSH uses another address than etcd, set `ssh_address` or `jump`"
+    rows = (
+        ("to the jump host", "repair the login to the jump host: this host was not tried"),
+        ("another SSH host key", f"make sure that the right machine answers at {place}"),
+        ("no (usable )?SSH key|SSH agent", "make the SSH key available on this machine"),
+        ("cannot be resolved", "correct the name, or the name resolution of this machine"),
+        ("Network is unreachable|No route to host", route),
+        ("no answer to SSH", f"allow SSH from this machine in all firewalls, {route}"),
+        ("Connection refused", f"make sure that sshd listens at {place}"),
+        ("closes connections", "read the log of sshd on the host"),
+        (
+            "rejects the SSH user or key",
+            (
+                f"make sure that the user '{user}' exists, has the key in authorized_keys, and is "
+                "allowed in sshd_config (PermitRootLogin, AllowUsers). "
+                "The log of sshd has the reason"
+            ),
+        ),
+        (
+            "",
+            f"make sure that the user '{user}' can log in at {place}, and is root or can use sudo",
+        ),
+    )
+    return _first_match(rows, reason)
+
+
+def _first_match(rows: Sequence[tuple[str, str]], error: str) -> str:
+    return next(advice for pattern, advice in rows if re.search(pattern, error))
