@@ -160,8 +160,15 @@ cause() {
 # Prints the cause and the fix if the last locked_restic could not delete a file; otherwise it
 # fails. restic can end with 0 all the same.
 refused_deletion() {
-  local error
+  local error kind id missing='<([a-z]+)/([0-9a-f]+)>.*does not exist'
+  local -A lists=([lock]=locks [snapshot]=snapshots [data]=packs)
   error=$(sed -nE '/Remove\(</ { s/.*(Remove\(<[^ ]+) [^:]*:/\1:/p; q }' "$BACKUP/restic.log")
+  # Over SFTP, a refusal has the same error as a file that another host has deleted first.
+  if [[ "$error" =~ $missing ]]; then
+    kind=${BASH_REMATCH[1]} id=${BASH_REMATCH[2]}
+    [[ "$(restic 60 --no-lock list "${lists[$kind]:-$kind}" 2>/dev/null)" == *"$id"* ]] || return 1
+    error="Remove(<$kind/$id>): the file is still there"
+  fi
   has_cause "$error" no_delete && explain "" "$error"
 }
 

@@ -98,7 +98,7 @@ def test_status_ends_although_the_store_is_silent(stack: Stack, machines: Machin
 
 def test_a_store_that_forbids_deleting_is_named_until_it_allows_that(stack: Stack, machines: Machines) -> None:
     force_command(machines, "internal-sftp -P remove")
-    back_up(machines)
+    stack.operation("backup", "m1")
     force_command(machines, "internal-sftp")
     assert "the backup store forbids deleting" in status(stack)
     back_up(machines)

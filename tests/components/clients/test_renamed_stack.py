@@ -160,7 +160,9 @@ def test_a_destroy_deletes_the_own_clients_under_every_name() -> None:
     for directory in ("new/admin", "old/apiserver", "other/admin"):
         write_client(f".clients/{directory}")
     write_client(".clients/old/admin", "theirs")
-    assert pre_destroy().stderr == ""
+    done = pre_destroy()
+    assert done.returncode == 0
+    assert "not checked whether" in done.stderr, "this test has no stack"
     assert keys() == [".clients/old/admin", ".clients/other/admin"]
     assert not Path(".clients/new").exists()
 

@@ -164,6 +164,15 @@ def test_a_store_that_forbids_deleting_takes_the_backup_and_is_named(host: Host,
     assert cause_named_in(host.state()["backup"]["reason"]) == KNOWN["no_delete"]
 
 
+@pytest.mark.parametrize("locks", ["", "5f3c1b7a90ff"])
+def test_a_lock_that_sftp_calls_missing_is_a_refusal_only_if_it_stays(host: Host, locks: str) -> None:
+    error = "Remove(<lock/5f3c1b7a90>) failed: Remove /b/locks/5f3c1b7a90ff: file does not exist"
+    answers = f"case $* in 'cat config') echo '{error}' ;; *'list locks') echo {locks} ;; esac"
+    host.program(host.root / "backup/restic", f"#!/bin/bash\n{answers}\n")
+    done = host.run("check")
+    assert (done.returncode, "forbids deleting" in done.stderr) == (0, bool(locks))
+
+
 def test_a_new_repository_in_a_bucket_gets_a_warning_about_lifecycle_rules(host: Host) -> None:
     host.settings(FIRST="yes")
     assert "lifecycle" not in host.run("check").stderr

@@ -178,7 +178,7 @@ CAUSES = (
     ),
     StoreCause(
         "no_delete",
-        r"Remove\(<.*([Dd]enied|not permitted|Forbidden|WORM)",
+        r"Remove\(<.*([Dd]enied|not permitted|Forbidden|WORM|still there)",
         "the backup store forbids deleting, so old backups and locks pile up",
         (
             _by_hand(
