@@ -18,7 +18,7 @@ FILES = [
     path
     for pattern in ("shell/*.sh", "*/scripts/*.sh", "*/*/scripts/**/*.sh", "etcd/*.sh", "etcd/*/*")
     for path in library.FOLDER.parent.glob(pattern)
-    if path.parent.name != "config_keys" and re.match(rb"#!.*sh|# shellcheck", path.read_bytes())
+    if path.is_file() and path.parent.name != "config_keys" and re.match(rb"#!.*sh|# shellcheck", path.read_bytes())
 ]
 TOKEN = re.compile(r"\\.|\$\(|.", re.DOTALL)
 NO_COMMANDS = re.compile(r"\[\[ .*? \]\]|=\([^()]*\)|^ *[^()\n]+\)$|\$\{[^{}]*\}", re.MULTILINE)
