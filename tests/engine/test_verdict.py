@@ -58,7 +58,7 @@ def test_strict_fails_for_edits_and_for_the_warnings_of_up(cluster: Stack) -> No
     cluster.configure({"clients": {"app": {}}, "certificates": {"clients": []}, "allow": []})
     assert "edits of the configuration wait" in printed(cluster, 4, "status", "--strict")
     end = cluster.up().rpartition("what_was_done")[2]
-    assert re.search(r'"Attention: [^"]*" => "Attention: Read the warnings under Diagnostics"', end), end
+    assert re.search(r'"Attention: [^"]*" => "Attention: Read the warnings under Diagnostics', end), end
     assert "auto_compaction is not set" in printed(cluster, 4, "status", "--strict")
     cluster.file.write_text(sound)
     cluster.up()

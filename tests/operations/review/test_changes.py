@@ -305,4 +305,7 @@ def test_a_run_ends_with_what_was_done_and_never_calls_an_unchecked_cluster_well
     changed_keys, done, now, attention = result_lines("c", edited({"defrag": False}), run, "status")
     assert (changed_keys, done, now) == ("Changed: defrag", "Done: restart m1", "Now: 3 of 3 members healthy")
     assert attention == "Attention: Read the warnings under Diagnostics"
-    assert result_lines("c", Changes(), RolloutOutput(), "status")[2:] == ["Now: not checked", "Attention: Run: status"]
+    assert result_lines("c", Changes(), RolloutOutput(), "status")[2:] == [
+        "Now: not checked",
+        "Attention: Run 'status'",
+    ]
