@@ -8,6 +8,7 @@ from tests.operations.walk.histories import cluster
 from tests.operations.walk.hosts import Connections
 
 REASON = "out-of-order"
+ONLY_WARNINGS = {"open_store"}  # a store that is lost is only a warning too
 
 
 @pytest.mark.slow
@@ -31,7 +32,8 @@ def test_status_reports_each_probe_that_fails(is_lost: bool, monkeypatch: pytest
     assert {script for script, *_ in probes} >= {"observe", "inspect", "try_links", "rejected", "accounts"}
     unreported = []
     for broken in sorted(probes):
-        status = command(world, "status")
+        strict = ["--strict"] if broken[0] in ONLY_WARNINGS else []
+        status = command(world, "status", *strict)
         if status.code != 4 or REASON not in status.words:
             unreported.append(broken)
     assert unreported == []

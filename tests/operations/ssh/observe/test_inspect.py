@@ -84,6 +84,11 @@ def test_every_probe_has_its_words() -> None:
     assert SUBJECTS.keys() == set(get_args(Probe))
 
 
+def test_the_journal_is_printed_from_old_to_new(sound: Place) -> None:
+    write_program(sound, "journalctl", "printf '%s m1 etcd: 1 became leader at term 2\\n' 2.0 1.0")
+    assert parse_inspection(sound.run("inspect", **VALUES).stdout).past.elections == (1.0, 2.0)
+
+
 def test_a_journal_that_is_longer_than_the_limit_is_no_failure(sound: Place) -> None:
     write_program(sound, "journalctl", "yes 1.0 m1 etcd: 1 elected leader 2")
     assert counts_as_well(sound, "inspect")

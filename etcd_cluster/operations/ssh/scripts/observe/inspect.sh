@@ -65,7 +65,8 @@ print_past() { # for observe/past.py
     echo "unchecked journal the journal is empty, because journald has Storage=none"
   fi
   { (read_journal) 2>/dev/null || true; } | head -n 10000 |
-    { grep -E "^unchecked |$of_systemd|$of_etcd|$of_raft" || (($? == 1)); } | tac | tail -n 500 |
+    { grep -E "^unchecked |$of_systemd|$of_etcd|$of_raft" || (($? == 1)); } |
+    awk 'NR <= 500 { lines[++count] = $0 } END { while (count) print lines[count--] }' | # tac needs room in /tmp
     sed -E 's/,"stacktrace":".*/}/; /^unchecked /!s/^/past /'
 }
 
