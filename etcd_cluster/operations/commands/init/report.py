@@ -138,6 +138,7 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
     yield "etcd", f"{release['version']}, {_source_text(release, config)}"
     if backup := config.get("backup"):
         yield "backups", f"in {backup['store']}"
+        yield "", "no rule of this store may delete old files: that destroys all backups"
         yield "restic", _source_text(backup["restic"], config)
     else:
         yield "backups", f"none; {manual_page('backup')} shows how to add them"
