@@ -14,6 +14,11 @@ FOR_CLIENT_HOSTS = {
     "switch_to",
     "update_kubeadm_config",
 }
+# There, Go's HTTP server owns the connections, and gRPC gets only the requests (embed/serve.go).
+IGNORED_BY_ETCD: dict[Place, str] = {
+    ("settings", "extra", f"grpc-keepalive-{name}"): "etcd ignores it on a port with TLS and HTTP"
+    for name in ("interval", "min-time", "timeout")
+}
 
 
 def unused_notes(changes: Changes) -> list[str]:
@@ -36,7 +41,7 @@ def _reasons(changes: Changes) -> dict[Place, str]:
     kinds = {changes.text("members", name, "kind") for name in members}
     hypervisors = {changes.text("members", name, "hypervisor") for name in members}
     with_hosts = {place[1] for place in changes.values if place[2:3] == ("hosts",)}
-    reasons: dict[Place, str] = {}
+    reasons = dict(IGNORED_BY_ETCD)
     for name in set(changes.names("hypervisors")) - hypervisors:
         reasons["hypervisors", name] = "no member runs there"
     for name in set(changes.names("clients")) - with_hosts:

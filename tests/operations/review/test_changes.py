@@ -309,3 +309,11 @@ def test_a_run_ends_with_what_was_done_and_never_calls_an_unchecked_cluster_well
         "Now: not checked",
         "Attention: Run 'status'",
     ]
+
+
+def test_a_keepalive_is_named_as_without_effect_and_another_option_is_not() -> None:
+    shown = review(edited({"settings": {"extra": {"grpc-keepalive-interval": "30s", "max-learners": 2}}}))
+    [remark] = shown.remarks
+    assert remark.startswith("No effect, because etcd ignores it")
+    assert "keepalive" in remark
+    assert "learners" not in remark
