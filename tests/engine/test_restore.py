@@ -239,7 +239,7 @@ def continue_with_the_member_that_is_left(stack: Stack, machines: Machines, tmp_
         writing.write_more()
         lab("machines", "kill", "m2", "m3", "--set", machines.name)
         writing.writer.wait(SECONDS)
-    texts = [stack.attempt_operation("status").stdout, stack.pulumi("preview"), stack.up()]
+    texts = [stack.attempt_operation("status").stdout, stack.pulumi("preview"), stack.failed_up()]
     [command] = {found for text in texts for found in RESTORE_COMMAND.findall(text)}
     assert all(command in text for text in texts)
     check_loss(run_printed(stack, command).stderr, machines, writing)
