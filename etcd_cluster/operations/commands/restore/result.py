@@ -32,7 +32,7 @@ class RestoreResult:
     kept: tuple[str, ...] = ()
     unconfigured: tuple[str, ...] = ()  # members that have left the configuration
     has_vms: bool = False
-    has_kubernetes: bool = False  # it may be a client
+    has_kubernetes: bool = True  # it may be a client
     clients: ClientsAfterRestore = field(default_factory=ClientsAfterRestore)
 
     def __str__(self) -> str:

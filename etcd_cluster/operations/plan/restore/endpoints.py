@@ -1,4 +1,4 @@
-"""The reminder that API servers lack the members that have joined since `restore --lost`. Pure."""
+"""The reminder that clients lack the members that have joined since `restore --lost`. Pure."""
 
 from collections.abc import Iterable
 
@@ -23,9 +23,11 @@ def endpoint_reminders(done: Iterable[Step], seen: Observation, desired: Desired
     if not has_returned and not has_other_name:
         return []
     urls = ",".join(member.endpoint for member in desired.voters)
+    need = f"every API server has this option:\n  --etcd-servers={urls}"
+    if desired.declared or desired.gateway_users:  # it may have no API server at all
+        need = f"every client without `hosts` has these endpoints:\n  {urls}"
     reminder = (
         f"{desired.cluster} has grown again after the restore without {comma_list(lost)}. "
-        "API servers use only the members that they know. "
-        f"Make sure that every API server has this option:\n  --etcd-servers={urls}"
+        f"Clients use only the members that they know. Make sure that {need}"
     )
     return [reminder]

@@ -15,7 +15,7 @@ from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.restore.participants import participants
 from etcd_cluster.operations.plan.steps import RecordNewMember, Refusal
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.desired import Desired, DesiredUser
 from etcd_cluster.operations.state.faults import Fault
 from etcd_cluster.operations.state.fixes import AGAIN, UP, Again, Command, CopyFile, FreeSpace, Mount, Pulumi, way
 from etcd_cluster.operations.state.observed import Observation, Unit, Unreachable
@@ -138,6 +138,13 @@ def test_the_run_that_adds_the_last_missing_member_prints_all_addresses(lost: st
     assert reminder.endswith(f"--etcd-servers={','.join(member.client_url for member in desired.voters)}")
     assert not endpoint_reminders(joined(), seen, desired)
     assert not endpoint_reminders(joined("m3"), changed(seen, "m1", entries=(seen.entries or ())[1:]), desired)
+
+
+def test_a_cluster_for_other_clients_is_not_reminded_of_api_servers() -> None:
+    seen, desired = restored_without("m3")
+    desired = copy_with(desired, users=(DesiredUser(name="patroni", gateway=True),))
+    [reminder] = endpoint_reminders(joined("m3"), seen, desired)
+    assert "every client without `hosts` has these endpoints" in reminder
 
 
 def test_other_members_join_without_the_reminder() -> None:
