@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.members import Ports
 from etcd_cluster.operations.preflight.advice import download_advice, reach_advice
 from etcd_cluster.operations.preflight.facts import Facts, HostVisit
@@ -69,7 +70,7 @@ def check_download(host: str, visit: HostVisit, url: str) -> Iterator[Finding]:
     if failure := visit.failed_downloads.get(host):
         yield error(
             "release",
-            f"{url} cannot be downloaded: {failure}",
+            f"{hide_url_secrets(url)} cannot be downloaded: {failure}",
             download_advice(failure),
         )
 
