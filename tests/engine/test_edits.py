@@ -9,16 +9,25 @@ from typing import Any
 import pytest
 import yaml
 
+from etcd_cluster.components.artifacts.artifacts import file_sha256
+from etcd_cluster.config.lengths import MOST_CLIENTS
 from tests import mirror
 from tests.config.fixtures import changed
 from tests.engine.conftest import VERSION, Machines, lab
 from tests.engine.members import processes
+from tests.engine.sftp_store import CREATE_USER
 from tests.engine.stack import PROJECT, Stack
 
 pytestmark = pytest.mark.soak
 
 MEMBERS = ("m1", "m2", "m3")
 FILL = "for n in $(seq 30); do head -c 1000000 /dev/zero | tr '\\0' x | etcdctl put filling-$n; done"
+# The lab has pinned the first key, so that one stays too.
+NEW_HOST_KEY = """
+key=/etc/ssh/ssh_host_ecdsa_key
+printf 'HostKey %s\\n' /etc/ssh/ssh_host_ed25519_key $key >/etc/ssh/sshd_config.d/keys.conf
+ssh-keygen -q -t ecdsa -N '' -f $key && systemctl reload ssh && cut -d' ' -f1,2 $key.pub
+"""
 SUITE = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
 SETTINGS = {  # the new value, and what etcd.yml has then
     "snapshot_count": (5000, "snapshot-count: 5000"),
@@ -102,22 +111,36 @@ def test_a_change_that_waits_for_staging_is_a_refusal(cluster: Stack, tmp_path: 
     assert ("settings.log_level" in refused["refusal"], "max_wals" in refused["refusal"]) == (True, False)
 
 
+def test_a_preview_answers_with_the_most_clients_and_refuses_more(cluster: Stack) -> None:
+    written = cluster.file.read_text()
+    edit(cluster, clients={f"app{number}": {} for number in range(MOST_CLIENTS + 1)})
+    refused = cluster.run("preview")
+    cluster.file.write_text(written)
+    assert f"write at most {MOST_CLIENTS}" in refused.text
+    clients = {f"app{number}": {} for number in range(MOST_CLIENTS)}
+    assert len(review(cluster, 0, clients=clients)["changes"]) == MOST_CLIENTS
+
+
 def test_many_keys_change_without_a_restart(cluster: Stack, machines: Machines) -> None:
     lab("restic")
-    for name in MEMBERS:
-        machines.run(name, "mkdir -p /srv/store /srv/metrics; mount -t tmpfs store /srv/store")
+    machines.run("m2", "mkdir /srv/metrics")
+    machines.run("m3", CREATE_USER)
+    host = machines.machines[2]
+    store = {"store": f"sftp:keeper@{host['address']}:/home/keeper/etcd", "host_key": host["host_key"]}
+    cluster.secret("backup.credentials", machines.run("m3", "cat /root/keeper"))
     before = processes(machines, *MEMBERS)
     edit(
         cluster,
-        backup={"store": "/srv/store/etcd", "restic": {"archive": ".cache/restic/restic.deb"}},
+        backup=store | {"restic": {"archive": ".cache/restic/restic.deb"}},
         clients={"app": {"hosts": {"m1": {}}, "directory": "/etc/app"}},
     )
     cluster.up()
-    new_key = machines.run("m2", "cut -d' ' -f1,2 /etc/ssh/ssh_host_ecdsa_key.pub").strip()
+    new_key = machines.run("m2", NEW_HOST_KEY).strip()
+    restic = PROJECT / ".cache/restic/restic"
     keep = {"last": 4, "within": "2d", "hourly": 5, "daily": 6, "weekly": 7}
     edit(
         cluster,
-        backup={"restic": {"archive": ".cache/restic/restic"}, "keep": keep},
+        backup={"restic": {"archive": str(restic), "sha256": file_sha256(restic)}, "keep": keep},
         clients={"app": {"directory": "/etc/moved", "owner": "nobody", "reload": "touch /run/seen", "timeout": "2m"}},
         members={"m2": {"host_key": new_key, "former_host_key": machines.machines[1]["host_key"]}},
         certificates={"leaf": {"renew": "30d"}, "authority": {"renew": "100d"}},

@@ -196,3 +196,15 @@ def test_production_checks_as_much_of_staging_as_it_can_read(project: Project, m
 def test_a_stack_that_does_not_exist_cannot_be_followed(project: Project) -> None:
     refused = refused_preview(project, "nosuch", 9)
     assert "the stack nosuch does not exist; correct promotion.from, or create the stack" in refused
+
+
+@pytest.mark.soak
+def test_a_promoted_quota_below_the_data_is_refused(project: Project, machines: Machines) -> None:
+    fill = "for n in $(seq 30); do head -c 1000000 /dev/zero | tr '\\0' x | etcdctl put filling-$n; done"
+    machines.run(machines.machines[1]["name"], fill)
+    project.succeed(f"{SET} staging etcd-cluster:settings.quota 16MiB && {UP} staging")
+    project.succeed("pulumi config rm --stack production etcd-cluster:promotion")
+    promoted = project.succeed("etcd-cluster promote --from staging --to production")
+    assert "this lowers settings.quota from 4GiB to 16MiB" in promoted
+    refused = project.run("etcd-cluster preview --stack production")
+    assert (refused.code, "but settings.quota is 16 MiB" in refused.text) == (3, True), refused.text

@@ -175,6 +175,19 @@ def test_the_printed_way_back_from_a_failed_first_run_leaves_nothing(user: Works
     assert user.hypervisor.belongings() == []
 
 
+@pytest.mark.soak
+def test_a_member_with_volumes_gets_no_other_hypervisor(user: Workstation, remote: LabHypervisor) -> None:
+    fail_to_start_a_vm(user, protect_data=False)
+    before = user.hypervisor.belongings()
+    with user.edited() as config:
+        config["hypervisors"]["far"] = config["hypervisors"]["local"] | {"uri": remote.uri}
+        config["members"]["m1"]["hypervisor"] = "far"
+    assert "its data volume stays on local" in user.fail(UP)
+    assert "**Refused**" in user.fail("etcd-cluster preview --markdown --stack production")
+    assert (user.hypervisor.belongings(), remote.belongings()) == (before, [])
+    user.succeed(DESTROY)
+
+
 def break_the_upload_of_the_seed(user: Workstation) -> Path:
     """Leaves what a full pool does. With a real one, the provider sometimes hangs."""
     user.succeed("pulumi stack export --file state.json")
