@@ -82,24 +82,24 @@ def notes_after_restore(snapshot: SnapshotClients, desired: Desired) -> Iterator
             f"The locks and leaders in {', '.join(snapshot.locks)} are deleted. "
             "Their clients write them again when they start."
         )
+    if may_have_patroni(snapshot, desired):
+        yield "\n".join(start_lines(snapshot.patroni, is_restored=True))
     if names := _password_clients(snapshot, desired):
         yield (
             f"These clients must log in again: {', '.join(names)}. "
             f"Restart each one that has run during the restore: {OLD_LOGIN}."
         )
-    if may_have_patroni(snapshot, desired):
-        yield "\n".join(start_lines(snapshot.patroni, is_restored=True))
 
 
 def notes_after_abort(snapshot: SnapshotClients, desired: Desired) -> Iterator[str]:
     """The same after `restore --abort`. The raft index is back, so etcd rejects old tokens."""
+    if may_have_patroni(snapshot, desired):
+        yield "\n".join(start_lines(snapshot.patroni, is_restored=False))
     if names := _password_clients(snapshot, desired):
         yield (
             f"These clients must log in again, because the members restarted: {', '.join(names)}. "
             "Restart each one that keeps reporting 'invalid auth token'."
         )
-    if may_have_patroni(snapshot, desired):
-        yield "\n".join(start_lines(snapshot.patroni, is_restored=False))
 
 
 def _plain_clients(desired: Desired) -> set[str]:

@@ -64,6 +64,14 @@ def refuse_running_patroni(signs: PatroniSigns, *, is_serving: bool) -> Refusal 
 
 def start_lines(scopes: Sequence[str], *, is_restored: bool) -> Iterator[str]:
     """How a person starts Patroni after a restore, or after `restore --abort`."""
+    if is_restored and scopes:
+        yield (
+            "Patroni gets the settings of the snapshot. "
+            "To keep later changes of 'patronictl edit-config', run this "
+            "on the host of a member before you start Patroni:"
+        )
+        for scope in scopes:
+            yield f"  etcdctl del {shlex.quote(f'{scope}config')}"
     yield (
         "Patroni: start it in this order, because the first host becomes the primary. "
         "Until then, do not run 'pulumi up', which can start it."
@@ -82,11 +90,3 @@ def start_lines(scopes: Sequence[str], *, is_restored: bool) -> Iterator[str]:
         "Run 'systemctl restart patroni' on the other hosts.",
     ]
     yield from (f"  {number}. {step}" for number, step in enumerate(steps, 1))
-    if is_restored and scopes:
-        yield (
-            "Patroni then gets the settings of the snapshot. "
-            "To keep later changes of 'patronictl edit-config', run this "
-            "on the host of a member before step 2:"
-        )
-        for scope in scopes:
-            yield f"  etcdctl del {shlex.quote(f'{scope}config')}"
