@@ -32,7 +32,8 @@ REPLACED = {
 }
 DEFINITION = re.compile(r"^(\w+)\(\) [{(]", re.MULTILINE)
 CALL = re.compile(
-    r"(?:^ *|[$<]\(|[|&;!{] |\b(?:if|elif|until|while|then|else|do) |trap '?)(?=(\w+)(?:[ ;)]|$))", re.MULTILINE
+    r"(?:^ *|[$<]\(|[|&;!{] |\b(?:if|elif|until|while|then|else|do|attempt \w+) |trap '?)(?=(\w+)(?:[ ;)]|$))",
+    re.MULTILINE,
 )
 FILE_BESIDE = re.compile(r'^source "(?:\$\(dirname "\$0"\)|\$HERE|\$\{0%/\*\})/(lib|history|upkeep)"$', re.MULTILINE)
 
