@@ -25,7 +25,7 @@ from etcd_cluster.config.types import (
     ServerName,
     Text,
 )
-from etcd_cluster.etcd.effects import Caution, Effect
+from etcd_cluster.etcd.effects import Caution, Effect, RefusedIf
 from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.settings import Settings
 
@@ -44,7 +44,10 @@ class PortsConfig(Strict):
         default=2380, description="The port for other members, with TLS."
     )
     metrics: Annotated[
-        Port, Effect.RESTART, Caution("Prometheus and health checks need the new ports.metrics")
+        Port,
+        Effect.RESTART,
+        RefusedIf("another program has the port"),
+        Caution("Prometheus and health checks need the new ports.metrics"),
     ] = Field(default=2381, description="The port for metrics and health checks, without TLS.")
 
 

@@ -15,6 +15,7 @@ from tests import mirror
 from tests.config.fixtures import changed
 from tests.engine.conftest import VERSION, Machines, lab
 from tests.engine.members import processes
+from tests.engine.s3_store import start_s3
 from tests.engine.sftp_store import CREATE_USER
 from tests.engine.stack import PROJECT, Stack
 
@@ -27,6 +28,16 @@ NEW_HOST_KEY = """
 key=/etc/ssh/ssh_host_ecdsa_key
 printf 'HostKey %s\\n' /etc/ssh/ssh_host_ed25519_key $key >/etc/ssh/sshd_config.d/keys.conf
 ssh-keygen -q -t ecdsa -N '' -f $key && systemctl reload ssh && cut -d' ' -f1,2 $key.pub
+"""
+START_PROXY = r"""
+cat >/root/proxy <<'END'
+while read -r line && ((${#line} > 1)); do echo "$line" >>/root/proxied; done
+exec 3<>/dev/tcp/127.0.0.1/9000
+printf 'HTTP/1.1 200 OK\r\n\r\n'
+cat <&3 &
+cat >&3
+END
+systemd-run --quiet systemd-socket-activate --listen 3128 --accept --inetd bash /root/proxy
 """
 SUITE = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
 SETTINGS = {  # the new value, and what etcd.yml has then
@@ -94,6 +105,13 @@ def test_other_ports_are_refused_also_without_a_preview(cluster: Stack) -> None:
     cluster.pulumi("preview", "--expect-no-changes")
 
 
+def test_a_port_for_metrics_that_another_program_has_is_refused(cluster: Stack, machines: Machines) -> None:
+    for address in ("9100", "127.0.0.9:9101"):
+        machines.run("m2", f"systemd-run --socket-property=ListenStream={address} true")
+    assert "this port is used by systemd on m2." in review(cluster, 3, ports={"metrics": 9100})["refusal"]
+    assert "restart m2 (because of ports.metrics)" in review(cluster, 0, ports={"metrics": 9101})["plan"]
+
+
 def test_fewer_members_a_rebuild_and_a_downgrade_have_cautions(cluster: Stack) -> None:
     lab("release", "3.5.37")
     older = {"version": "3.5.37", "directory": ".cache/release/3.5.37", "downgrade": "3.5"}
@@ -154,6 +172,23 @@ def test_many_keys_change_without_a_restart(cluster: Stack, machines: Machines) 
     machines.run("m2", "grep 'KEEP_WEEKLY=.*7' /opt/etcd/backup/settings")
     machines.run("m2", "systemctl start etcd-metrics && ls /srv/metrics/*.prom")
     assert "dddd:3e7:" in machines.run("m3", "nft list ruleset")
+
+
+def test_backups_follow_a_new_region_and_a_new_proxy(cluster: Stack, machines: Machines) -> None:
+    lab("restic")
+    address = machines.machines[2]["address"]
+    store = start_s3(machines, "m3", address) | {"restic": {"archive": ".cache/restic/restic.deb"}}
+    cluster.configure({"backup": store})
+    cluster.secret("backup.credentials", "key:secret")
+    cluster.up()
+    machines.run("m3", START_PROXY)
+    edit(cluster, backup={"region": "eu-central-1", "bucket_lookup": "path", "proxy": f"http://{address}:3128"})
+    cluster.up()
+    machines.run("m3", "rm /root/proxied")
+    cluster.operation("backup")
+    assert f"CONNECT {address}:9000" in machines.run("m3", "cat /root/proxied")
+    machines.run("m1", "grep eu-central-1 /opt/etcd/backup/options && grep =path /opt/etcd/backup/options")
+    edit(cluster, backup=None)
 
 
 def test_many_keys_change_with_one_restart(cluster: Stack, machines: Machines, tmp_path: Path) -> None:

@@ -5,7 +5,6 @@ import shutil
 import subprocess
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -23,16 +22,12 @@ from tests.engine.restores import (
     restore,
     run_printed,
 )
+from tests.engine.s3_store import start_s3
 from tests.engine.stack import PROJECT, Stack, kill_tree
 
 STORE = "m4"
 RESTIC = {"archive": ".cache/restic/restic.deb"}
 COPY_DATA = "systemctl kill -s STOP etcd; cp -a /opt/etcd/data/member /root/older; systemctl kill -s CONT etcd"
-SERVE = """
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=store \
-  -addext subjectAltName=IP:{address} -keyout /root/store.key -out /root/store.crt 2>&1
-systemd-run --quiet /srv/shared/s3 :9000 backups /root/store.crt /root/store.key
-"""
 # A restored cluster has no backup yet, so a timer would make one at any moment, and `latest` would be another backup.
 NO_TIMER = """
 mkdir -p /run/systemd/system/etcd-backup.service.d
@@ -183,10 +178,7 @@ def test_a_cluster_that_lost_all_data_is_restored_from_an_s3_server(
     stack: Stack, machines: Machines, tmp_path: Path
 ) -> None:
     address = machines.machines[-1]["address"]
-    shutil.copy(lab("s3/build").strip(), PROJECT / ".lab/machines" / machines.name / "shared/s3")
-    machines.run(STORE, SERVE.format(address=address))
-    store: dict[str, Any] = {"store": f"s3:https://{address}:9000/backups", "restic": RESTIC}
-    stack.configure({"backup": store | {"ca": machines.run(STORE, "cat /root/store.crt")}})
+    stack.configure({"backup": start_s3(machines, STORE, address) | {"restic": RESTIC}})
     stack.secret("backup.credentials", "key:secret")
     stack.up()
     lose_and_restore_everything(stack, machines, tmp_path)

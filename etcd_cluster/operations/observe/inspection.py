@@ -25,6 +25,7 @@ async def inspect_hosts(
     """The hosts of these members, by their names."""
     values = {
         "PORTS": f"{desired.client_port} {desired.peer_port}",
+        "METRICS_PORT": str(desired.metrics_port),
         "WHOLE": "yes" if whole else "",
     }
 
@@ -57,6 +58,7 @@ def parse_inspection(printed: str) -> Inspection:
         unreadable=tuple(values["unreadable"]),
         passing_mount="".join(values["passing_mount"]),
         passing_ports=tuple(map(int, values["passing_port"])),
+        metrics_holder="".join(values["metrics_holder"]),
         past=parse_past(values["past"], int("".join(values["restarts"]) or 0)),
         failed_probes=_parse_failures(values["unchecked"]),
     )

@@ -21,6 +21,7 @@ Probe = Literal[
     "mounts",
     "firewalld",
     "journal",
+    "metrics_port",
 ]
 
 
@@ -59,6 +60,7 @@ class Inspection(Record):
     unreadable: tuple[str, ...] = ()  # files of the next start that the user etcd cannot open
     passing_mount: str = ""  # it has the data, and the next boot does not mount it
     passing_ports: tuple[int, ...] = ()  # firewalld opens them only until the next boot
+    metrics_holder: str = ""  # the program on the port to which the metrics have to move
     past: RecentPast = RecentPast()
     problem: str = ""  # why all of this is not known
     failed_probes: Mapping[Probe, str] = Field(default={})  # why a part is not known

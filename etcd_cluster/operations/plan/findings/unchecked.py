@@ -9,6 +9,7 @@ from etcd_cluster.operations.state.inspection import Probe
 from etcd_cluster.operations.state.observed import Observation
 
 SUBJECTS: dict[Probe, str] = {
+    "metrics_port": "other programs on the new ports.metrics",
     "links": "the links to other members",
     "client_ports": "the client ports of other members",
     "rejections": "rejected clients in 'journalctl -u etcd'",

@@ -14,6 +14,7 @@ from etcd_cluster.operations.plan.client_hosts.warnings import client_warnings
 from etcd_cluster.operations.plan.members.departures import refuse_departed
 from etcd_cluster.operations.plan.planner import plan, refuse_foreign
 from etcd_cluster.operations.plan.preview.blocked import refuse_replacements
+from etcd_cluster.operations.plan.preview.metrics_port import refuse_taken_port
 from etcd_cluster.operations.plan.preview.plan_lines import with_first_files
 from etcd_cluster.operations.plan.preview.summary import (
     describe_cluster,
@@ -98,6 +99,7 @@ def preview(
     planned = (
         refuse_foreign(seen, desired)
         or refuse_replacements(seen, desired, recreated, joining)
+        or refuse_taken_port(seen, desired)
         or _plan_with_clients(seen, desired, recreated, joining)
     )
     if isinstance(planned, Refusal):

@@ -2,6 +2,7 @@
 
 import re
 import shutil
+import socket
 import subprocess
 from typing import get_args
 
@@ -112,3 +113,16 @@ def test_a_port_is_named_if_firewalld_opens_it_only_until_the_next_boot(
     zones = f"echo public; if [[ $1 == --permanent ]]; then echo '  {lasting}'; else echo '  {now}'; fi"
     write_program(sound, "firewall-cmd", zones)
     assert parse_inspection(sound.run("inspect", **VALUES).stdout).passing_ports == passing
+
+
+@pytest.mark.needs("ss")
+@pytest.mark.parametrize(("address", "is_taken"), [("127.0.0.1", True), ("127.0.0.9", False)])
+def test_a_new_port_for_metrics_is_taken_only_where_etcd_listens(sound: Place, address: str, is_taken: bool) -> None:
+    with socket.create_server((address, 0)) as server:
+        printed = sound.run("inspect", METRICS_PORT=str(server.getsockname()[1]), **VALUES).stdout
+    assert bool(parse_inspection(printed).metrics_holder) == is_taken
+
+
+def test_a_new_port_for_metrics_is_not_checked_without_ss(sound: Place) -> None:
+    write_program(sound, "ss", "false")
+    assert "metrics_port" in parse_inspection(sound.run("inspect", METRICS_PORT="9100", **VALUES).stdout).failed_probes

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Prints facts that no health check needs, one word and its value on each line. Changes nothing;
 # needs ROOT, UNIT, HELD, ENDPOINT and PORTS. With WHOLE, it reads every byte of the release.
+# With METRICS_PORT, it looks whether the member could move its metrics there.
 # A part that cannot look prints "unchecked PROBE REASON". state/inspection.py lists the probes.
 source "$LIBRARY/as_root.sh"
 source "$LIBRARY/links.sh"
@@ -75,6 +76,16 @@ print_authentication() { # the name in the server certificate is no user
   if is_denied 2; then echo "authentication denied"; else echo "authentication on"; fi
 }
 
+print_metrics_holder() {
+  local sockets
+  [[ -n "${METRICS_PORT:-}" ]] || return 0
+  ! grep -qs "^listen-metrics-urls: .*:${METRICS_PORT}[,\"]" "$file_set/settings/etcd.yml" || return 0
+  sockets=$(ss -Hltnp "sport = :$METRICS_PORT") || echo "unchecked metrics_port 'ss' fails"
+  awk -F'"' '/ (127.0.0.1|0.0.0.0|\*):[0-9]/ && $2 != "etcd" {
+    print "metrics_holder", ($2 ? $2 : "another program"); exit
+  }' <<<"$sockets"
+}
+
 print_lock
 [[ -d "$ROOT/current" ]] || exit 0
 file_set=$(readlink -f "$ROOT/current")
@@ -88,5 +99,6 @@ print_changed_files
 print_unreadable_files
 print_passing_mount
 print_passing_ports
+print_metrics_holder
 print_past
 if [[ "$unit" == *ActiveState=active* ]]; then print_authentication; fi
