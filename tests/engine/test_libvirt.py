@@ -188,6 +188,35 @@ def test_a_member_with_volumes_gets_no_other_hypervisor(user: Workstation, remot
     user.succeed(DESTROY)
 
 
+@pytest.mark.soak
+def test_a_vm_moves_to_another_network_with_its_data_volume_and_to_another_pool_without(user: Workstation) -> None:
+    local = user.hypervisor
+    fail_to_start_a_vm(user, protect_data=False)
+    local.run("mkdir /run/other")
+    local.virsh("net-start default", "pool-create-as other dir --target /run/other")
+    assert "-m1-vm is running" in user.fail(UP)
+    [data] = local.folder.glob("libvirt/lib/images/*-data*")
+    kept = data.with_name("kept")  # so a new volume cannot get the same inode
+    kept.hardlink_to(data)
+    written, vms = user.config()["hypervisors"]["local"], local.virsh("list --uuid")
+
+    def up_with(**keys: str | None) -> str:
+        with user.edited() as config:
+            config["hypervisors"]["local"] = {key: value for key, value in (written | keys).items() if value}
+            config["limits"]["step"] = "1s"
+        return user.fail(UP)
+
+    assert "it has no KVM" in up_with(accelerator="kvm")
+    assert local.virsh("list --uuid") == vms
+    assert "-m1-vm is running" in up_with(network=None, bridge="br0", subnet="192.168.122.0/25")
+    assert " br0 " in local.virsh(f"domiflist {local.virsh('list --name').strip()}")
+    assert (data.samefile(kept), local.reservations()) == (True, [])
+    kept.unlink()
+    assert "-m1-vm is running" in up_with(pool="other")  # refused only after the bootstrap
+    assert (data.exists(), data.name in local.virsh("vol-list other")) == (False, True)
+    user.succeed(DESTROY)
+
+
 def break_the_upload_of_the_seed(user: Workstation) -> Path:
     """Leaves what a full pool does. With a real one, the provider sometimes hangs."""
     user.succeed("pulumi stack export --file state.json")
