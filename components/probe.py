@@ -18,11 +18,9 @@ from etcd_cluster.operations.observe.findings import with_inspections
 from etcd_cluster.operations.plan.findings.findings import findings
 from etcd_cluster.operations.plan.findings.verdict import judge_cluster
 from etcd_cluster.operations.plan.planner import plan, refuse_hosts
+from etcd_cluster.operations.plan.preview.plan_text import NO_STEPS, NOTHING_TO_CHANGE, PlanText
 from etcd_cluster.operations.plan.preview.preview import Preview, preview
-from etcd_cluster.operations.plan.preview.summary import (
-    NOTHING_TO_CHANGE,
-    describe_cluster,
-)
+from etcd_cluster.operations.plan.preview.summary import describe_cluster
 from etcd_cluster.operations.plan.steps import Pause, Refusal
 from etcd_cluster.operations.plan.unreachable import can_leave_out, left_out_text
 from etcd_cluster.operations.review.cautions import find_cautions
@@ -45,6 +43,7 @@ from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lo
 SECONDS = 10  # for the host of each member
 CLIENT_SECONDS = 8  # for the host of each client
 NO_CHANGES = Changes()
+ONLY_OUTSIDE_ETCD = PlanText((f"{NOTHING_TO_CHANGE} in etcd, so no member restarts",))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -219,40 +218,34 @@ def print_preview(
     with own_advice(desired):
         expected = preview(seen, desired, result.recreated, joining, explain)
     is_ours = refuse_hosts(seen, desired) is None
-    installation = ""
+    installation = []
     if installing and is_ours:
-        installation = f"install the missing files on {', '.join(sorted(installing))}"
+        installation.append(f"install the missing files on {', '.join(sorted(installing))}")
     review = _with_plan(
         Review(cluster=desired.cluster, state=expected.state), expected, installation
     )
-    if changes.edits and review.steps == NOTHING_TO_CHANGE:
-        review = replace(review, steps=f"{NOTHING_TO_CHANGE} in etcd, so no member restarts")
+    if changes.edits and review.plan == NO_STEPS:
+        review = replace(review, plan=ONLY_OUTSIDE_ETCD)
     cautions = find_cautions(changes, result.recreated, stops_service=expected.stops_service)
     show_review(review.with_changes(changes, cautions))
 
 
-def _with_plan(review: Review, expected: Preview, installation: str) -> Review:
-    """`installation` is the step before those of the plan; empty if there is none."""
+def _with_plan(review: Review, expected: Preview, installation: list[str]) -> Review:
+    """The review with the plan or the refusal. The steps of `installation` come first."""
     if expected.refusal and installation:
         refusal = f"Without the missing files, 'pulumi up' would be refused: {expected.refusal}"
-        steps = f"{installation}, then check the cluster again"
-        return replace(review, remarks=(refusal,), steps=steps, is_warning=True)
+        steps = PlanText((*installation, "check the cluster again"))
+        return replace(review, remarks=(refusal,), plan=steps, is_warning=True)
     if expected.refusal:
         return replace(review, refusal=expected.refusal)
     if expected.blind:
         problem = f"these hosts are unreachable, and are left out: {expected.blind}"
-        if not expected.steps:
+        if expected.plan is None:
             problem = (
                 f"no plan, because not every host answers: {expected.blind}. "
                 "'pulumi up' checks the hosts again"
             )
         remarks = (problem, expected.advice)
-        return replace(review, remarks=remarks, steps=expected.steps, is_warning=True)
-    steps = _join_texts(", then ", installation, expected.steps)
-    if installation and expected.steps == NOTHING_TO_CHANGE:
-        steps = installation
-    return replace(review, remarks=(expected.advice,), steps=steps)
-
-
-def _join_texts(separator: str, *texts: str) -> str:
-    return separator.join(filter(None, texts))
+        return replace(review, remarks=remarks, plan=expected.plan, is_warning=True)
+    steps = (expected.plan or NO_STEPS).after(installation)
+    return replace(review, remarks=(expected.advice,), plan=steps)

@@ -18,7 +18,7 @@ from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.operation_input import DesiredInput
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.review import show_review
-from etcd_cluster.operations.plan.preview.plan_lines import with_first_files
+from etcd_cluster.operations.plan.preview.plan_text import with_first_files
 from etcd_cluster.operations.review.cautions import find_cautions
 from etcd_cluster.operations.review.changes import Changes
 from etcd_cluster.operations.review.review import Review
@@ -203,7 +203,7 @@ def _mark_future_client_hosts(resolved: Mapping[str, Any], recreated: Collection
 
 def _future_review(desired: DesiredInput, members: Sequence[str], *, is_new: bool) -> Review:
     names = ", ".join(members)
-    bootstrap = f"wait for the hosts of {names}, then bootstrap a new cluster on them"
+    bootstrap = (f"wait for the hosts of {names}", "bootstrap a new cluster on them")
     clients = [client.name for client in desired.declared or ()]
     return Review(
         cluster=desired.cluster,
@@ -211,7 +211,7 @@ def _future_review(desired: DesiredInput, members: Sequence[str], *, is_new: boo
         remarks=(
             "This run creates them or their logins, and checks them before it installs anything.",
         ),
-        steps=with_first_files(bootstrap, clients) if is_new else "",
+        plan=with_first_files(bootstrap, clients) if is_new else None,
     )
 
 

@@ -20,7 +20,7 @@ def show_review(review: Review) -> None:
             raise pulumi.RunError(f"the change of {review.cluster} is refused")
     elif review.refusal:
         raise pulumi.RunError(review.text)
-    elif review.changes or review.remarks or review.steps:
+    elif review.changes or review.remarks or review.plan:
         log = pulumi.log.warn if review.is_warning else pulumi.log.info
         log(review.text)
         if review.cautions:

@@ -326,7 +326,7 @@ async def _plan_with_links(
 
 def _announce_plan(steps: Plan, seen: Observation, desired: Desired) -> None:
     print_progress(describe_cluster(seen, desired))
-    print_progress(f"plan: {describe_steps(steps, len(desired.members))}")
+    print_progress(f"plan: {describe_steps(steps, len(desired.members)).line}")
 
 
 def _announce_surprise(error: OperationError) -> None:

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+from collections.abc import Sequence
 
 from etcd_cluster.operations.apply.reconcile import Planner
 from etcd_cluster.operations.commands.shared.declaration import (
@@ -16,47 +17,51 @@ from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.plan.planner import plan
-from etcd_cluster.operations.plan.preview.summary import NOTHING_TO_CHANGE, describe_cluster
+from etcd_cluster.operations.plan.preview.plan_text import NOTHING_TO_CHANGE
+from etcd_cluster.operations.plan.preview.summary import describe_cluster
 from etcd_cluster.operations.plan.steps import Plan, Refusal, plan_json
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation
 
 
 async def show_plan(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
     """The steps that make the cluster match the last run, and the edits that wait since then."""
-    answer, edits = await asyncio.gather(
-        show_steps(plan, options, desired, hosts),
-        asyncio.to_thread(read_edits, options.stack, desired),
+    seen, edits = await asyncio.gather(
+        _observe(desired, hosts), asyncio.to_thread(read_edits, options.stack, desired)
     )
-    if not edits.lines:
+    answer = _answer(plan(seen, desired), options, describe_cluster(seen, desired), edits.lines)
+    if not (options.json and edits.lines):
         return answer
-    if options.json:
-        waiting = {
-            "edits": edits.keys,
-            "configuration_errors": edits.errors,
-            "edits_not_checked": edits.not_checked,
-        }
-        return Answer(json.dumps(json.loads(answer.text) | waiting, indent=2), answer.code)
-    text = answer.text.removesuffix(f"\n{NOTHING_TO_CHANGE}")
-    return Answer("\n".join([text, *edits.lines]), answer.code)
+    waiting = {
+        "edits": edits.keys,
+        "configuration_errors": edits.errors,
+        "edits_not_checked": edits.not_checked,
+    }
+    return Answer(json.dumps(json.loads(answer.text) | waiting, indent=2), answer.code)
 
 
 async def show_steps(
     planner: Planner, options: CommandOptions, desired: Desired, hosts: Hosts
 ) -> Answer:
     """The state of the cluster, and the steps or the refusal of this planner."""
-    seen = await with_accounts(await observe_with_clients(desired, hosts), desired, hosts)
-    steps = planner(seen, desired)
+    seen = await _observe(desired, hosts)
+    return _answer(planner(seen, desired), options, describe_cluster(seen, desired))
+
+
+async def _observe(desired: Desired, hosts: Hosts) -> Observation:
+    return await with_accounts(await observe_with_clients(desired, hosts), desired, hosts)
+
+
+def _answer(
+    steps: Plan | Refusal, options: CommandOptions, state: str, edits: Sequence[str] = ()
+) -> Answer:
     code = RefusalError.exit_code if isinstance(steps, Refusal) else 0
     if options.json:
         return Answer(plan_json(steps), code)
-    return Answer(f"{describe_cluster(seen, desired)}\n{_steps_text(steps)}", code)
-
-
-def _steps_text(steps: Plan | Refusal) -> str:
-    if isinstance(steps, Refusal):
-        return f"refused: {steps.words}"
-    return "\n".join(map(str, steps)) or NOTHING_TO_CHANGE
+    planned = [f"refused: {steps.words}"] if isinstance(steps, Refusal) else map(str, steps)
+    lines = [*planned, *edits] or [NOTHING_TO_CHANGE]
+    return Answer("\n".join([state, *lines]), code)
 
 
 COMMAND = Subcommand(

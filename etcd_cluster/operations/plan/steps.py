@@ -23,6 +23,11 @@ class Step(Record):
         """The text without the reason."""
         return self.template.format(names=", ".join(self.members), step=self)
 
+    @property
+    def texts(self) -> tuple[str, ...]:
+        """The entries of the step in a printed plan."""
+        return (str(self),)
+
     def __str__(self) -> str:
         """The text of the step everywhere: in the plan, in progress lines and in the preview."""
         return f"{self.action} ({self.reason})" if self.reason else self.action

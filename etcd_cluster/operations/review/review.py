@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import Any, Self
 
-from etcd_cluster.operations.plan.preview.plan_lines import BREAK, plan_lines
+from etcd_cluster.operations.plan.preview.plan_text import NOTHING_TO_CHANGE, PlanText
 from etcd_cluster.operations.review.changes import (
     NOT_COMPARED,
     ChangeRow,
@@ -33,7 +33,7 @@ class Review:
     state: str  # it begins with the name of the cluster
     changes: Sequence[ChangeRow] = ()
     remarks: Sequence[str] = ()
-    steps: str = ""  # in one line; empty if there is no plan
+    plan: PlanText | None = None
     refusal: str = ""
     cautions: Sequence[str] = ()
     is_warning: bool = False  # the plan is not sure
@@ -51,8 +51,8 @@ class Review:
         lines = [self.state, *_change_lines(self.changes), *self.remarks]
         if self.refusal:
             lines.append(f"refused: {self.refusal}")
-        elif self.steps:
-            lines += plan_lines(self.steps)
+        elif self.plan:
+            lines += self.plan.lines
         return "\n".join(filter(None, lines))
 
     @property
@@ -65,11 +65,6 @@ class Review:
         return "\n".join([f"check this before you change {self.cluster}:", *lines])
 
     @property
-    def plan(self) -> list[str]:
-        """One step in each text, and at the end how the restarts affect the cluster."""
-        return [step.removeprefix("then ") for step in BREAK.split(self.steps) if step]
-
-    @property
     def as_json(self) -> dict[str, Any]:
         """For programs."""
         return {
@@ -77,20 +72,33 @@ class Review:
             "state": self.state,
             "changes": [asdict(row) for row in self.changes],
             "remarks": list(filter(None, self.remarks)),
-            "plan": self.plan,
+            "plan": self.plan.entries if self.plan else [],
             "refusal": self.refusal,
             "cautions": self.cautions,
         }
 
     def stored(self) -> str:
-        """The text that `parse` reads."""
-        return json.dumps(asdict(self))
+        """The text that `parse` reads.
+
+        The command can be of another version than the program. That of 0.5.0 accepts no further
+        key, and prints `steps` as text.
+        """
+        fields = asdict(self)
+        del fields["plan"]
+        steps = ""
+        if self.plan:
+            steps = "\n".join(self.plan.steps) or NOTHING_TO_CHANGE
+            steps += self.plan.effect and f"\n\n{self.plan.effect}"
+        return json.dumps(fields | {"steps": steps})
 
     @classmethod
     def parse(cls, stored: str) -> Self:
         """The review that was stored."""
         fields = json.loads(stored)
-        return cls(**fields | {"changes": [ChangeRow(**row) for row in fields["changes"]]})
+        changes = [ChangeRow(**row) for row in fields.pop("changes")]
+        steps, _, effect = fields.pop("steps").partition("\n\n")
+        plan = PlanText(tuple(steps.splitlines()), effect) if steps else None
+        return cls(**fields, changes=changes, plan=plan)
 
     @property
     def markdown(self) -> str:
@@ -102,8 +110,9 @@ class Review:
         parts += [markdown_block(remark) for remark in self.remarks if remark]
         if self.refusal:
             parts += ["**Refused**", markdown_block(self.refusal)]
-        elif self.steps:
-            parts += ["**Plan**", "\n".join(f"- {markdown_text(step)}" for step in self.plan)]
+        elif self.plan:
+            items = [f"- {markdown_text(entry)}" for entry in self.plan.entries]
+            parts += ["**Plan**", "\n".join(items)]
         if self.cautions:
             lines = [f"> - {markdown_text(caution)}" for caution in self.cautions]
             parts.append("\n".join(["> [!CAUTION]", *lines]))

@@ -20,6 +20,7 @@ from etcd_cluster.operations.environments.edits import (
     find_edits,
     recorded_values,
 )
+from etcd_cluster.operations.plan.preview.plan_text import PlanText
 from etcd_cluster.operations.plan.steps import AddLearner, MoveLeader, Roll, Start, UpdateFirewall
 from etcd_cluster.operations.review.cautions import find_cautions
 from etcd_cluster.operations.review.changes import NOT_COMPARED, UNKNOWN, Changes, change_rows, with_secrets
@@ -57,7 +58,9 @@ def rows(changes: Changes) -> dict[str, str]:
 
 
 def review(changes: Changes) -> Review:
-    return Review(cluster="c", state="c: well", steps="restart m1").with_changes(changes, find_cautions(changes))
+    return Review(cluster="c", state="c: well", plan=PlanText(("restart m1",))).with_changes(
+        changes, find_cautions(changes)
+    )
 
 
 def leaves(annotation: object, variant: int, place: Place = ()) -> Iterator[Place]:

@@ -8,9 +8,8 @@ from etcd_cluster.operations.commands.shared.tables import draw_table, table_wid
 from etcd_cluster.operations.commands.shared.wrapping import wrap_text
 from etcd_cluster.operations.commands.status.accounts import authentication_notes
 from etcd_cluster.operations.commands.status.model import HEALTHY, ClusterStatus, MemberStatus
-from etcd_cluster.operations.plan.preview.plan_lines import plan_lines
+from etcd_cluster.operations.plan.preview.plan_text import NO_STEPS
 from etcd_cluster.operations.plan.preview.preview import Preview
-from etcd_cluster.operations.plan.preview.summary import NOTHING_TO_CHANGE
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.units import duration_text, size_text
 
@@ -157,7 +156,7 @@ def _plan_and_edit_notes(status: ClusterStatus) -> Iterator[str]:
     edits = WaitingEdits(
         keys=status.edits, errors=status.configuration_errors, not_checked=status.edits_not_checked
     ).lines
-    if edits and status.preview.steps == NOTHING_TO_CHANGE:
+    if edits and status.preview.plan == NO_STEPS:
         yield from status.preview.advice.splitlines()
     else:
         yield from _plan_notes(status.preview)
@@ -167,8 +166,8 @@ def _plan_and_edit_notes(status: ClusterStatus) -> Iterator[str]:
 def _plan_notes(preview: Preview) -> Iterator[str]:
     if preview.refusal:
         yield f"refused: {preview.refusal}"
-    elif preview.steps:
-        yield from plan_lines(preview.steps)
+    elif preview.plan:
+        yield from preview.plan.lines
         yield from preview.advice.splitlines()
     else:
         yield f"no plan, because {preview.blind_problem}: {preview.blind}"

@@ -44,6 +44,12 @@ class ChangePassword(ChangeUser):
         """The text without the reason."""
         return ", then ".join([self.words, *map(str, self.updates)])
 
+    @property
+    def texts(self) -> tuple[str, ...]:
+        """The entries of the step in a printed plan: each host has its own."""
+        *others, last = (self.words, *map(str, self.updates))
+        return (*others, f"{last} ({self.reason})" if self.reason else last)
+
 
 class EnableAuthentication(AccountStep):
     """Turns authentication on, and off again unless the tools of all hosts work with it."""

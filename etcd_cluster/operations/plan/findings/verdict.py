@@ -5,9 +5,9 @@ from dataclasses import dataclass
 
 from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.plan.findings.findings import findings, is_trouble
+from etcd_cluster.operations.plan.preview.plan_text import NO_STEPS
 from etcd_cluster.operations.plan.preview.preview import Preview, preview
 from etcd_cluster.operations.plan.preview.summary import (
-    NOTHING_TO_CHANGE,
     health_summary,
     only_voters,
 )
@@ -55,7 +55,7 @@ def judge_cluster(seen: Observation, desired: Desired) -> Verdict:
     planned = preview(seen, desired)
     problems = [*_member_problems(seen, issues)]
     problems += [TROUBLES[finding.kind] for finding in found if is_trouble(finding)]
-    if not problems and planned.steps != NOTHING_TO_CHANGE:
+    if not problems and planned.plan != NO_STEPS:
         problems.append("the cluster does not match the configuration")
     return Verdict(
         state=health_summary(seen, desired),

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection, Iterable, Sequence
 
-from pydantic import Field
+from pydantic import Field, computed_field
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.adoption.look import describe_formers, describe_takeovers
@@ -15,7 +15,7 @@ from etcd_cluster.operations.plan.members.departures import refuse_departed
 from etcd_cluster.operations.plan.planner import plan, refuse_foreign
 from etcd_cluster.operations.plan.preview.blocked import refuse_replacements
 from etcd_cluster.operations.plan.preview.metrics_port import refuse_taken_port
-from etcd_cluster.operations.plan.preview.plan_lines import with_first_files
+from etcd_cluster.operations.plan.preview.plan_text import PlanText, with_first_files
 from etcd_cluster.operations.plan.preview.summary import (
     describe_cluster,
     describe_steps,
@@ -55,17 +55,23 @@ Explain = Callable[[Step], Step]
 
 
 class Preview(Record):
-    """The state of the cluster as text, and one of the other three texts."""
+    """The state of the cluster as text, and its plan, a refusal, or the unreachable hosts."""
 
     state: str
-    steps: str = ""  # in their order, or "nothing to change"
+    plan: PlanText | None = Field(default=None, exclude=True)
     stops_service: bool = Field(default=False, exclude=True)
     refusal: str = ""
-    blind: str = ""  # the unreachable hosts, and then `steps` has only those that go on
+    blind: str = ""  # the unreachable hosts, and then `plan` has only the steps that go on
     blind_problem: str = Field(default="these hosts are unreachable", exclude=True)
     # The fix as text, if `refusal` does not have it, and `pulumi up` alone is not enough.
     advice: str = ""
     fix: Fix = ()  # what to do now; none if nothing is left to do
+
+    @computed_field  # type: ignore[prop-decorator]
+    @property
+    def steps(self) -> str:
+        """The plan in one line, for `status --json`; empty if there is none."""
+        return self.plan.line if self.plan else ""
 
 
 def preview(
@@ -94,7 +100,7 @@ def preview(
             return Preview(state=state, blind=blind)
         text = f"bootstrap the cluster when the machines of {comma_list(recreated)} are created"
         clients = [client.name for client in desired.declared]
-        return Preview(state=state, steps=with_first_files(text, clients))
+        return Preview(state=state, plan=with_first_files((text,), clients))
 
     planned = (
         refuse_foreign(seen, desired)
@@ -106,10 +112,10 @@ def preview(
         return Preview(state=state, refusal=planned.words, fix=planned.fix)
     steps = _without_steps_of_pulumi(planned, seen, desired, recreated, joining)
     replacements = _describe_replacements(seen, desired, recreated, joining)
-    explained = map(explain, (*replacements, *steps))
+    explained = tuple(map(explain, (*replacements, *steps)))
     size = len(desired.members)
-    text = describe_steps((*describe_leaving(seen, desired, joining), *explained), size)
-    result = Preview(state=state, steps=text, stops_service=stops_service(steps, size))
+    described = describe_steps(explained, size).after(describe_leaving(seen, desired, joining))
+    result = Preview(state=state, plan=described, stops_service=stops_service(steps, size))
     if issues := _issues_for_a_person(seen, desired, {*recreated, *joining}):
         advice = _describe_fixes(issues).rstrip()
         return copy_with(result, advice=advice, fix=(way(repair_action(issues)),))
@@ -132,7 +138,7 @@ def _preview_adoption(seen: Observation, desired: Desired) -> Preview:
     formers = former_etcds(seen)
     steps = describe_steps(planned, len(desired.members))
     advice = f"{describe_formers(formers)}\n{describe_takeovers(formers)}" if formers else ""
-    return Preview(state=state, steps=steps, advice=advice, fix=(way(UP),))
+    return Preview(state=state, plan=steps, advice=advice, fix=(way(UP),))
 
 
 def _preview_unreachable(
@@ -148,12 +154,12 @@ def _preview_unreachable(
     reasons = [f"{name}: {seen.unreachable_host(name).reason}" for name in unreachable]
     advice = problem_with_fix(_describe_fixes(issues), fix)
     planned = plan(seen, desired)
-    steps = ""
+    steps = None
     if not isinstance(planned, Refusal) and can_leave_out(seen, desired):
         steps = describe_steps(tuple(map(explain, planned)), len(desired.members))
     return Preview(
         state=state,
-        steps=steps,
+        plan=steps,
         blind="; ".join(reasons),
         blind_problem=seen.unreachable_problem,
         advice=advice,

@@ -1,8 +1,9 @@
-"""The state of a cluster and its plan in one line each. Pure."""
+"""The state of a cluster in one line, and its plan in words. Pure."""
 
 from collections.abc import Sequence
 
 from etcd_cluster.operations.plan.adoption.steps import TakeOver
+from etcd_cluster.operations.plan.preview.plan_text import PlanText
 from etcd_cluster.operations.plan.questions import names_of, quorum_of, voting_entries
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import Roll, Step
@@ -18,7 +19,6 @@ from etcd_cluster.operations.state.member_list import (
 )
 from etcd_cluster.operations.state.observed import Observation
 
-NOTHING_TO_CHANGE = "nothing to change"
 GONE = "etcd does not answer, and the member is not in the configuration"
 
 
@@ -90,14 +90,10 @@ def _voter_problems(seen: Observation, desired: Desired) -> list[str]:
     return problems
 
 
-def describe_steps(steps: tuple[Step | str, ...], size: int) -> str:
-    """All steps in one line, and how the restarts affect the cluster."""
-    if not steps:
-        return NOTHING_TO_CHANGE
-    line = ", then ".join(map(str, steps))
-    if any(map(_is_restart, steps)):
-        return f"{line}; {_effect_of_restarts(size)}"
-    return line
+def describe_steps(steps: Sequence[Step], size: int) -> PlanText:
+    """All steps, and how the restarts affect the cluster."""
+    texts = tuple(text for step in steps for text in step.texts)
+    return PlanText(texts, _effect_of_restarts(size) if any(map(_is_restart, steps)) else "")
 
 
 def stops_service(steps: Sequence[Step], size: int) -> bool:
@@ -105,7 +101,7 @@ def stops_service(steps: Sequence[Step], size: int) -> bool:
     return size - 1 < quorum_of(size) and any(map(_is_restart, steps))
 
 
-def _is_restart(step: Step | str) -> bool:
+def _is_restart(step: Step) -> bool:
     return isinstance(step, TakeOver) or (isinstance(step, Roll) and step.restarted)
 
 
