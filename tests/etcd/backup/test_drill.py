@@ -71,7 +71,7 @@ def test_no_other_user_can_reach_the_backup_on_its_way_into_the_sandbox(host: Dr
 
 
 FAILURES = {
-    "count": "the restored data have 3 keys at revision 60, but the cluster had 4",
+    "count": "the number of keys at revision 60 is 3 after the restore, but was 4",
     "hashkv": "the restored data are not the data of the cluster: at revision 60, their hash is 12 instead of 4",
     "compact_revision": "the restored data are not the data of the cluster",
     "revision": "etcd cannot read revision 4 of the restored data: required revision has been compacted",

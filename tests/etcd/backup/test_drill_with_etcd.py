@@ -112,5 +112,5 @@ def test_a_backup_with_authentication_is_compared_like_any_other(member: Running
     assert drill(host, values) == ("passed", "")
     assert drill(host, values | {"count": 2}) == (
         "failed",
-        "the restored data have 1 keys at revision 3, but the cluster had 2",
+        "the number of keys at revision 3 is 1 after the restore, but was 2",
     )
