@@ -3,7 +3,7 @@
 import asyncio
 import logging
 from collections.abc import AsyncIterator, Iterable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field
 from functools import partial
 from math import inf
@@ -42,6 +42,7 @@ from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, 
 
 ATTEMPT = 5.0  # seconds for one attempt to connect, and the longest time until the next one
 ATTEMPTS = 4  # at least so many attempts fit into limits.observe
+GLANCE = 1.0  # seconds in which a host that was silent before must accept the TCP connection
 REFUSED = 30.0  # seconds until a new attempt after a refused login
 ANSWER = 30.0  # seconds for the first line of a session
 
@@ -57,6 +58,7 @@ class _Dialer:
     attempts: Attempts
     last_error: Exception | None = None  # is raised again until `next_attempt_at`
     next_attempt_at: float = -inf
+    was_silent: bool = False
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)
 
 
@@ -121,6 +123,12 @@ class Connections:
         if access in self._open and not self._taken:
             keep_route(access, self._open)
             self._open = {}
+
+    def count_silence(self, name: str, seconds: float) -> None:
+        """Counts these seconds as waited for the host. It still gets a short attempt."""
+        dialer = self._dialers[self._access[name]]
+        dialer.patience = max(0, dialer.patience - int(seconds))
+        dialer.was_silent = True
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -217,6 +225,7 @@ class Connections:
             if access not in self._open or self._open[access].is_closed():
                 self._open[access] = await self._connect_when_due(access)
                 dialer.patience = 0  # the host has booted: from now on do not wait for it
+                dialer.was_silent = False
                 dialer.attempts = Attempts(is_vm=dialer.attempts.is_vm, answered=True)
             return self._open[access]
 
@@ -242,12 +251,13 @@ class Connections:
         options = connect_options(access)
         if dialer.attempts.is_vm:  # a busy VM answers as slowly after the login as before it
             options["keepalive_interval"] = min(self._attempt_seconds, ANSWER)
+        tcp_seconds = GLANCE if dialer.was_silent else self._attempt_seconds
         while True:
             try:
                 tunnel = await self._open_tunnel(access.jump) if access.jump else None
                 async with login_keys(access) as keys:
                     attempt = options | {"client_keys": keys, "tunnel": tunnel}
-                    return await _connect(access, attempt, self._attempt_seconds)
+                    return await _connect(access, attempt, self._attempt_seconds, tcp_seconds)
             except (asyncssh.HostKeyNotVerifiable, NoAccessError):
                 raise
             except (OSError, asyncssh.Error, TimeoutError) as error:
@@ -267,13 +277,27 @@ class Connections:
             raise jump_host_error(jump, error) from None
 
 
+@dataclass
+class _LoginTimer(asyncssh.SSHClient):
+    """Moves the time limit of an attempt when the host has accepted the TCP connection."""
+
+    limit: asyncio.Timeout
+    deadline: float
+
+    def connection_made(self, _connection: asyncssh.SSHClientConnection) -> None:
+        with suppress(RuntimeError):  # the attempt has just ended
+            self.limit.reschedule(self.deadline)
+
+
 async def _connect(
-    access: SshAccess, options: dict[str, Any], seconds: float
+    access: SshAccess, options: dict[str, Any], seconds: float, tcp_seconds: float
 ) -> asyncssh.SSHClientConnection:
-    """One attempt."""
+    """One attempt. A proxy command does not show when it has its TCP connection."""
     if not access.proxy_command:
-        async with asyncio.timeout(seconds):
-            return await asyncssh.connect(**options)
+        deadline = asyncio.get_running_loop().time() + seconds
+        async with asyncio.timeout(tcp_seconds) as limit:
+            timer = _LoginTimer(limit, deadline)
+            return await asyncssh.connect(**options, client_factory=lambda: timer)
     proxy = ProxyProcess(access)
     with proxy.connecting(seconds):
         async with asyncio.timeout(seconds):

@@ -21,6 +21,7 @@ def write_note(topic: str, text: str) -> None:
     """Replaces the text of this topic."""
     path = _note_path(topic)
     try:
+        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         path.write_text(text)
     except OSError as error:
         raise OperationError(

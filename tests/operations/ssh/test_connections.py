@@ -171,3 +171,39 @@ def test_a_session_that_ends_with_a_fault_has_the_sentence_as_its_reason(tmp_pat
         )
 
     with_host(use)
+
+
+def once_silent(port: int, seconds: float) -> Connections:
+    """Connections with limits of an hour, to a host that did not answer so many seconds ago."""
+    access = SshAccess(address=LOOPBACK, port=port, user="root", host_key=public(HOST), private_key=private(USER))
+    target = DesiredMember(name="m1", address="192.0.2.1", host=access, host_identity="x")
+    hosts = Connections((target,), DesiredLimits(connect=3600, observe=3600))
+    hosts.count_silence("m1", seconds)
+    return hosts
+
+
+@pytest.mark.slow
+def test_a_host_that_was_silent_for_the_whole_limit_is_not_waited_for_again() -> None:
+    async def run(port: int) -> None:
+        async with asyncio.timeout(60), once_silent(port, 3600) as hosts:
+            with pytest.raises(UnreachableError, match="m1: the host is unreachable"):
+                await hosts.run("m1", Script("clock"))
+
+    # With a full queue, the kernel drops further requests.
+    with socket.create_server((LOOPBACK, 0), backlog=0) as full, socket.create_connection(full.getsockname()):
+        asyncio.run(run(full.getsockname()[1]))
+
+
+@pytest.mark.slow
+def test_a_silent_host_that_is_back_has_the_usual_time_for_the_login() -> None:
+    class Slow(asyncssh.SSHServer):
+        async def begin_auth(self, _username: str) -> bool:
+            await asyncio.sleep(connections.GLANCE * 1.5)
+            return False
+
+    async def run() -> None:
+        options = {"server_host_keys": [HOST], "server_factory": Slow, "process_factory": serve, "encoding": None}
+        async with asyncssh.listen(LOOPBACK, 0, **options) as server, once_silent(server.get_port(), 3580) as hosts:
+            assert await hosts.run("m1", Script("clock"))
+
+    asyncio.run(run())

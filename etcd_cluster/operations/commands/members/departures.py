@@ -1,6 +1,7 @@
-"""Checks the hosts that a run gives up, and their successors. It changes nothing."""
+"""Checks the hosts that a run gives up, and their successors. It changes no host."""
 
 import asyncio
+import time
 from collections.abc import Collection, Sequence
 
 from etcd_cluster.etcd.copies import copy_with
@@ -10,6 +11,7 @@ from etcd_cluster.operations.plan.members.departures import refuse_departed
 from etcd_cluster.operations.plan.planner import refuse_foreign, refuse_replaced
 from etcd_cluster.operations.preflight.run import run_preflight
 from etcd_cluster.operations.ssh.connections import Connections
+from etcd_cluster.operations.stack.silent_hosts import note_silent_hosts
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import UP, SetKey, set_back_action, way
@@ -27,6 +29,7 @@ async def check_departures(
 
     `roster` has the machines of the last run, and `successors` the new ones that can exist yet.
     """
+    began = time.time()
     seen = await _observe_now(roster)
     leaving = frozenset(
         host.name for host in seen.hosts if host.name in replaced and host.has_member_files
@@ -36,7 +39,18 @@ async def check_departures(
             await _check_successor(successor, roster)
     if refusal := refuse_departed(seen, roster) or refuse_replaced(seen, roster, replaced, notes):
         raise refusal.error()
+    note_silent_hosts(roster, _silent_members(seen, roster, replaced), began)
     return leaving
+
+
+def _silent_members(
+    seen: Observation, roster: Desired, replaced: Collection[str]
+) -> list[DesiredMember]:
+    """The members whose hosts are given up, and are unreachable."""
+    unreachable = (*seen.unreachable, *(seen.departed.unreachable if seen.departed else ()))
+    names = {host.name for host in unreachable if not host.has_run_script}
+    given_up = (*roster.departed, *map(roster.target, replaced))
+    return [member for member in given_up if member.name in names]
 
 
 async def _check_successor(successor: DesiredMember, roster: Desired) -> None:

@@ -21,6 +21,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
 from etcd_cluster.operations.stack.pulumi_run import current_run
 from etcd_cluster.operations.stack.renamed import with_current_stack
+from etcd_cluster.operations.stack.silent_hosts import seconds_of_silence
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
 
@@ -69,6 +70,9 @@ class HostsAction(ABC, Generic[Options]):
             run=run_signature(options.command, desired.stack),
             turn=_seconds_to_wait(options, desired),
         )
+        if self.runs_on_delete:
+            for name, seconds in seconds_of_silence(desired).items():
+                connections.count_silence(name, seconds)
         async with connections as hosts:
             return await work(options, desired, hosts)
 
