@@ -1,6 +1,7 @@
 """The shape of the project, as docs/architecture.md promises it."""
 
 import ast
+import gc
 import graphlib
 import re
 from collections import Counter
@@ -103,7 +104,12 @@ def tracked(suffix: str) -> list[Path]:
 
 @cache
 def parsed(path: Path) -> ast.Module:
-    return ast.parse(path.read_text())
+    # Garbage of earlier tests can log a traceback, which parses too. Python 3.11 then raises SystemError here.
+    gc.disable()
+    try:
+        return ast.parse(path.read_text())
+    finally:
+        gc.enable()
 
 
 @cache
