@@ -63,3 +63,10 @@ def serve(machines: Machines, machine: str, package: str) -> None:
     argv = [str(PROJECT / "lab/machines"), "exec", "--set", machines.name, machine, unpack]
     subprocess.run(argv, input=archive, check=True, cwd=PROJECT)
     machines.run(machine, INDEX)
+
+
+def install(machines: Machines, machine: str, package: str) -> None:
+    """Installs these packages, with blanks between them."""
+    serve(machines, machine, package)
+    command = f"DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install {package}"
+    machines.run(machine, f"apt-get -qq update && {command}")

@@ -1,6 +1,8 @@
 """Each client gets its own keys only. test_access_crossings.py has the long scenarios."""
 
+import shutil
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
@@ -8,6 +10,7 @@ from tests.engine import access
 from tests.engine.conftest import Machines, lab
 from tests.engine.members import voters
 from tests.engine.restores import restore
+from tests.engine.rights import assert_only_their_rights
 from tests.engine.stack import Stack
 
 
@@ -48,3 +51,18 @@ def test_a_member_joins_and_a_restore_brings_the_users_of_the_configuration(stac
     printed = restore(stack).stderr
     assert printed.index("s  turn authentication on") < printed.index("s  open the client port")
     assert (access.users(machines), access.rights(stack, machines)) == (access.USERS, access.RIGHTS)
+
+
+def test_one_run_makes_a_stolen_key_useless_and_no_client_gets_more_than_its_rights(
+    stack: Stack, machines: Machines, tmp_path: Path
+) -> None:
+    files = access.files_of(stack, "apiserver")
+    stolen = shutil.copytree(files, tmp_path / "stolen")
+    authority = {"generation": 2, "revoke_former": "now"}
+    stack.configure({"authentication": True, "certificates": {"authority": authority}})
+    stack.up()
+    shutil.copy(files / "ca.crt", stolen)  # a thief trusts any server
+    for url in access.urls(machines).values():
+        assert access.etcdctl(files, url, "put", "/registry/a", "x").returncode == 0
+        assert access.etcdctl(stolen, url, "--command-timeout=3s", "get", "/registry/a").returncode != 0
+    assert_only_their_rights(stack, machines, ["calico", "patroni"])

@@ -1,8 +1,7 @@
-"""Every client tries every prefix, on every way into etcd."""
+"""No client gets more than its rights, whatever has happened to its cluster."""
 
 import json
 import shutil
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -11,14 +10,11 @@ import pytest
 from tests.engine import access
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.restores import restore
+from tests.engine.rights import BY_PASSWORD, NOTHING, assert_only_their_rights, by_gateway, by_grpc
 from tests.engine.stack import PROJECT, Stack
-from tests.etcd.gateway import DENIALS, HEADERS
 from tests.released import THIRD, checkout
 
 CLIENTS = access.CLIENTS | {"viewer": {"access": {"read": ["/calico/"]}, "gateway": True}}
-NOTHING = "---"
-BY_NAME = {"admin": "www", "apiserver": "www", "calico": "-w-"}
-BY_PASSWORD = {"patroni": "--w", "viewer": "-r-"}
 # What an adoption has advised, and a password that the configuration does not have.
 BY_HAND = """set -e
 etcdctl user add m2 --no-password; etcdctl user grant-role m2 root
@@ -30,40 +26,6 @@ etcdctl user delete calico; etcdctl user add calico:theirs; etcdctl user grant-r
 def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
     with made("matrix", 2) as those:
         yield those
-
-
-def by_grpc(folder: Path, url: str, login: tuple[str, ...]) -> str:
-    def can(*request: str) -> bool:
-        done = access.etcdctl(folder, url, *[f"--user={':'.join(login)}"] * bool(login), *request)
-        assert not done.returncode or any(text in done.stderr for text in (*DENIALS, "authentication failed"))
-        return not done.returncode
-
-    return "".join("w" if can("put", one, "x") else "r" if can("get", one) else "-" for one in access.PREFIXES)
-
-
-def by_gateway(folder: Path, url: str, login: tuple[str, ...]) -> list[str]:
-    arguments = json.dumps([url, [f"{folder}/client.crt", f"{folder}/client.key"], access.PREFIXES, login])
-    argv = ["lab/run", "python", "-m", "tests.etcd.gateway"]
-    done = subprocess.run(argv, cwd=PROJECT, input=arguments, capture_output=True, text=True)
-    assert done.returncode == 0, done.stderr
-    return json.loads(done.stdout)
-
-
-def assert_only_their_rights(stack: Stack, machines: Machines) -> None:
-    """A client without a password tries one. Each member's gateway has its own common name."""
-    found, wanted = {}, {}
-    urls = access.urls(machines)
-    for client in BY_NAME | BY_PASSWORD:
-        folder = access.files_of(stack, client)
-        password = (folder / "password").read_text() if client in BY_PASSWORD else "guessed"
-        for login in ((), (client, password)):
-            with_login = BY_PASSWORD.get(client, NOTHING) if login else NOTHING
-            found[client, bool(login), "gRPC"] = by_grpc(folder, urls["m2"], login)
-            wanted[client, bool(login), "gRPC"] = with_login if login else BY_NAME.get(client, NOTHING)
-            for name, url in urls.items():
-                found[client, bool(login), name] = by_gateway(folder, url, login)
-                wanted[client, bool(login), name] = [with_login] * len(HEADERS)
-    assert found == wanted
 
 
 @pytest.mark.soak

@@ -1,4 +1,4 @@
-"""A cluster whose bootstrap fails first, another stack on its hosts, and a change while clients write."""
+"""A cluster whose bootstrap fails first, another stack on its hosts, a change while clients write, a lost state."""
 
 import json
 import re
@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.engine.conftest import Machines
-from tests.engine.members import processes, voters
+from tests.engine.members import listed, processes, voters
 from tests.engine.stack import PROJECT, Stack
 from tests.engine.writes import writing
 
@@ -123,3 +123,18 @@ def test_the_writer_reports_a_deleted_write(cluster: Stack) -> None:
         writing(cluster),
     ):
         subprocess.run(delete, cwd=PROJECT, check=True, capture_output=True, timeout=60)
+
+
+def test_after_a_lost_state_a_new_stack_adopts_the_cluster_as_its_preview_says(
+    cluster: Stack, machines: Machines, tmp_path: Path
+) -> None:
+    """The last test of this module: the new stack has the name of its stack, whose state is deleted."""
+    members = listed(machines)
+    with writing(cluster):
+        new = Stack(cluster.name, tmp_path, machines.config("test", settings={"heartbeat_interval": "150ms"}))
+        new.secret("ssh.private_key", machines.key)
+        [cluster_id] = set(re.findall(r'set adopt to "(\w+)"', new.run("preview").text))
+        new.configure({"adopt": cluster_id})
+        assert f"They are now in .recovery/{new.name}/clients-" in new.up()
+    assert listed(machines) == members
+    subprocess.run(["./lab/run", *new.output("etcdctl").split(), "put", "new", "stack"], cwd=PROJECT, check=True)

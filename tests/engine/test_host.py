@@ -7,7 +7,9 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.engine import packages
 from tests.engine.conftest import Machines, made
+from tests.engine.members import voters
 from tests.engine.stack import PROJECT, Stack
 
 CHECK = "/opt/etcd/check"
@@ -183,11 +185,30 @@ def test_defrag_refuses_to_run_while_another_member_is_down(machines: Machines) 
     assert "nothing was done" in refused.stderr
 
 
-def test_a_removed_member_leaves_only_its_data_on_the_host(cluster: Stack, machines: Machines) -> None:
+def test_open_firewall_lets_members_and_clients_through_firewalld(cluster: Stack, machines: Machines) -> None:
+    address = machines.machines[1]["address"]
+    packages.install(machines, "m2", "firewalld netbase")
+    machines.run("m2", "systemctl start firewalld && firewall-cmd --state")
+    connect = f"timeout 20 bash -c ': </dev/tcp/{address}/2380'"
+    assert machines.attempt("m1", connect).returncode != 0
+    cluster.configure({"open_firewall": True, "client_networks": [f"{address.rpartition('.')[0]}.0/24"]})
+    cluster.up()
+    machines.run("m2", "firewall-cmd --reload")
+    machines.run("m1", connect)
+    assert reaches(address, 2379)
+    assert not reaches(address, 2380)
+
+
+def test_a_smaller_cluster_keeps_its_keys_and_removed_members_leave_only_their_data(
+    cluster: Stack, machines: Machines
+) -> None:
     """The last test of this module: it leaves only one of three members."""
     members = machines.config("host")["members"]
     cluster.configure({"members": {"m1": members["m1"]}})
+    machines.run("m3", "etcdctl put kept by-one")
     cluster.up()
+    assert (voters(machines), machines.run("m1", "etcdctl get kept --print-value-only")) == (["m1"], "by-one\n")
+    assert not machines.attempt("m2", "grep -rs --include=*.xml 2380 /etc/firewalld").stdout
     for name in ("m2", "m3"):
         left = machines.run(name, "find /opt/etcd -mindepth 1 -maxdepth 2").split()
         assert left[0] == "/opt/etcd/data"

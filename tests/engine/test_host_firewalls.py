@@ -24,9 +24,7 @@ LISTS = {
 def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
     with made("firewall", 4) as those:
         for host, package in {"m1": "firewalld", "m2": "ufw"}.items():
-            packages.serve(those, host, "firewalld ufw netbase")
-            install = f"DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install {package} netbase"
-            those.run(host, f"apt-get -qq update && {install}")
+            packages.install(those, host, f"{package} netbase")
         yield those
 
 

@@ -156,13 +156,16 @@ def finish_a_killed_downgrade_with_the_same_member_ids(machines: Machines, clust
     assert sorted(one["header"]["member_id"] for one in statuses(machines)) == sorted(before)
 
 
-def test_an_upgrade_pauses_after_one_member_and_goes_on(machines: Machines, tmp_path: Path) -> None:
+def test_an_upgrade_pauses_and_goes_on_and_only_a_downgrade_undoes_it(machines: Machines, tmp_path: Path) -> None:
     with cluster_with_clients(machines, tmp_path, FIRST) as cluster:
         pause_an_upgrade_after_the_first_member(machines, cluster)
         cluster.configure({"pause_after": 0})
         assert apply_plan(cluster).count("restart m") == 2
         assert_complete(machines, VERSION)
         refuse_to_undo_the_finished_upgrade(cluster)
+        set_release(cluster, FIRST, downgrade="3.5")
+        assert "s  save a snapshot and downgrade all data to etcd 3.5" in cluster.up()
+        assert (versions(machines), voters(machines)) == ([FIRST] * 3, ["m1", "m2", "m3"])
 
 
 @pytest.mark.soak

@@ -49,6 +49,15 @@ RestartSec=500ms
 END
 systemctl daemon-reload
 """
+# Restored data lack this file, so etcd starts only with the data that it has now.
+ONLY_THESE_DATA = """
+runuser -u etcd -- touch /opt/etcd/data/member/these
+mkdir -p /run/systemd/system/etcd.service.d
+printf '[Service]\\nExecStartPre=test -e /opt/etcd/data/member/these\\nRestartSec=500ms\\n' \\
+  >/run/systemd/system/etcd.service.d/refuses.conf
+systemctl daemon-reload
+"""
+STARTS_AGAIN = "rm /run/systemd/system/etcd.service.d/refuses.conf; systemctl daemon-reload"
 FILES = "cd /opt/etcd; readlink current proved; cat identity.json initial.yml firewall.nft cfg/etcd.yml; ls . data"
 ENABLE_AUTHENTICATION = """
 etcdctl user add root:password && etcdctl user grant-role root root
@@ -130,7 +139,7 @@ def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(sta
     assert value(machines, "later") == ""
 
     assert "The last good file set starts on m1, m2, m3" in restore(stack, "--again").stderr
-    on_all(machines, "rm /run/systemd/system/etcd.service.d/refuses.conf; systemctl daemon-reload")
+    on_all(machines, STARTS_AGAIN)
     stack.configure({"settings": {}})
     stack.up()
 
@@ -172,6 +181,21 @@ def test_latest_is_the_backup_made_last_after_all_hosts_went_back_to_older_disks
     assert f"Restore of test in the stack {stack.name} from backup {last}" in question
     assert f"Time and revision of the backups disagree: backup {earlier}" in question
     assert value(machines, "second") == "written"
+
+
+def test_a_restore_whose_members_do_not_start_is_given_up_without_a_loss(stack: Stack, machines: Machines) -> None:
+    machines.run("m1", "etcdctl --endpoints https://127.0.0.1:2379 snapshot save /srv/shared/earlier.db")
+    machines.run("m1", "etcdctl put after the-snapshot")
+    before = [machines.run(name, FILES) for name in MEMBERS]
+    on_all(machines, ONLY_THESE_DATA)
+    file = str(PROJECT / ".lab/machines" / machines.name / "shared/earlier.db")
+    failed = stack.attempt_operation("restore", "--from", file, "--yes")
+    abort = f"etcd-cluster restore --abort --stack {stack.name}"
+    assert (failed.returncode, abort in failed.stderr) == (1, True), failed.stderr
+    run_printed(stack, abort)
+    on_all(machines, STARTS_AGAIN)
+    assert [machines.run(name, FILES) for name in MEMBERS] == before
+    assert lab("run", *stack.output("etcdctl").split(), "get", "after", "--print-value-only") == "the-snapshot\n"
 
 
 def test_a_cluster_that_lost_all_data_is_restored_from_an_s3_server(

@@ -91,9 +91,8 @@ def test_up_names_the_edited_file_that_keeps_etcd_from_starting(cluster: Stack, 
 
 
 def test_no_reboot_closes_the_ports_of_a_range_that_firewalld_forgets(cluster: Stack, machines: Machines) -> None:
-    packages.serve(machines, "m2", "firewalld netbase")
-    install = "DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install firewalld netbase"
-    machines.run("m2", f"apt-get -qq update && {install} && systemctl enable --now firewalld")
+    packages.install(machines, "m2", "firewalld netbase")
+    machines.run("m2", "systemctl enable --now firewalld")
     machines.run("m2", "firewall-cmd --add-port=2379-2380/tcp")
     before = processes(machines, *NAMES)
     assert "firewalld opens port 2379 and 2380 only until" in printed(cluster, 4, "status")
