@@ -17,7 +17,7 @@ MEMBERS = ("m1", "m2", "m3")
 LOSE_DATA = "systemctl kill --signal=KILL etcd; rm -r /opt/etcd/data/*"
 # A command in the advice of this program.
 RESTORE_COMMAND = re.compile(r"^ *(etcd-cluster restore .+?) *$", re.MULTILINE)
-WRITE = "i=0; while {etcdctl} --write-out=json put {name}/$i x; do i=$((i + 1)); done"
+WRITE = "i=0; while {etcdctl} --write-out=json put {name}/$i x; do i=$((i + 1)); sleep 0.3; done"
 WATCH = "exec {etcdctl} watch --prefix {name}/ 2>&1"
 LOSS = re.compile(r"What is lost: all changes after revision (\d+)\.")
 ENOUGH = 10  # writes

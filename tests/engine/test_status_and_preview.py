@@ -1,16 +1,17 @@
-"""The output of `pulumi preview` for a running cluster."""
+"""The output of `status`, `plan`, `logs` and `pulumi preview` for a running cluster."""
 
 import json
 import re
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 
 from etcd_cluster.components.engine.stack_state import UNKNOWN
 from tests.engine.conftest import Machines, lab
 from tests.engine.members import plan
-from tests.engine.stack import Stack
+from tests.engine.stack import Stack, start_program, wait_for_end
 
 
 @pytest.fixture(scope="module")
@@ -29,6 +30,94 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     assert "Now: 3 of 3 members healthy" in "".join(outputs.splitlines()[-3:])
     yield stack
     stack.forget()
+
+
+def members(stack: Stack) -> dict[str, dict[str, Any]]:
+    status = json.loads(stack.attempt_operation("status", "--json").stdout)
+    return {member["name"]: member for member in status["members"]}
+
+
+def test_status_shows_the_state_of_each_healthy_member(cluster: Stack) -> None:
+    done = cluster.operation("status")
+    assert "3 of 3 members healthy" in done.stdout
+    assert "plan: nothing to change" in done.stdout
+    assert max(map(len, done.stdout.splitlines())) <= 100
+    assert "PRIVATE KEY" not in done.stdout + done.stderr
+    by_name = members(cluster)
+    assert [member["leader"] for member in by_name.values()].count(True) == 1
+    for member in by_name.values():
+        assert (member["health"], member["version"], member["unit"]) == ("healthy", "3.6.18", "active/running")
+        assert member["revision"] == member["running"] == member["wanted"]
+        assert not member["changed"]
+        assert member["lag"] < 100
+        assert 0 < member["db_size"] < member["quota"]
+        assert 0 < member["uptime"] < 3600
+        assert {"server", "peer"} <= set(member["certificates"])
+
+
+def test_python_m_operations_works_in_a_checkout(cluster: Stack) -> None:
+    assert "3 of 3 members healthy" in lab("run", "python", "-m", "operations", "status", "--stack", cluster.name)
+
+
+def test_status_shows_a_stopped_member_and_the_plan(cluster: Stack, machines: Machines) -> None:
+    machines.run("m2", "systemctl stop etcd")
+    done = cluster.attempt_operation("status")
+    assert done.returncode == 4
+    assert "2 of 3 members healthy" in done.stdout
+    assert max(map(len, done.stdout.splitlines())) <= 100
+    assert "plan: start m2 (not running)" in done.stdout
+    assert "start m2" in cluster.attempt_operation("plan").stdout
+    logs = cluster.attempt_operation("logs", "m2", "--lines", "5")
+    assert len(logs.stdout.splitlines()) == 5
+    assert "etcd" in logs.stdout
+    cluster.operation("converge")
+    cluster.operation("status")
+
+
+def test_status_names_every_file_that_was_changed_on_a_host(cluster: Stack, machines: Machines) -> None:
+    changed = [
+        machines.run("m3", f"realpath {file}").strip()
+        for file in (
+            "/opt/etcd/cfg/etcd.yml",
+            "/opt/etcd/current/settings/guard",
+            "/opt/etcd/current/bin/etcdutl",
+            "/opt/etcd/ssl/peer-ca.crt",
+            "/etc/systemd/system/etcd.service",
+        )
+    ]
+    machines.run("m3", f"tar -cPf /root/before.tar {' '.join(changed)}")
+    machines.run("m3", f"for file in {' '.join(changed)}; do echo '# mine' >>$file; done; rm {changed[-2]}")
+    machines.run("m3", "echo '# mine' >/etc/systemd/system/etcd.service.d/mine.conf")
+    done = cluster.attempt_operation("status")
+    machines.run("m3", "tar -xPf /root/before.tar; rm /etc/systemd/system/etcd.service.d/mine.conf")
+    assert done.returncode == 4
+    printed = " ".join(done.stdout.split())
+    named = re.findall(
+        r"/[^ ,]*[^ ,.]", re.search(r"m3: these files were changed on the host:((?: /\S+)+)", printed)[1]
+    )
+    assert sorted(named) == sorted([*changed, "/etc/systemd/system/etcd.service.d/mine.conf"])
+    cluster.operation("status")
+
+
+def test_compact_removes_previous_values_and_can_run_twice(cluster: Stack, machines: Machines) -> None:
+    written = machines.run("m1", "etcdctl put compacted previous -w fields; etcdctl put compacted current")
+    revision = written.partition('"Revision" : ')[2].split()[0]
+    for _ in range(2):
+        assert "is compacted" in machines.run("m1", "/opt/etcd/check/compact")
+    assert machines.run("m1", "etcdctl get compacted --print-value-only").strip() == "current"
+    previous = machines.attempt("m1", f"etcdctl get compacted --rev {revision}")
+    assert "required revision has been compacted" in previous.stderr
+    cluster.operation("status")
+
+
+def test_an_unknown_member_or_stack_is_reported_without_a_traceback(cluster: Stack) -> None:
+    no_member = cluster.attempt_operation("logs", "m7")
+    assert no_member.returncode == 2
+    assert "Use one of these names: m1, m2, m3" in no_member.stderr
+    no_stack = wait_for_end(start_program("status", "--stack", "nowhere"))
+    assert no_stack.returncode == 1
+    assert "the stack nowhere cannot be read" in no_stack.stderr
+    assert "Traceback" not in no_member.stderr + no_stack.stderr
 
 
 def test_preview_reports_a_healthy_unchanged_cluster(cluster: Stack) -> None:
