@@ -131,6 +131,9 @@ def replace_the_member_on_a_lost_machine(cluster: Stack, machines: Machines) -> 
     output = up_during_writes(cluster, "m4 replaces the lost m3")
     assert finished_steps(output) == plan
     assert [step.split(" (")[0] for step in plan][:2] == ["remove m3", "add m4 as a learner"]
+    for command in ("membership", "shutdown", "vacate"):
+        assert re.search(rf"-{command} delet.* m3: trying the host again", output), "it waits for the host once more"
+    assert "the host still has the keys of m3" in output
     assert voters(machines) == ["m1", "m2", "m4"]
     lab("machines", "start", "--set", machines.name, "m3")
     assert voters(machines) == ["m1", "m2", "m4"]

@@ -53,7 +53,7 @@ systemctl daemon-reload
 ONLY_THESE_DATA = """
 runuser -u etcd -- touch /opt/etcd/data/member/these
 mkdir -p /run/systemd/system/etcd.service.d
-printf '[Service]\\nExecStartPre=test -e /opt/etcd/data/member/these\\nRestartSec=500ms\\n' \\
+printf '[Service]\\nExecStartPre=test -e /opt/etcd/data/member/these\\nRestartSec=2s\\n' \\
   >/run/systemd/system/etcd.service.d/refuses.conf
 systemctl daemon-reload
 """

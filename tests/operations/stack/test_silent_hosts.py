@@ -5,7 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack import silent_hosts
 from etcd_cluster.operations.stack.pulumi_run import PulumiRun
 from etcd_cluster.operations.stack.silent_hosts import note_silent_hosts, seconds_of_silence
@@ -22,22 +21,16 @@ def noted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Desired:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     start_run(monkeypatch, 1)
     wanted = desired(3)
-    note_silent_hosts(wanted, [wanted.target("m3")], time.time() - 20)
+    note_silent_hosts(wanted, ["m3"], time.time() - 20)
     return wanted
 
 
 def test_a_later_command_of_the_run_knows_how_long_the_host_is_silent(noted: Desired) -> None:
-    [(name, seconds)] = seconds_of_silence(noted).items()
-    assert name == "m3"
-    assert seconds >= 20
+    assert seconds_of_silence(noted, "m3") >= 20
+    assert not seconds_of_silence(noted, "m2")
 
 
 @pytest.mark.parametrize("started_at", [2, 0], ids=["the next run", "a typed command"])
 def test_others_wait_again(noted: Desired, monkeypatch: pytest.MonkeyPatch, started_at: float) -> None:
     start_run(monkeypatch, started_at)
-    assert not seconds_of_silence(noted)
-
-
-def test_the_next_machine_of_the_member_is_waited_for(noted: Desired) -> None:
-    successor = copy_with(noted.target("m3"), host_identity="another")
-    assert not seconds_of_silence(copy_with(noted, members=(successor,)))
+    assert not seconds_of_silence(noted, "m3")

@@ -39,18 +39,19 @@ async def check_departures(
             await _check_successor(successor, roster)
     if refusal := refuse_departed(seen, roster) or refuse_replaced(seen, roster, replaced, notes):
         raise refusal.error()
-    note_silent_hosts(roster, _silent_members(seen, roster, replaced), began)
+    note_silent_hosts(roster, _silent_members(seen, replaced), began)
     return leaving
 
 
-def _silent_members(
-    seen: Observation, roster: Desired, replaced: Collection[str]
-) -> list[DesiredMember]:
-    """The members whose hosts are given up, and are unreachable."""
-    unreachable = (*seen.unreachable, *(seen.departed.unreachable if seen.departed else ()))
-    names = {host.name for host in unreachable if not host.has_run_script}
-    given_up = (*roster.departed, *map(roster.target, replaced))
-    return [member for member in given_up if member.name in names]
+def _silent_members(seen: Observation, replaced: Collection[str]) -> list[str]:
+    """The members whose hosts are given up, and do not answer at all."""
+    given_up = [host for host in seen.unreachable if host.name in replaced]
+    given_up += seen.departed.unreachable if seen.departed else ()
+    return [
+        host.name
+        for host in given_up
+        if not (host.refused or host.has_other_host_key or host.has_run_script)
+    ]
 
 
 async def _check_successor(successor: DesiredMember, roster: Desired) -> None:

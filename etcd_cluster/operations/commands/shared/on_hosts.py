@@ -15,7 +15,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.diagnostics import show_step
 from etcd_cluster.operations.commands.shared.inputs import print_place, read_input
-from etcd_cluster.operations.progress import STEP_DISPLAYS
+from etcd_cluster.operations.progress import STEP_DISPLAYS, print_progress
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run_signature
@@ -70,9 +70,8 @@ class HostsAction(ABC, Generic[Options]):
             run=run_signature(options.command, desired.stack),
             turn=_seconds_to_wait(options, desired),
         )
-        if self.runs_on_delete:
-            for name, seconds in seconds_of_silence(desired).items():
-                connections.count_silence(name, seconds)
+        if self.runs_on_delete and isinstance(options, MemberOptions):
+            _count_silence(options.member, desired, connections)
         async with connections as hosts:
             return await work(options, desired, hosts)
 
@@ -89,6 +88,13 @@ class OnHosts(HostsAction[Options]):
         if self.refresh:
             desired = await asyncio.to_thread(self.refresh, options, desired)
         return await self._with_connections(self.work, options, desired)
+
+
+def _count_silence(name: str, desired: Desired, connections: Connections) -> None:
+    """Shortens the wait for the command's own host. Other members can have new machines by now."""
+    if seconds := seconds_of_silence(desired, name):
+        print_progress(f"{name}: trying the host again, which did not answer {seconds:.0f} s ago")
+        connections.count_silence(name, seconds)
 
 
 def _seconds_to_wait(options: CommandOptions, desired: Desired) -> float:
