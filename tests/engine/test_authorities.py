@@ -95,11 +95,12 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
 @pytest.fixture
 def stack(machines: Machines, released: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stack]:
     """A cluster that the first release has created."""
-    stack = Stack("authorities", tmp_path_factory.mktemp("authorities"), machines.config("test", allow=["no_backups"]))
+    stack = Stack("authorities", tmp_path_factory.mktemp("authorities"), machines.config("test"))
     stack.secret("ssh.private_key", machines.key)
     stack.program = released
     stack.up()
     stack.program = PROJECT
+    stack.configure({"allow": ["no_backups"]})
     yield stack
     stack.forget()
 
