@@ -109,10 +109,22 @@ def awaited_issues(
         return _member_list_issues(name, own_url, host.entries, accepted_urls)
     if _is_running(host) and not before.quorum:
         return ()  # the next machine brings the next member
-    problem = "etcd does not answer, or has no quorum"
+    stage = _stage_text(host)
     return (
-        HealthIssue(member=name, words=problem, journal=host.journal, restarts=host.unit.restarts),
+        HealthIssue(member=name, words=stage, journal=host.journal, restarts=host.unit.restarts),
     )
+
+
+def _stage_text(host: ObservedHost) -> str:
+    """Describes how far a member without quorum has come.
+
+    Another text restarts the time limit, so a crash of etcd must not change it.
+    """
+    if not host.installed:
+        return "etcd is not installed yet"
+    if host.current is None:
+        return "etcd is installed, but has not been started yet"
+    return "etcd does not answer, or has no quorum"
 
 
 def _member_list_issues(

@@ -5,14 +5,18 @@ import asyncio
 import pytest
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.commands.members import guard
 from etcd_cluster.operations.commands.members.guard import wait_for_member
 from etcd_cluster.operations.commands.members.joining import join_cluster
 from etcd_cluster.operations.commands.members.leave import leave_cluster
 from etcd_cluster.operations.commands.members.shutdown import stop_member
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
+from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_notes import MemberNotes
+from etcd_cluster.operations.state.observed import Observation
+from tests.operations.observations import BARE, changed
 from tests.operations.runs import run
 from tests.operations.targets import desired, file_set
 from tests.operations.world import World, world
@@ -160,6 +164,23 @@ def test_guard_waits_for_as_long_as_the_member_receives_data() -> None:
     assert waited(place, "m2")
 
 
+def test_guard_gives_the_installation_the_start_and_the_join_each_their_own_time(monkeypatch) -> None:
+    place = running(3)
+    began, seconds = place.now, 0.8 * place.wanted.limits.step
+    silent = {"status": None, "entries": None}
+    unstarted = BARE | {"current": None}
+    stages = [unstarted | {"installed": False}, unstarted, silent]
+
+    async def observe_in_stages(wanted: Desired, hosts: World) -> Observation:
+        seen = await observe(wanted, hosts)
+        remaining = stages[int((place.now - began) // seconds) :]
+        return changed(seen, "m2", **remaining[0]) if remaining and "m2" in wanted.names else seen
+
+    monkeypatch.setattr(guard, "observe", observe_in_stages)
+    assert waited(place, "m2")
+    assert place.now - began > 2 * place.wanted.limits.step
+
+
 def test_recreated_machines_restore_the_quorum_one_at_a_time() -> None:
     place = running(3)
     down(place, "m1", "m2", "m3")
@@ -169,7 +190,7 @@ def test_recreated_machines_restore_the_quorum_one_at_a_time() -> None:
     waited(place, "m2")
     assert place.healthy("m1")
     place.machines["m3"].rebuild()
-    with pytest.raises(NotHealthyError, match="m3: etcd does not answer, or has no quorum"):
+    with pytest.raises(NotHealthyError, match="m3: etcd is installed, but has not been started yet"):
         waited(place, "m3")
 
 
