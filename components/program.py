@@ -196,7 +196,8 @@ class Cluster(Component, ClusterOutputs):
 
         # Outputs
         self._parts = ClusterParts(hosts, pki, members, running, password, directories)
-        self.register_outputs(self._parts.with_memory(late, memory))
+        self._remembered = self._parts.with_memory(late, memory)
+        self.register_outputs(self._remembered)
         next_steps.print_after_first_run(spec, memory, running.known_cluster)
         return self._parts
 

@@ -44,8 +44,8 @@ class StackComponent(Cluster):
             is_first_run=memory.last == LastRun(),
             cluster_id=self.parts.running.cluster_id,
         )
-        for output, value in memory.outputs.items():
-            self.stack_outputs.export(output, value)
+        for output in memory.outputs:
+            self.stack_outputs.export(output, self._remembered[output])
 
 
 class EtcdCluster:

@@ -60,8 +60,7 @@ class ClusterParts:
     def with_memory(self, late: LateSpec, memory: Memory) -> dict[str, pulumi.Input[Any]]:
         """The outputs of the component in the state, which are `Memory.last` of the next run."""
         origin = {"from_arguments": True} if late.spec.from_arguments else {}
-        return {
-            "name": memory.cluster,
+        remembered = {
             "cluster_id": self.running.cluster_id,
             "ca_certificate": self.pki.issuers.client.trusted,  # without those of a company
             "risks": [*risk_warnings(late.spec), *self.pki.signatures.warnings],
@@ -70,6 +69,7 @@ class ClusterParts:
             **applied_outputs(late, memory, self.running.applied),
             **memory.outputs,
         }
+        return {"name": memory.cluster, **memory.keep_unless_known(remembered)}
 
 
 class ClusterOutputs:

@@ -3,6 +3,7 @@
 Its memory is in the outputs of its component. Releases before 0.3.0 had it in those of the stack.
 """
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
@@ -66,6 +67,24 @@ class Memory:
     def is_bootstrapped(self) -> bool:
         """Whether the stack has a cluster."""
         return bool(self.cluster_id)
+
+    def keep_unless_known(self, outputs: Mapping[str, Any]) -> dict[str, Any]:
+        """These outputs if the run knows all of them, and otherwise those of the last run.
+
+        `pulumi refresh --run-program` skips each resource that does not exist yet. Pulumi would
+        store the unknown values that follow, and a rotation would lose its phase.
+        """
+        if pulumi.runtime.is_dry_run():
+            return dict(outputs)
+        current = {name: pulumi.Output.from_input(value) for name, value in outputs.items()}
+
+        async def choose(name: str) -> object:
+            if all([await output.is_known() for output in current.values()]):
+                return current[name]
+            last = getattr(self.last, name)
+            return pulumi.Output.secret(last) if await current[name].is_secret() else last
+
+        return {name: pulumi.Output.from_input(choose(name)) for name in current}
 
 
 def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memory:

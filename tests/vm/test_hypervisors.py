@@ -143,8 +143,10 @@ def replace_a_lost_hypervisor(stack: Stack, home: Path) -> None:
     (home / ".ssh/known_hosts").write_text(host_keys(1, 3))
     stack.set_key("hypervisors.rack2.uri", uri(3))
     [refresh] = re.findall(r"^pulumi (refresh .*)", (PROJECT / "docs/members.md").read_text(), re.MULTILINE)
+    history = stack.output("healthy_since")
     stack.pulumi(*shlex.split(refresh), "--yes")
-    stack.pulumi("up", "--yes")
+    assert stack.output("healthy_since") == history
+    assert "an earlier release" not in stack.pulumi("up", "--yes")
     assert (vms(1), list(vms(3))) == (before, ["h3"])
     assert_complete()
 
