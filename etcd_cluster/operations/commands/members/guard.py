@@ -26,6 +26,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.previous_output import previous_text
 from etcd_cluster.operations.stack.roster import read_member_roster
 from etcd_cluster.operations.state.desired import Desired, Record
+from etcd_cluster.operations.state.fixes import RaiseKey, way
 from etcd_cluster.operations.state.health import HealthIssue, is_down, unreachable_issue
 from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
@@ -109,22 +110,22 @@ def awaited_issues(
         return _member_list_issues(name, own_url, host.entries, accepted_urls)
     if _is_running(host) and not before.quorum:
         return ()  # the next machine brings the next member
-    stage = _stage_text(host)
-    return (
-        HealthIssue(member=name, words=stage, journal=host.journal, restarts=host.unit.restarts),
-    )
+    return (_stage_issue(host),)
 
 
-def _stage_text(host: ObservedHost) -> str:
+def _stage_issue(host: ObservedHost) -> HealthIssue:
     """Describes how far a member without quorum has come.
 
     Another text restarts the time limit, so a crash of etcd must not change it.
     """
-    if not host.installed:
-        return "etcd is not installed yet"
-    if host.current is None:
-        return "etcd is installed, but has not been started yet"
-    return "etcd does not answer, or has no quorum"
+    if host.installed and host.current is not None:
+        words = "etcd does not answer, or has no quorum"
+        restarts = host.unit.restarts
+        return HealthIssue(member=host.name, words=words, journal=host.journal, restarts=restarts)
+    state = "installed, but has not been started" if host.installed else "not installed"
+    # Other resources install and start etcd. Until then, its journal is empty.
+    fix = (way(RaiseKey(key="limits.step"), when="the run has no other error"),)
+    return HealthIssue(member=host.name, words=f"etcd is {state} yet", fix=fix)
 
 
 def _member_list_issues(

@@ -190,8 +190,10 @@ def test_recreated_machines_restore_the_quorum_one_at_a_time() -> None:
     waited(place, "m2")
     assert place.healthy("m1")
     place.machines["m3"].rebuild()
-    with pytest.raises(NotHealthyError, match="m3: etcd is installed, but has not been started yet"):
+    with pytest.raises(NotHealthyError, match="m3: etcd is installed, but has not been started yet") as error:
         waited(place, "m3")
+    assert "raise `limits.step`" in str(error.value)
+    assert "journalctl" not in str(error.value), "the journal is empty before the first start"
 
 
 def test_two_lost_machines_of_five_are_replaced_one_at_a_time() -> None:
