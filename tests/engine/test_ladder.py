@@ -9,14 +9,16 @@ from typing import Any
 
 import pytest
 
+from etcd_cluster.operations.ssh.script import LOCK
 from tests.engine.conftest import VERSION, Machines, lab, made
-from tests.engine.members import plan, set_members, voters
+from tests.engine.members import ids, plan, set_members, voters
 from tests.engine.releases import FIRST, LAST, release
 from tests.engine.stack import PROJECT, Stack, kill_up_at
 from tests.engine.writes import writing
 from tests.released import THIRD, checkout
 
-STATUS = "/opt/etcd/current/settings/etcdctl --endpoints=$(paste -sd, /opt/etcd/endpoints) endpoint status -w json"
+ETCDCTL = "/opt/etcd/current/settings/etcdctl --endpoints=$(paste -sd, /opt/etcd/endpoints)"
+STATUS = f"{ETCDCTL} endpoint status -w json"
 
 
 @pytest.fixture
@@ -190,9 +192,19 @@ def test_a_killed_downgrade_is_cancelled_if_the_later_release_is_configured_agai
         finish_a_killed_downgrade_with_the_same_member_ids(machines, cluster)
 
 
+def waiting_member(machines: Machines, version: str) -> str:
+    """A member that has not restarted with this version."""
+    return next(one for one in ("m3", "m2", "m1") if version not in machines.run(one, "readlink /opt/etcd/current/bin"))
+
+
+def let_the_waiting_member_lead(machines: Machines, version: str) -> None:
+    """A move of the leadership can be faster than the kill, or go on after it."""
+    name = waiting_member(machines, version)
+    machines.run(name, f"flock {LOCK} {ETCDCTL} move-leader {ids(machines)[name]:x}")
+
+
 def lose_a_member_that_waits_for_its_restart(machines: Machines, version: str) -> None:
-    name = next(one for one in ("m3", "m2", "m1") if version not in machines.run(one, "readlink /opt/etcd/current/bin"))
-    machines.run(name, "systemctl stop etcd && rm -r /opt/etcd/data/member")
+    machines.run(waiting_member(machines, version), "systemctl stop etcd && rm -r /opt/etcd/data/member")
 
 
 @pytest.mark.soak
@@ -227,6 +239,7 @@ def test_a_learner_that_0_3_0_has_added_in_a_downgrade_becomes_a_voter(
         stack.up()
         set_release(stack, FIRST, downgrade="3.5")
         kill_up_at(stack, "s  move ")  # only the leader has not restarted
+        let_the_waiting_member_lead(machines, FIRST)
         stack.configure({"members": machines.config("ladder")["members"]})
         assert "m4 cannot be promoted" in stack.failed_up()
         lose_a_member_that_waits_for_its_restart(machines, FIRST)
