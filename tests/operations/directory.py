@@ -69,8 +69,8 @@ class Place:
         self.upload(f"settings/{digest}/etcd.yml", f"settings: {digest}\n")
         self.upload(f"settings/{digest}/etcd.service", "[Service]\n")
 
-    def run(self, name: str, **values: str) -> subprocess.CompletedProcess[str]:
-        text = Script(name, self.values | values).shell_input
+    def run(self, name: str, requests: str = "", **values: str) -> subprocess.CompletedProcess[str]:
+        text = Script(name, self.values | values).shell_input + requests
         done = subprocess.run(["bash", "-s"], input=text, capture_output=True, text=True, env=self.environment)
         done.stdout = done.stdout.removeprefix(BEGUN)
         done.stderr = with_sentences(done.stderr.removeprefix(BEGUN))

@@ -5,6 +5,7 @@
 #   start, AUTH_SWITCH     serves the snapshot FILE in a sandbox. AUTH_SWITCH is 0, or the offset
 #                          of the byte that turns authentication off
 #   sandbox, TRANSACTION   runs it there
+# An empty line is a heartbeat.
 # FILE is empty if no snapshot is needed. The snapshot and the sandbox have all secrets of the
 # cluster. They are removed when this run or its connection ends, or after SILENCE seconds without
 # a request.
@@ -87,6 +88,7 @@ fi
 echo started
 while read -r -t "$SILENCE" -u 3 request; do
   case $request in
+    "") continue ;; # nobody reads an answer to it, so the next request would get that one
     live) transact here ;;
     sandbox) transact in_sandbox ;;
     start) read -r -u 3 switch && start_sandbox "$switch" ;;
