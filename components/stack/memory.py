@@ -74,6 +74,8 @@ class Memory:
         `pulumi refresh --run-program` skips each resource that does not exist yet. Pulumi would
         store the unknown values that follow, and a rotation would lose its phase.
         """
+        # Read in every run, so that an output without a field in `LastRun` fails at once.
+        last = {name: getattr(self.last, name) for name in outputs}
         if pulumi.runtime.is_dry_run():
             return dict(outputs)
         current = {name: pulumi.Output.from_input(value) for name, value in outputs.items()}
@@ -81,8 +83,8 @@ class Memory:
         async def choose(name: str) -> object:
             if all([await output.is_known() for output in current.values()]):
                 return current[name]
-            last = getattr(self.last, name)
-            return pulumi.Output.secret(last) if await current[name].is_secret() else last
+            is_secret = await current[name].is_secret()
+            return pulumi.Output.secret(last[name]) if is_secret else last[name]
 
         return {name: pulumi.Output.from_input(choose(name)) for name in current}
 
