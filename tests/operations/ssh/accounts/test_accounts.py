@@ -9,7 +9,6 @@ import pytest
 from pydantic import SecretStr
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.operations.apply.accounts import apply_account_step
 from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.observe.accounts import with_accounts
@@ -18,9 +17,10 @@ from etcd_cluster.operations.ssh.script import FOLDER, Script
 from etcd_cluster.operations.state.desired import DesiredUser
 from tests.engine.conftest import VERSION
 from tests.engine.releases import FIRST, LAST
-from tests.etcd.tls_member import Running, running
+from tests.etcd.tls_member import Running
 from tests.operations.directory import Place
 from tests.operations.drawn import confirmed
+from tests.operations.ssh.real_host import member_on_host
 from tests.operations.users import ADMIN, CALICO, PATRONI
 
 pytestmark = pytest.mark.engine
@@ -66,12 +66,7 @@ class Host:
 
 @pytest.fixture(params=[FIRST, VERSION, LAST])
 def host(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Host]:
-    (tmp_path / "member").mkdir()
-    with running(request.param, Settings(), tmp_path / "member") as member:
-        place = Place(tmp_path)
-        shutil.copytree(member.home / "ssl", place.root / "ssl")
-        (place.root / "current").mkdir()
-        (place.root / "current/bin").symlink_to(member.binaries)
+    with member_on_host(request.param, tmp_path) as (member, place):
         yield Host(member, place)
 
 
