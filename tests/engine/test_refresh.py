@@ -1,7 +1,6 @@
 """`pulumi refresh --run-program` runs the program, but creates nothing. So some of its values stay unknown."""
 
 from collections.abc import Iterator
-from typing import Any
 
 import pytest
 
@@ -17,12 +16,9 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
         yield those
 
 
-def begin_a_rotation(stack: Stack) -> dict[str, Any]:
-    """The outputs after the first phase."""
-    stack.up()
+def begin_a_rotation(stack: Stack) -> None:
     stack.configure({"certificates": {"authority": {"generation": 2}}})
     assert "generation 2, phase 'trust'" in stack.up()
-    return stack.outputs()
 
 
 def refresh(stack: Stack) -> None:
@@ -34,7 +30,9 @@ def is_healthy(stack: Stack) -> bool:
 
 
 def test_a_refresh_in_a_rotation_keeps_what_the_cluster_remembers(stack: Stack) -> None:
-    before = begin_a_rotation(stack)
+    stack.up()
+    begin_a_rotation(stack)
+    before = stack.outputs()
 
     refresh(stack)
 
@@ -53,6 +51,7 @@ def test_an_earlier_release_begins_a_rotation_and_a_refresh_keeps_its_phase(
     stack: Stack, release: str, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     stack.program = checkout(tmp_path_factory.mktemp("released"), release)
+    stack.up()
     begin_a_rotation(stack)
     stack.program = PROJECT
 
@@ -76,7 +75,8 @@ def test_a_killed_first_run_can_be_finished_after_a_refresh(stack: Stack) -> Non
 def test_a_rotation_can_be_cancelled_after_a_refresh(stack: Stack) -> None:
     stack.up()
     first = stack.output("ca_certificate")
-    assert begin_a_rotation(stack)["ca_certificate"] != first
+    begin_a_rotation(stack)
+    assert stack.output("ca_certificate") != first
 
     refresh(stack)
 
