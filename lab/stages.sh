@@ -1,14 +1,27 @@
 # shellcheck shell=bash
-# Runs the stages of a long command. Prints when each begins and ends, and keeps its output in the directory $logs.
+# Runs the stages of a long command. Prints the progress of each, and keeps its output in the directory $logs.
 
 report() { printf '%4d s  %s\n' "$SECONDS" "$*"; }
+
+# report_while_running TITLE STARTED: prints the elapsed time every minute, until standard input is closed.
+report_while_running() {
+  while read -r -t "${LAB_PROGRESS_SECONDS:-60}" || (($? > 128)); do
+    report "$1: still running after $((SECONDS - $2)) s"
+  done
+}
+
+# run_logged LOG COMMAND...: only this shell keeps its standard output open, so a daemon of COMMAND does not.
+run_logged() {
+  ("${@:2}") >"$1" 2>&1 </dev/null 9<&-
+  return
+}
 
 # stage LOG TITLE COMMAND...: runs COMMAND without the caller's lock. After a failure, prints the end of LOG.log.
 # If COMMAND is a function, `set -e` has no effect in it.
 stage() {
   local log=${logs:?}/$1.log title=$2 started=$SECONDS
   report "$title ..."
-  if ("${@:3}") >"$log" 2>&1 </dev/null 9<&-; then
+  if run_logged "$log" "${@:3}" | report_while_running "$title" "$started"; then
     report "$title: done in $((SECONDS - started)) s"
     return
   fi

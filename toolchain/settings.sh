@@ -22,6 +22,14 @@ export GOGC=400 GOMEMLIMIT=2GiB
 # The linker leaves out debug information, so the compiler does not write it.
 export GOSUMDB=off GOWORK=off GOTOOLCHAIN=local CGO_ENABLED=0
 export GOFLAGS="-trimpath -mod=readonly -buildvcs=false -gcflags=all=-dwarf=false"
+# This tag of Google's storage client leaves out modules for gRPC, a tenth of all code. Pulumi uses its HTTP client.
+GOFLAGS+=" -tags=disable_grpc_modules"
+# These packages have no work in the lab, and compile faster without optimization.
+for unused in cloud.google.com google.golang.org/api go.mongodb.org go.opentelemetry.io/collector \
+  github.com/{aws,Azure,AzureAD,cloudflare,googleapis,pb33f,ProtonMail,uber,google/{go-tpm,s2a-go}} \
+  github.com/pulumi/{esc,pulumi-cloud-sdk,pulumi/pkg/v3/{cloudsetup,cmd,codegen,importer}}; do
+  GOFLAGS+=" '-gcflags=$unused/...=-dwarf=false -N -l'"
+done
 
 say() { printf 'toolchain: %s\n' "$*" >&2; }
 fail() { say "$*"; exit 1; }

@@ -17,6 +17,7 @@ from tests.mirror import ETCD, ETCD_RELEASE, ETCD_VERSION, SDK, TOOLCHAIN_VERSIO
 BINARIES = ("etcd", "etcdctl", "etcdutl")
 WITHOUT_ROOT = ("unshare", "--map-user=1000", "--map-group=1000")  # this user can still read the files of the test
 FAKE_GO = """[[ $1 == env ]] && echo go1.99.0 && exit
+[[ $4 == -n ]] && exit
 while [[ $1 != -o ]]; do shift; done
 printf built >"$2"
 """
@@ -144,13 +145,27 @@ def staged(machine: Workstation) -> Workstation:
     return machine
 
 
-def test_pulumi_etcd_and_the_image_are_prepared_at_the_same_time(staged: Workstation) -> None:
-    meet = 'touch ~/"${0##*/}"; until ls ~/{ensure,release,image}; do ((SECONDS < 200)) || exit; sleep 0.1; done'
-    for script in ("toolchain/ensure", "lab/release", "lab/image"):
-        staged.install(f"checkout/{script}", meet)
+def test_python_pulumi_etcd_and_the_image_are_prepared_at_the_same_time(staged: Workstation) -> None:
+    meet = 'touch ~/"${0##*/}"; until ls ~/{make,ensure,release,image}; do ((SECONDS < 200)) || exit; sleep 0.1; done'
+    for script in ("bin/make", "checkout/toolchain/ensure", "checkout/lab/release", "checkout/lab/image"):
+        staged.install(script, meet)
     done = staged.run("lab/cluster")
     assert (done.returncode, done.stderr) == (0, "")
-    assert len(re.findall(r": done in \d+ s\n", done.stdout)) == 8
+    assert len(re.findall(r": done in \d+ s\n", done.stdout)) == 9
+
+
+def test_a_long_stage_reports_its_elapsed_time_and_ends_although_its_daemon_stays(staged: Workstation) -> None:
+    os.mkfifo(go_on := staged.home / "go-on")
+    os.mkfifo(stop := staged.home / "stop")
+    staged.install("checkout/lab/stack", "cat ~/stop & cat ~/go-on")
+    environment = staged.environment | {"LAB_PROGRESS_SECONDS": "0.1"}
+    argv = ["timeout", "200", staged.checkout / "lab/cluster"]
+    with subprocess.Popen(argv, env=environment, stdout=subprocess.PIPE, text=True) as running:
+        assert any(re.search(r"pulumi up: still running after \d+ s$", line) for line in running.stdout)
+        go_on.write_text("")
+        assert any("pulumi up: done in" in line for line in running.stdout)
+        stop.write_text("")
+        assert running.wait() == 0
 
 
 def test_only_a_failed_stage_shows_its_log_and_no_later_stage_starts(staged: Workstation) -> None:

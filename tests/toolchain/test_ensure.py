@@ -26,7 +26,7 @@ if [[ "$1 $2" == "mod download" ]]; then
   touch {calls}.module/{{frequency/frequency,matching/matching}}.go
   printf '\t"Dir": "{calls}.module",\n'
 fi
-[[ "$1" == mod ]] && exit
+[[ "$1" == mod || "$4" == -n ]] && exit
 echo "${{2##*/}} ${{@: -1}}" >> {calls}
 echo "go: downloading some/module v1.0.0" >&2
 while [[ $# -gt 0 ]]; do [[ "$1" == -o ]] && out="$2"; shift; done
@@ -76,11 +76,13 @@ class Machine:
         self.calls.write_text("")
         return sorted(map(str.strip, lines))
 
-    def ensure(self, *first: Path, **variables: str) -> "subprocess.CompletedProcess[str]":
+    def ensure(
+        self, *first: Path, options: tuple[str, ...] = (), **variables: str
+    ) -> "subprocess.CompletedProcess[str]":
         path = ":".join(map(str, [*first, self.path]))
         script = self.checkout / "toolchain" / "ensure"
         environment = {"PATH": path, "HOME": str(self.home), **self.internet.environment, **variables}
-        return subprocess.run([script], env=environment, capture_output=True, text=True)
+        return subprocess.run([script, *options], env=environment, capture_output=True, text=True)
 
 
 @pytest.fixture
@@ -215,6 +217,13 @@ def test_the_official_pulumi_is_downloaded_once_also_after_a_run_without_interne
     machine.internet.requests.clear()
     assert machine.ensure().stdout.strip() == official
     assert (machine.called(), machine.internet.requests) == ([], [])
+
+
+def test_only_the_official_plugins_need_the_python_environment(machine: Machine) -> None:
+    offer(machine)
+    (machine.checkout / ".venv").unlink()
+    assert machine.ensure(options=("--engine",)).stdout.strip() == str(machine.cache / "official" / "bin")
+    assert ".venv has no packages of Pulumi: run 'make venv'" in machine.ensure().stderr
 
 
 def test_a_broken_download_names_its_address_and_the_next_run_continues_it(machine: Machine) -> None:
