@@ -1,7 +1,9 @@
 """Commands print every key of JSON that a released program has printed, with the same type."""
 
+import ast
 import asyncio
 import json
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -22,6 +24,7 @@ MODELS = {  # command -> the model that it prints
     "backups": "etcd_cluster.operations.state.backups.reports:Backup",
     "drill": "etcd_cluster.operations.state.backups.reports:Drill",
 }
+FIX = {"fix": "etcd_cluster.operations.state.fixes:Way"}  # a part of every error, and of `status`
 RELEASED_MODELS = {
     released.FIRST: {
         "observe": "operations.observation:Observation",
@@ -42,21 +45,38 @@ RELEASED_MODELS = {
         "backups": "etcd_cluster.operations.state.backups:Backup",
         "drill": "etcd_cluster.operations.state.backups:Drill",
     },
-    released.FOURTH: MODELS,
-    released.FIFTH: MODELS,
+    released.FOURTH: MODELS | FIX,
+    released.FIFTH: MODELS | FIX,
+    released.SIXTH: MODELS | FIX,
 }
 PRINT_SCHEMAS = """
 import json, pkgutil, sys
 models = {command: pkgutil.resolve_name(name) for command, name in json.load(sys.stdin).items()}
 json.dump({command: model.model_json_schema(mode="serialization") for command, model in models.items()}, sys.stdout)
 """
+PRINT_ERRORS = """
+import json, sys
+from etcd_cluster.operations import errors
+from etcd_cluster.operations.plan.steps import error_json
+from etcd_cluster.operations.state.fixes import UP, Repair, way
+from etcd_cluster.operations.state.health import HealthIssue
+issue = HealthIssue(member="m1", words="a cause", fix=(way(UP),))
+kinds = (errors.OperationError, errors.RefusalError, errors.InvalidInputError, errors.StoppedError)
+raised = [kind("a problem", way(Repair(members=("m1",))), issues=[issue]) for kind in kinds]
+json.dump({f"exit code {error.exit_code}": json.loads(error_json(error)) for error in raised}, sys.stdout)
+"""
+
+
+def printed_json(program: Path, script: str, stdin: object = None) -> Any:
+    """Return what the script prints when it imports the program in this folder."""
+    argv = [sys.executable, "-c", script]
+    done = subprocess.run(argv, cwd=program, input=json.dumps(stdin), stdout=subprocess.PIPE, text=True, check=True)
+    return json.loads(done.stdout)
 
 
 def printed_keys(program: Path, models: dict[str, str]) -> set[str]:
     """The keys that the program in this folder prints, such as `observe.hosts[].name: string`."""
-    argv = [sys.executable, "-c", PRINT_SCHEMAS]
-    done = subprocess.run(argv, cwd=program, input=json.dumps(models), stdout=subprocess.PIPE, text=True, check=True)
-    schemas = json.loads(done.stdout)
+    schemas = printed_json(program, PRINT_SCHEMAS, models)
     return {key for command, schema in schemas.items() for key in keys(command, schema, schema.get("$defs", {}))}
 
 
@@ -66,6 +86,9 @@ def keys(place: str, schema: dict[str, Any], definitions: dict[str, Any]) -> Ite
         schema, definitions = definitions[model], definitions | {model: {}}  # a model can contain itself
     if "type" in schema:
         yield f"{place}: {schema['type']}"
+    yield from (f"{place} = {value}" for value in schema.get("enum", ()))
+    for tag, model in schema.get("discriminator", {}).get("mapping", {}).items():
+        yield from keys(f"{place}({tag})", {"$ref": model}, definitions)
     for alternative in schema.get("anyOf", ()):
         yield from keys(place, alternative, definitions)
     for name, inner in schema.get("properties", {}).items():
@@ -75,12 +98,67 @@ def keys(place: str, schema: dict[str, Any], definitions: dict[str, Any]) -> Ite
             yield from keys(f"{place}[]", inner, definitions)
 
 
+def typed_places(place: str, value: object) -> Iterator[str]:
+    """Yield each place in a JSON value with its type, such as `.issues[].member: str`."""
+    yield f"{place}: {type(value).__name__}"
+    if isinstance(value, dict):
+        for key, inner in value.items():
+            yield from typed_places(f"{place}.{key}", inner)
+    elif isinstance(value, list):
+        for inner in value:
+            yield from typed_places(f"{place}[]", inner)
+
+
+def task_names(program: Path) -> set[str]:
+    """Return the literal text of each argument for a parameter or field named `task`. No schema lists these names."""
+    files = [file for folder in ("components", "etcd_cluster/operations") for file in (program / folder).rglob("*.py")]
+    nodes = [node for file in files for node in ast.walk(ast.parse(file.read_text()))]
+    positions = {node.name: parameters(node).index("task") for node in nodes if "task" in parameters(node)}
+    arguments = [node.value for node in nodes if isinstance(node, ast.keyword) and node.arg == "task"]
+    for call in (node for node in nodes if isinstance(node, ast.Call)):
+        if (position := positions.get(getattr(call.func, "id", ""))) is not None:
+            arguments += call.args[position : position + 1]
+    literals = [node.value for argument in arguments for node in ast.walk(argument) if isinstance(node, ast.Constant)]
+    return {literal for literal in literals if re.fullmatch(r"[a-z_0-9]+", str(literal))}
+
+
+def parameters(node: ast.AST) -> list[str]:
+    if isinstance(node, ast.ClassDef):
+        return [ast.unparse(field.target) for field in node.body if isinstance(field, ast.AnnAssign)]
+    return [argument.arg for argument in node.args.args] if isinstance(node, ast.FunctionDef) else []
+
+
+@pytest.fixture(scope="module")
+def current_keys() -> set[str]:
+    return printed_keys(released.PROJECT, MODELS | FIX)
+
+
+@pytest.fixture(scope="module")
+def sixth(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return released.checkout(tmp_path_factory.mktemp("sixth"), released.SIXTH)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("commit", released.VERSIONS, ids=released.VERSIONS.get)
-def test_no_key_of_a_release_is_lost(commit: str, tmp_path: Path) -> None:
+def test_no_key_of_a_release_is_lost(commit: str, tmp_path: Path, current_keys: set[str]) -> None:
     previous = printed_keys(released.checkout(tmp_path, commit), RELEASED_MODELS[commit])
     assert "observe.hosts[].status.leader: string" in previous
-    assert sorted(previous - printed_keys(released.PROJECT, MODELS)) == []
+    assert ("fix.actions[](by_hand).task: string" in previous) == ("fix" in RELEASED_MODELS[commit])
+    assert sorted(previous - current_keys) == []
+
+
+@pytest.mark.slow
+def test_errors_keep_their_keys_and_exit_codes(sixth: Path) -> None:
+    previous, now = (set(typed_places("", printed_json(one, PRINT_ERRORS))) for one in (sixth, released.PROJECT))
+    assert {".exit code 3.refusal: str", ".exit code 1.issues[].fix[].actions[].arguments: list"} <= previous
+    assert sorted(previous - now) == []
+
+
+@pytest.mark.slow
+def test_manual_actions_keep_the_names_of_their_tasks(sixth: Path) -> None:
+    previous = task_names(sixth)
+    assert {"repair_login", "correct_backup_"} <= previous
+    assert sorted(previous - task_names(released.PROJECT)) == []
 
 
 def test_observe_prints_the_same_values_under_the_keys_of_both_releases() -> None:
