@@ -1,4 +1,4 @@
-"""Measures `pulumi up` of a new cluster with 3, 5, 7 and 9 members.
+"""Measures `pulumi up` of a new cluster with 3, 5, 7 and 9 members, and then `status`.
 
     python -m bench.hosts [--output FILE]
 
@@ -39,6 +39,7 @@ class CreateFigures:
     seconds: float
     bare: float  # seconds of a plain shell script that only uploads and starts the same release
     no_op: float
+    status: float
     connections: int
     commands_before_rollout: int
     commands: int
@@ -86,6 +87,8 @@ def measure(size: int) -> CreateFigures:
             commands_before_rollout=count_logged(machines, COMMANDS, rollout) - commands,
             connections=count_logged(machines, CONNECTIONS) - connections - 3,
             commands=count_logged(machines, COMMANDS) - commands - 3,
+            # Last, because its connections and commands do not count.
+            status=round(time_work(lambda: stack.operation("status")), 1),
         )
 
 
@@ -103,6 +106,7 @@ def print_table(figures: Sequence[CreateFigures]) -> None:
         "seconds of a shell script",
         "times the script",
         "seconds without changes",
+        "seconds of status",
         "SSH connections",
         "commands before the rollout",
         "all commands",
@@ -110,7 +114,14 @@ def print_table(figures: Sequence[CreateFigures]) -> None:
     for size in sorted({one.members for one in figures}):
         runs = [one for one in figures if one.members == size]
         times = [
-            (one.seconds, one.seconds / size, one.bare, one.seconds / one.bare, one.no_op)
+            (
+                one.seconds,
+                one.seconds / size,
+                one.bare,
+                one.seconds / one.bare,
+                one.no_op,
+                one.status,
+            )
             for one in runs
         ]
         counts = [(one.connections, one.commands_before_rollout, one.commands) for one in runs]

@@ -22,6 +22,7 @@ from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.load import READ_PLAIN, hidden_keys, load_spec
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.stack.recorded import LastRun
 
@@ -76,6 +77,7 @@ class EtcdCluster:
     # The result of the last run. Pulumi sorts outputs by name, so a run ends with this one.
     what_was_done: pulumi.Output[list[str]]
 
+    @without_garbage_collection()
     def __init__(self, **arguments: Unpack[EtcdClusterArgs]) -> None:
         _refuse_second_cluster()
         end_without_traceback()

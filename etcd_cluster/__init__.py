@@ -1,8 +1,10 @@
 """TLS-secured etcd clusters on libvirt VMs or SSH hosts, created and operated with Pulumi."""
 
+from contextlib import nullcontext
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
 from etcd_cluster.version import VERSION
 
 if TYPE_CHECKING:
@@ -21,4 +23,5 @@ if not TYPE_CHECKING:  # a type checker would accept every misspelt name
         if name not in __all__:
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         module = _MODULES.get(name, "arguments")
-        return getattr(import_module(f"etcd_cluster.components.{module}"), name)
+        with without_garbage_collection() if name == "EtcdCluster" else nullcontext():
+            return getattr(import_module(f"etcd_cluster.components.{module}"), name)

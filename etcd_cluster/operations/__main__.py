@@ -68,8 +68,10 @@ def _run_and_print(command: Subcommand[Any], options: CommandOptions) -> int:
 
 def _run_command(command: Subcommand[Any], options: CommandOptions) -> Answer:
     """Without --stack, a person means the selected stack, and a program sends the desired state."""
-    if options.stack or command.stack_option is None:
+    if command.stack_option is None:
         return command.action(options, "")
+    if options.stack:
+        return _run_on_stack(command, options)
     if not is_terminal():
         stdin = sys.stdin.read() if sys.stdin else ""
         with reason_first(options, stdin):
@@ -77,7 +79,17 @@ def _run_command(command: Subcommand[Any], options: CommandOptions) -> Answer:
     stack = read_selected_stack()
     if command.changes_cluster:
         print_progress(f"using the selected stack: {stack}")
-    return command.action(replace(options, stack=stack), "")
+    return _run_on_stack(command, replace(options, stack=stack))
+
+
+def _run_on_stack(command: Subcommand[Any], options: CommandOptions) -> Answer:
+    if not options.reads_stack_once:
+        return command.action(options, "")
+    # Slow to import, and the commands of `pulumi up` do not need it.
+    from etcd_cluster.operations.stack.pulumi_cli import read_stack_once  # noqa: PLC0415
+
+    with read_stack_once(options.stack), without_garbage_collection():
+        return command.action(options, "")
 
 
 def _print_error(error: OperationError, options: CommandOptions) -> None:

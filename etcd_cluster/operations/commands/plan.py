@@ -25,6 +25,15 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
 
+class PlanOptions(CommandOptions):
+    """The options of `plan`."""
+
+    @property
+    def reads_stack_once(self) -> bool:
+        """Always true."""
+        return True
+
+
 async def show_plan(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
     """The steps that make the cluster match the last run, and the edits that wait since then."""
     seen, edits = await asyncio.gather(
@@ -69,6 +78,6 @@ COMMAND = Subcommand(
     group=CommandGroup.LOOK,
     summary="show the steps that `converge` would do, or why it refuses; changes nothing",
     example="--json --stack production",
-    options=CommandOptions,
+    options=PlanOptions,
     action=OnHosts(show_plan, with_clients=True),
 )

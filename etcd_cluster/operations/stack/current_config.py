@@ -11,7 +11,7 @@ from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.parse import decode_config, parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack.pulumi_cli import run_pulumi
+from etcd_cluster.operations.stack.pulumi_cli import READ_CONFIG, run_pulumi
 
 PREFIX = f"{NAMESPACE}:"
 
@@ -26,7 +26,7 @@ def read_spec(stack: str, cluster: str) -> ClusterSpec | None:
 
 def read_valid_spec(stack: str, cluster: str) -> ClusterSpec | None:
     """The same, but OperationError if it cannot be read, and InvalidConfigError if not valid."""
-    process = run_pulumi("config", "--json", "--show-secrets", stack=stack)
+    process = run_pulumi(*READ_CONFIG, stack=stack)
     if process.returncode != 0:
         raise _unreadable(stack, process.stderr.strip())
     try:

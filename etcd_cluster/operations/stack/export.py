@@ -11,7 +11,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import clusters, version
 from etcd_cluster.operations.stack.clusters import RecordedCluster
-from etcd_cluster.operations.stack.pulumi_cli import run_pulumi
+from etcd_cluster.operations.stack.pulumi_cli import READ_STATE, run_pulumi
 from etcd_cluster.operations.stack.recorded import (
     CLIENT_CERTIFICATE,
     MEMBERSHIP,
@@ -73,8 +73,8 @@ def read_resources(stack: str, *, secrets: bool = True) -> Resources:
 
 def export_stack(stack: str, *, secrets: bool) -> dict[str, Any]:
     """The output of `pulumi stack export`; OperationError if the stack cannot be read."""
-    options = ["--show-secrets"] if secrets else []
-    process = run_pulumi("stack", "export", *options, stack=stack)
+    arguments = READ_STATE if secrets else ("stack", "export")
+    process = run_pulumi(*arguments, stack=stack)
     if process.returncode != 0:
         reason = process.stderr.strip() or process.stdout.strip()
         raise OperationError(f"the stack {stack} cannot be read: {reason}")

@@ -5,13 +5,35 @@ Secrets travel through pipes: they are never in an argument or an environment va
 
 import os
 import subprocess
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager
 
 from etcd_cluster.operations.stack.checkpoint import read_between_writes
 
 Finished = subprocess.CompletedProcess[str]
 NOT_FOUND = "the program pulumi is not on PATH. Install Pulumi, or correct PATH"
 CONFIG_FILE = "PULUMI_OPTION_CONFIG_FILE"  # names the file of one stack
+READ_STATE = ("stack", "export", "--show-secrets")
+READ_CONFIG = ("config", "--json", "--show-secrets")
+
+_shared_reads: dict[tuple[str, ...], Future[Finished]] = {}  # by the stack and the arguments
+
+
+@contextmanager
+def read_stack_once(stack: str) -> Iterator[None]:
+    """Start reading the state and the configuration, and reuse both results in this context.
+
+    Each read starts Pulumi and derives the key from the passphrase, which takes up to a second.
+    Use this only for a short command that changes nothing: it does not see later changes.
+    """
+    with ThreadPoolExecutor() as pool:
+        for arguments in (READ_STATE, READ_CONFIG):
+            _shared_reads[stack, *arguments] = pool.submit(_run, arguments, stack)
+        try:
+            yield
+        finally:
+            _shared_reads.clear()
 
 
 def run_pulumi(
@@ -22,6 +44,19 @@ def run_pulumi(
     may_be_other_stack: bool = False,
 ) -> Finished:
     """The finished command, which asks nothing. If it cannot start, it has failed, and says why."""
+    if read := _shared_reads.get((stack, *arguments)):
+        return read.result()
+    return _run(arguments, stack, stdin, variables, may_be_other_stack=may_be_other_stack)
+
+
+def _run(
+    arguments: tuple[str, ...],
+    stack: str,
+    stdin: str = "",
+    variables: Mapping[str, str] | None = None,
+    *,
+    may_be_other_stack: bool = False,
+) -> Finished:
     argv = ["pulumi", *arguments, "--non-interactive"]
     if stack:
         argv += ["--stack", stack]

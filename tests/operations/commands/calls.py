@@ -7,6 +7,7 @@ from pathlib import Path
 
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions
+from etcd_cluster.operations.commands.status import show as status
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 
@@ -27,7 +28,8 @@ def answer_of(*arguments: str) -> Answer:
 async def answer_on(hosts: Hosts, desired: Desired, *arguments: str) -> Answer:
     """The answer of a command whose action is OnHosts. No stack is read or locked."""
     command, options = parse_arguments([*arguments, "--stack", desired.stack])
-    return await command.action.work(options.with_member_names(str), desired, hosts)
+    action = status.ACTION if command.name == "status" else command.action
+    return await action.work(options.with_member_names(str), desired, hosts)
 
 
 def run_program(

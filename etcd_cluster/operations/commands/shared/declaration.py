@@ -50,6 +50,11 @@ class CommandOptions:
         """Why these options do not go together; empty if they do."""
         return ""
 
+    @property
+    def reads_stack_once(self) -> bool:
+        """Whether the command only compares the hosts with the state and the configuration."""
+        return False
+
     def with_member_names(self, _spelling: Spelling, /) -> Self:
         """The same options, with the names of members as the configuration spells them."""
         return self

@@ -1,4 +1,4 @@
-"""Makes large imports faster."""
+"""Makes large imports, and other short work that creates many objects, faster."""
 
 import gc
 from collections.abc import Iterator
@@ -7,13 +7,15 @@ from contextlib import contextmanager
 
 @contextmanager
 def without_garbage_collection() -> Iterator[None]:
-    """Keeps garbage collections away from the modules that are imported in this context.
+    """Pause garbage collection, and exclude all existing objects from later collections.
 
     That includes the collection at exit, which takes 0.1 s otherwise.
     """
+    was_enabled = gc.isenabled()
     gc.disable()
     try:
         yield
     finally:
         gc.freeze()
-        gc.enable()
+        if was_enabled:
+            gc.enable()

@@ -25,6 +25,7 @@ STAND_INS = {
 }
 WITHOUT_LOSS = {
     "nft": "firewall-cmd is asked in its place",
+    "openssl": "sha256sum runs in its place",
     "stat": "the uptime and the lock are only shown",
 }
 
@@ -49,6 +50,17 @@ def counts_as_well(place: Place, script: str) -> bool:
     done = place.run(script, **VALUES)
     inspection = parse_inspection(done.stdout)
     return not (done.returncode or inspection.failed_probes or inspection.changed)
+
+
+@pytest.mark.parametrize("has_openssl", [True, False])
+def test_only_a_whole_read_finds_a_byte_that_the_disk_has_changed(sound: Place, has_openssl: bool) -> None:
+    if not has_openssl:
+        write_program(sound, "openssl", "exit 127")
+    binary = sound.root / "releases/1/etcdctl"
+    binary.write_text("damaged")
+    binary.with_name(".sums").touch()
+    found = [parse_inspection(sound.run("inspect", **VALUES | {"WHOLE": whole}).stdout) for whole in ("", "yes")]
+    assert [inspection.changed for inspection in found] == [(), (str(binary),)]
 
 
 def called_programs(place: Place, script: str) -> set[str]:

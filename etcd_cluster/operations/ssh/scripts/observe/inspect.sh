@@ -4,6 +4,7 @@
 # With METRICS_PORT, it looks whether the member could move its metrics there.
 # A part that cannot look prints "unchecked PROBE REASON". state/inspection.py lists the probes.
 source "$LIBRARY/as_root.sh"
+source "$LIBRARY/checksums.sh"
 source "$LIBRARY/links.sh"
 source "$LIBRARY/next_boot.sh"
 source "$LIBRARY/stores.sh"
@@ -15,29 +16,48 @@ print_lock() { # the kernel lists the locks. An attempt to take the lock could b
 }
 
 print_certificates() {
-  local directory file name text
+  local directory
   directory=$(realpath -m "$file_set/ssl")
-  for file in "$directory"/*.crt; do
-    [[ -f "$file" && ! -L "$file" ]] || continue
-    name=${file##*/}
-    text=$(print_file "$file" | base64 -w0) || echo "unchecked certificates $file cannot be read"
-    echo "certificate ${name%.crt} $text"
-  done
+  [[ ! -d "$directory" ]] || print_certificates_in "$directory" ||
+    echo "unchecked certificates $directory cannot be read"
 }
 
-# No program can set the time of a change. So only a faulty disk changes a file without it.
-is_untouched() { # STORE
-  [[ -z "${WHOLE:-}" ]] && is_complete "$1" && [[ -z "$(find "$1/" -type f -cnewer "$1/.sums")" ]]
+print_certificates_in() ( # DIRECTORY: reads like `print_file`, but checks the path only once
+  change_directory "$1/"
+  for file in *.crt; do
+    [[ -f "$file" && ! -L "$file" ]] || continue
+    printf 'certificate %s ' "${file%.crt}"
+    has_failed=""
+    dd if="$file" iflag=nofollow,nonblock bs=64K count=64 status=none | base64 -w0 || has_failed=yes
+    echo
+    [[ -z "$has_failed" ]] || echo "unchecked certificates $1/$file cannot be read"
+  done
+)
+
+# The quickest check of each store. Only if it fails, `changed_files` finds out what has changed.
+is_untouched() { # bin|settings|ssl
+  local directory=$file_set/$1 file files=()
+  is_complete "$directory" || return 1
+  if [[ "$1" != bin ]]; then
+    (cd "$directory" && exec sha256sum --status --check .sums 2>/dev/null)
+  elif [[ -z "${WHOLE:-}" ]]; then
+    # No program can set the time of a change. So only a faulty disk changes a file without it.
+    [[ -z "$(exec find "$directory/" -type f -cnewer "$directory/.sums")" ]]
+  else
+    while read -r _ file; do files+=("$file"); done <"$directory/.sums"
+    [[ "$(cd "$directory" && sha256_lines "${files[@]}")" == "$(<"$directory/.sums")" ]]
+  fi
 }
 
 print_changed_files() {
   local store directory file
-  sha256sum /dev/null &>/dev/null || echo "unchecked checksums 'sha256sum' fails"
   for store in bin settings ssl; do
+    ! is_untouched "$store" || continue
+    sha256sum /dev/null &>/dev/null || echo "unchecked checksums 'sha256sum' fails"
     directory=$(readlink -f "$file_set/$store" || echo "$file_set/$store")
     if [[ ! -e "$directory/.sums" ]]; then
       echo "changed $directory/.sums"
-    elif [[ "$store" != bin ]] || ! is_untouched "$directory"; then
+    else
       changed_files "$directory" | while IFS= read -r file; do echo "changed $directory/$file"; done
     fi
   done
@@ -72,6 +92,7 @@ print_past() { # for observe/past.py
 }
 
 print_authentication() { # the name in the server certificate is no user
+  local -x GOGC=off GOMAXPROCS=1 # as in observe.sh
   is_denied 2 --cert="$file_set/ssl/server.crt" --key="$file_set/ssl/server.key" || return 0
   if is_denied 2; then echo "authentication denied"; else echo "authentication on"; fi
 }

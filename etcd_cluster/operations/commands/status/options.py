@@ -1,0 +1,34 @@
+"""The options of `status`."""
+
+from argparse import ArgumentParser
+from dataclasses import dataclass
+
+from etcd_cluster.operations.commands.shared.declaration import CommandOptions
+
+
+@dataclass(frozen=True, kw_only=True)
+class StatusOptions(CommandOptions):
+    """The options of `status`."""
+
+    wide: bool
+    strict: bool
+    watch: bool
+    html: str | None
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Declares --strict, and the other views: --wide, and --watch or --html."""
+        wide = "also show the unit, the term, the lag and the file set, and break no line"
+        parser.add_argument("--wide", action="store_true", help=wide)
+        strict = "end with 4 on any warning too, for cron and CI"
+        parser.add_argument("--strict", action="store_true", help=strict)
+        views = parser.add_mutually_exclusive_group()
+        watch = "keep the table up to date until Ctrl-C"
+        views.add_argument("--watch", action="store_true", help=watch)
+        html = "also write the status into this file, as a page for a browser"
+        views.add_argument("--html", metavar="FILE", help=html)
+
+    @property
+    def reads_stack_once(self) -> bool:
+        """False with --watch, which follows changes of the stack."""
+        return not self.watch

@@ -1,0 +1,34 @@
+"""The work of `status`: checks the hosts, and prints the result in the chosen view."""
+
+import asyncio
+
+from etcd_cluster.operations.commands.shared.declaration import Answer
+from etcd_cluster.operations.commands.shared.edits import read_edits
+from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.commands.status.model import read_status, with_edits
+from etcd_cluster.operations.commands.status.options import StatusOptions
+from etcd_cluster.operations.commands.status.page import write_page
+from etcd_cluster.operations.commands.status.table import status_table, wide_table
+from etcd_cluster.operations.commands.status.watch import watch_status
+from etcd_cluster.operations.plan.findings.verdict import NOT_WELL
+from etcd_cluster.operations.ssh.interface import Hosts
+from etcd_cluster.operations.state.desired import Desired
+
+
+async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) -> Answer:
+    """The status, as a table or as JSON."""
+    if options.watch:
+        return await watch_status(options, desired, wide=options.wide)
+    status, edits = await asyncio.gather(
+        read_status(desired, hosts), asyncio.to_thread(read_edits, options.stack, desired)
+    )
+    status = with_edits(status, edits)
+    if options.html:
+        write_page(options.html, status)
+    code = 0 if status.as_desired and not (options.strict and status.has_warning) else NOT_WELL
+    if options.json:
+        return Answer(status.model_dump_json(indent=2, by_alias=True), code)
+    return Answer(wide_table(status) if options.wide else status_table(status), code)
+
+
+ACTION = OnHosts(show_status, with_clients=True)
