@@ -4,11 +4,13 @@ import asyncio
 import gc
 import json
 import logging
+import pkgutil
 import runpy
 import subprocess
 import sys
 import time
-from dataclasses import asdict, dataclass
+from collections.abc import Collection
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
@@ -18,9 +20,18 @@ from pulumi.runtime import mocks
 
 from etcd_cluster.operations.stack.recorded import COMPONENT
 from etcd_cluster.remote.shell_input import readable_input
+from tests import forks
 
 SLOWLY = 1.0  # seconds: a resource that does not wait for a slow one is registered before it
 PROJECT = Path(__file__).parents[1]
+# The providers import the module of a resource only when a program uses it.
+PRELOADED = (
+    "etcd_cluster:EtcdCluster",
+    "pulumi_command:local.Command",
+    "pulumi_command:remote.Command",
+    "pulumi_libvirt:Domain",
+    "pulumi_tls:PrivateKey",
+)
 PUBLIC_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBG4dkYYbxd8TkYYBXb8RRW8yYZ+XkUhpGVBzxvBlpV9\n"
 OUTPUTS: dict[str, dict[str, Any]] = {
     "tls:index/privateKey:PrivateKey": {
@@ -66,12 +77,13 @@ Program = dict[str, Registered]
 class Providers(mocks.Mocks):
     """Replaces every provider. A test can set the outputs for a type of resource, or for one by its name."""
 
-    def __init__(self, outputs) -> None:
+    def __init__(self, outputs, slow: Collection[str]) -> None:
         self.outputs = OUTPUTS | outputs
+        self.slow = slow
 
     def new_resource(self, args: mocks.MockResourceArgs) -> tuple[str | None, dict[str, Any]]:
-        """Returns an ID and the outputs of the provider. Resources of existing hosts are slow."""
-        if args.name.endswith("-vacate"):
+        """Returns an ID and the outputs of the provider."""
+        if args.name in self.slow:
             time.sleep(SLOWLY)
         outputs = self.outputs.get(args.name, self.outputs.get(args.typ, {}))
         return f"{args.name}-id", {**args.inputs, **outputs}
@@ -84,8 +96,8 @@ class Providers(mocks.Mocks):
 class Monitor(mocks.MockMonitor):
     """A mock monitor that records each request, because mocks do not receive dependencies."""
 
-    def __init__(self, outputs) -> None:
-        super().__init__(Providers(outputs))
+    def __init__(self, outputs, slow: Collection[str]) -> None:
+        super().__init__(Providers(outputs, slow))
         self.program: Program = {}
 
     def RegisterResource(self, request: Any) -> Any:  # noqa: N802
@@ -123,14 +135,15 @@ def run(
     program: Path = PROJECT / "__main__.py",
     *,
     preview: bool = True,
-    checkout: Path = PROJECT,
+    slow: Collection[str] = (),
 ) -> Program:
-    """The resources that the program registers with this configuration.
+    """Return the resources that the program registers with this configuration.
 
     The program runs in a new process, because the SDK has global state. It connects to no host. `outputs` has the
-    outputs of a provider by type or name of resource, if they differ from the usual ones.
+    outputs of a provider by type or name of resource, if they differ from the usual ones. A test of the order names
+    the `slow` resources that others must wait for.
     """
-    return run_with_messages(config, outputs, program, preview=preview, checkout=checkout)[0]
+    return run_with_messages(config, outputs, program, preview=preview, slow=slow)[0]
 
 
 def run_with_messages(
@@ -139,15 +152,23 @@ def run_with_messages(
     program: Path,
     *,
     preview: bool = True,
-    checkout: Path = PROJECT,
+    slow: Collection[str] = (),
 ) -> tuple[Program, str]:
-    """The same, and the warnings and other messages that the program prints."""
-    arguments = json.dumps([{"probe": False, **config}, outputs or {}, str(program), preview])
-    done = subprocess.run(
-        [sys.executable, "-m", "tests.program"], input=arguments, capture_output=True, text=True, cwd=checkout
-    )
+    """Return the registered resources, and the warnings and other messages that the program prints."""
+    done = forks.call(__name__, {"probe": False, **config}, outputs or {}, str(program), preview, list(slow))
+    return _registered(done), done.stderr
+
+
+def run_release(checkout: Path, config: dict[str, Any]) -> Program:
+    """Return the resources that the release in this folder registers in a preview, with its own mocks."""
+    arguments = json.dumps([{"probe": False, **config}, {}, str(checkout / "__main__.py"), True])
+    argv = [sys.executable, "-m", __name__]
+    return _registered(subprocess.run(argv, input=arguments, capture_output=True, text=True, cwd=checkout))
+
+
+def _registered(done: subprocess.CompletedProcess[str]) -> Program:
     assert done.returncode == 0, done.stderr
-    return {name: Registered(**fields) for name, fields in json.loads(done.stdout).items()}, done.stderr
+    return {name: Registered(**fields) for name, fields in json.loads(done.stdout).items()}
 
 
 async def _run(monitor: Monitor, config: dict[str, Any], program: str, preview: bool) -> None:
@@ -164,10 +185,18 @@ async def _run(monitor: Monitor, config: dict[str, Any], program: str, preview: 
         await pulumi.runtime.stack.run_pulumi_func(lambda: runpy.run_path(program, run_name="__main__"))
 
 
+def _print_resources(
+    config: dict[str, Any], outputs: dict[str, Any], path: str, preview: bool, slow: list[str]
+) -> None:
+    monitor = Monitor(outputs, slow)
+    asyncio.run(_run(monitor, config, path, preview))
+    resources = {name: vars(resource) for name, resource in monitor.program.items()}
+    sys.stdout.write(json.dumps(resources, default=str))
+
+
 if __name__ == "__main__":
     logging.basicConfig(level=logging.INFO)
-    gc.disable()  # this process ends after one run
-    config, outputs, path, preview = json.load(sys.stdin)
-    monitor = Monitor(outputs)
-    asyncio.run(_run(monitor, config, path, preview))
-    json.dump({name: asdict(resource) for name, resource in monitor.program.items()}, sys.stdout, default=str)
+    gc.disable()  # each fork ends after one run
+    for name in PRELOADED:
+        pkgutil.resolve_name(name)
+    forks.serve(_print_resources)

@@ -78,7 +78,8 @@ def test_a_machine_waits_for_the_guard_of_the_machine_before_it(on_vms: Program)
 
 @pytest.mark.slow
 def test_a_vm_also_waits_for_the_guards_of_existing_hosts_before_it() -> None:
-    mixed = list(run(VIRTUAL | {"members": virtual("m1") | existing("m2") | {"m3": virtual("m2", "m3")["m3"]}}))
+    members = virtual("m1") | existing("m2") | {"m3": virtual("m2", "m3")["m3"]}
+    mixed = list(run(VIRTUAL | {"members": members}, slow=["c-m2-vacate"]))
     for guard in ("c-m1-lifecycle-guard", "c-m2-lifecycle-guard"):
         assert mixed.index(guard) < mixed.index("c-m3-data")
 

@@ -9,7 +9,7 @@ import pytest
 from etcd_cluster.components.hosts.libvirt import cloud_init, seed
 from etcd_cluster.operations.virsh import HypervisorError
 from tests.components.stacks import PREVIOUS, VIRTUAL, virtual
-from tests.program import Program, run
+from tests.program import Program, run, run_release
 from tests.released import FOURTH, checkout
 
 CLOUD_INIT_DISK = "libvirt:index/cloudInitDisk:CloudInitDisk"
@@ -77,7 +77,7 @@ def seeds(program: Program) -> list[tuple[str, str]]:
 @pytest.mark.slow
 def test_a_vm_of_the_fourth_release_keeps_its_seed_until_it_gets_a_new_root_disk(tmp_path: Path) -> None:
     config = VIRTUAL | {"members": virtual("m1", "m2", "m3")}
-    fourth = run(config, program=checkout(tmp_path, FOURTH) / "__main__.py", checkout=tmp_path)
+    fourth = run_release(checkout(tmp_path, FOURTH), config)
     previous, new = seeds(fourth), seeds(run(config))
     assert set(previous).isdisjoint(new)
     assert seeds(run(config, state_of(fourth))) == previous
