@@ -68,18 +68,18 @@ lint-types:
 
 lint-shell:
 	@echo shellcheck
-	@$(BIN)/shellcheck --external-sources $(SHELL_SOURCES)
+	@printf '%s\n' $(SHELL_SOURCES) | xargs -P 2 -n 20 $(BIN)/shellcheck --external-sources
 
 lint-go: ## check the Go sources of the lab and the tests (Go)
 	./toolchain/check
 
 test: lint ## run `lint` and all tests without machines; needs only Python
-	$(PYTEST) -n 2 -m "not engine and not vm"
+	$(PYTEST) -n 3 -m "not engine and not vm"
 
 test-unit: venv ## run the quick tests, in about a minute, without root, Go or network
 	$(PYTEST) -n 2 -m "not slow and not engine and not vm"
 
-test-slow: venv ## run the other tests without machines, in some minutes
+test-slow: venv ## run the other tests without machines. BOUNDS=full searches and walks all the way
 	$(PYTEST) -n 2 -m "slow and not engine and not vm"
 
 test-engine: venv ## run the tests with real Pulumi and etcd on container machines (root)
@@ -112,6 +112,7 @@ PASSED ?= .cache/scenarios/$(shell git describe --always --dirty)
 soak-scenarios: venv ## run the tests that are too long for CI, and have not passed on this commit (root). MINUTES=
 	code=0; part="-p tests.resume --passed=$(PASSED) $(if $(MINUTES),--until=$$((EPOCHSECONDS + 60 * $(MINUTES))))"; \
 	$(ENGINE_TESTS) $$part -m "engine and soak" || code=1; \
+	BOUNDS=full $(PYTEST) -n 2 $$part -m "slow and not engine and not vm" || code=1; \
 	$(PYTEST) $$part -m "soak and not engine" && exit $$code
 
 ONLY ?= dev hosts roll large restore keys members machines

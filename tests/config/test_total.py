@@ -9,6 +9,7 @@ from hypothesis import strategies as some
 
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
+from tests.bounds import bound
 from tests.config.fixtures import HERE, FakeFiles, base, changed, read, stack_file
 
 FULL = stack_file(HERE / "accepted" / "six_on_two_hypervisors.yaml")
@@ -42,7 +43,7 @@ def put(raw: dict[str, Any], place: tuple[str | int, ...], value: object) -> dic
 
 
 @pytest.mark.slow
-@settings(max_examples=200, deadline=None)
+@settings(max_examples=bound(quick=50, full=200), deadline=None)
 @given(some.sampled_from(places(FULL)), VALUES)
 def test_any_value_of_any_key_is_valid_or_an_error_with_its_own_text(
     place: tuple[str | int, ...], value: object

@@ -8,6 +8,7 @@ from hypothesis import strategies as st
 
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
 from etcd_cluster.operations.stack.recorded import RolloutOutput
+from tests.bounds import KILL_STEP, bound
 from tests.operations.runs import run
 from tests.operations.targets import desired, file_set
 from tests.operations.world import KilledError, World, world
@@ -50,7 +51,7 @@ def test_one_member_of_a_new_cluster_serves_its_peers_before_the_others_start() 
 
 @pytest.mark.slow
 def test_a_bootstrap_killed_at_any_two_boundaries_is_finished_by_the_third_run() -> None:
-    for first in boundaries(2):
+    for first in boundaries(2)[::KILL_STEP]:
         for second in boundaries(2):
             place = world(2)
             for cut in (first, second):
@@ -89,7 +90,7 @@ EVENTS = st.tuples(st.integers(0, 40), st.sampled_from(["none", "rebuild", "off"
 
 
 @pytest.mark.slow
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=bound(quick=20, full=100), deadline=None)
 @given(size=st.sampled_from([1, 2, 3, 5]), events=st.lists(EVENTS, max_size=6))
 def test_no_step_is_unsafe_after_any_events_between_killed_runs(size: int, events: list[tuple[int, str, int]]) -> None:
     place = world(size)

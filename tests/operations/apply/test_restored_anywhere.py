@@ -15,6 +15,7 @@ from etcd_cluster.operations.plan.restore.abort import plan_abort
 from etcd_cluster.operations.plan.restore.planner import plan_restore
 from etcd_cluster.operations.plan.restore.steps import Snapshot
 from etcd_cluster.operations.state.restores import Origin
+from tests.bounds import KILL_STEP, bound
 from tests.operations.apply.restorable import Restorable, ids, restorable
 from tests.operations.world import KilledError
 
@@ -75,7 +76,7 @@ def test_a_restore_killed_anywhere_is_finished_by_the_same_command(size: int) ->
 
 def test_a_restore_killed_at_any_two_boundaries_is_finished_by_the_third_run() -> None:
     pairs = list(itertools.product(boundaries(2), repeat=2))
-    for first, second in random.Random(21).sample(pairs, 60):  # noqa: S311
+    for first, second in random.Random(21).sample(pairs, bound(quick=12, full=60)):  # noqa: S311
         place = cluster(2)
         for cut, token in ((first, "t2"), (second, "t3")):
             with suppress(KilledError):
@@ -115,7 +116,7 @@ def killed_restore(size: int, cut: int) -> Restorable:
 
 @pytest.mark.parametrize("size", [1, 2])
 def test_a_restore_is_given_up_until_it_opens_a_port_also_if_that_is_killed_anywhere(size: int) -> None:
-    for cut in boundaries(size):
+    for cut in boundaries(size)[::KILL_STEP]:
         if not (place := killed_restore(size, cut)).begun:
             continue
         if "impossible" in place.undo.values():

@@ -29,7 +29,7 @@ class Search:
 
     @property
     def states(self) -> set[int]:
-        """Hashes of all planned states that look different. They are the same in all processes of a test run."""
+        """Hashes of all planned states that look different."""
         return {hash((what, target)) for what, target, leaves in self.planned if not leaves}
 
     def plan(self, one: Cluster) -> Plan | Refusal:

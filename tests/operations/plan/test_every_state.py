@@ -1,17 +1,13 @@
 """Checks every state that a few faults, changes and killed runs can lead to, in clusters of up to three members."""
 
-import multiprocessing
 from collections.abc import Iterator
-from concurrent.futures import ProcessPoolExecutor
 
 import pytest
 
+from tests.bounds import bound
 from tests.operations.model import disturbances as may
 from tests.operations.model.cluster import Cluster
 from tests.operations.model.search import Search
-
-LEAST = 100_000
-Case = tuple[str, int, int]  # kind of disturbances, number of members, number of disturbances
 
 
 def anything(one: Cluster) -> Iterator[Cluster]:
@@ -50,32 +46,31 @@ KINDS = {
     "members": (members, "plain"),
     "releases": (releases, "old"),
 }
-CASES: list[Case] = [
-    ("anything", 3, 2),
-    ("members", 3, 3),
-    ("anything", 2, 3),
-    ("releases", 3, 2),
-    ("releases", 2, 3),
-    ("trials", 3, 2),
-    ("members", 2, 5),
-    ("anything", 1, 5),
+# The kind of disturbances, the number of members, the number of disturbances, and the least number of states.
+FULL = [
+    ("anything", 3, 2, 32_000),
+    ("members", 3, 3, 20_000),
+    ("anything", 2, 3, 19_000),
+    ("releases", 3, 2, 18_000),
+    ("releases", 2, 3, 7_500),
+    ("trials", 3, 2, 12_000),
+    ("members", 2, 5, 3_800),
+    ("anything", 1, 5, 1_200),
+]
+QUICK = [
+    ("anything", 3, 1, 1_700),
+    ("members", 3, 2, 4_500),
+    ("anything", 2, 2, 3_000),
+    ("releases", 3, 1, 1_300),
+    ("trials", 3, 1, 900),
+    ("anything", 1, 3, 500),
 ]
 
 
-def searched(case: Case) -> set[int]:
-    kind, size, times = case
+@pytest.mark.slow
+@pytest.mark.parametrize(("kind", "size", "times", "least"), bound(quick=QUICK, full=FULL))
+def test_no_state_has_an_unsafe_plan_and_all_recover(kind: str, size: int, times: int, least: int) -> None:
     disturbed, file_set = KINDS[kind]
     search = Search()
     search.everywhere([may.bare(size, file_set)], disturbed, times)
-    return search.states
-
-
-@pytest.mark.slow
-def test_no_state_of_up_to_three_members_has_an_unsafe_plan_and_all_recover(
-    capsys: pytest.CaptureFixture[str],
-) -> None:
-    with ProcessPoolExecutor(2, multiprocessing.get_context("fork")) as both:
-        states = len(set().union(*both.map(searched, CASES)))
-    with capsys.disabled():
-        print(f"\n{states} states")  # noqa: T201
-    assert states >= LEAST
+    assert len(search.states) >= least

@@ -25,6 +25,7 @@ from etcd_cluster.operations.plan.steps import (
 )
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Identity, Observation
+from tests.bounds import bound
 from tests.operations.drawn import UNITS, confirmed, situation
 from tests.operations.observations import changed, words
 from tests.operations.targets import JOIN, desired, file_set
@@ -32,7 +33,7 @@ from tests.operations.world import world
 
 
 @pytest.mark.slow
-@settings(max_examples=1000, deadline=None)
+@settings(max_examples=bound(quick=300, full=1000), deadline=None)
 @given(st.lists(st.integers(0, 2**48), min_size=1, max_size=7), st.sampled_from(["any", "bootstrap", "bare"]))
 def test_any_observation_has_a_plan_or_a_refusal_and_no_step_of_it_is_unsafe(numbers: list[int], kind: str) -> None:
     seen, wanted = situation(numbers, kind)

@@ -1,9 +1,8 @@
 """Authentication meets all other features. WALKS=1000 runs more walks, SEED=17 repeats one."""
 
-import os
-
 import pytest
 
+from tests.bounds import walk_seeds
 from tests.operations.walk.commands import KILLED, STATUS, UP, command
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.events import ACCOUNT_EVENTS, EVENTS, enable_by_hand, lose_state
@@ -12,7 +11,7 @@ from tests.operations.walk.users import Users
 from tests.operations.walk.walk import walk
 from tests.operations.walk.world import World
 
-SEEDS = [int(os.environ["SEED"])] if os.environ.get("SEED") else range(int(os.environ.get("WALKS", "12")))
+SEEDS = walk_seeds(quick=3, full=12)
 RESTORE = ("restore", "--yes", "--from", "latest")
 
 

@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
+from tests.bounds import KILL_STEP, walk_seeds
 from tests.operations.walk.commands import KILLED, UP, command
 from tests.operations.walk.events import ADOPTION_EVENTS, EVENTS
 from tests.operations.walk.histories import (
@@ -72,7 +73,7 @@ def test_a_member_that_does_not_start_is_given_back_and_the_others_are_not_chang
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", [nothing, lose, damage_data])
 def test_a_run_that_is_killed_anywhere_is_finished_also_after_a_fault(fault: Callable[[World], None]) -> None:
-    for changes in range(99):
+    for changes in range(0, 99, KILL_STEP):
         world = to_adopt()
         if command(world, *UP, killed_after=changes).code != KILLED:
             break
@@ -91,6 +92,6 @@ def test_advice_leads_out_of_a_fault_while_members_have_their_former_certificate
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", walk_seeds(quick=4, full=20))
 def test_no_command_breaks_a_law_in_walks_with_many_adoptions(seed: int) -> None:
     walk(seed, set(), EVENTS | ADOPTION_EVENTS)

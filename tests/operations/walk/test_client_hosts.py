@@ -1,12 +1,12 @@
 """Two API servers and a plain client follow their cluster. Each command also passes the laws of the walk."""
 
 import json
-import os
 import re
 from collections.abc import Callable
 
 import pytest
 
+from tests.bounds import KILL_STEP, walk_seeds
 from tests.operations.walk.client_hosts import (
     MANIFEST,
     endpoints,
@@ -34,8 +34,7 @@ from tests.operations.walk.walk import walk
 from tests.operations.walk.world import Machine, World
 
 ALL = list(CLIENT_HOSTS)
-WALKS = int(os.environ.get("WALKS", "24"))
-SEEDS = [int(os.environ["SEED"])] if os.environ.get("SEED") else range(WALKS)
+SEEDS = walk_seeds(quick=3, full=24)
 RESTORE = ("restore", "--yes", "--from", "m1")
 
 
@@ -343,7 +342,7 @@ def rotate(world: World) -> None:
 def test_a_run_that_is_killed_anywhere_is_finished(change: Callable[[World], None], line: tuple[str, ...]) -> None:
     first = with_clients()
     change(first)
-    for changes in range(99):
+    for changes in range(0, 99, KILL_STEP):
         world = first.copy()
         if command(world, *line, killed_after=changes).code != KILLED:
             break

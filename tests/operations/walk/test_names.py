@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
+from tests.bounds import KILL_STEP
 from tests.operations.walk import stack
 from tests.operations.walk.client_hosts import working
 from tests.operations.walk.commands import KILLED, STATUS, UP, command
@@ -52,7 +53,7 @@ def test_clients_get_names_after_the_certificates_and_the_plan_says_so() -> None
 def test_no_client_is_locked_out_wherever_a_change_of_names_is_killed(keys: dict, *, is_taken_back: bool) -> None:
     start = by_name(1)
     configure(start, **keys)
-    for changes in range(60):
+    for changes in range(0, 60, KILL_STEP):
         world = start.copy()
         code = command(world, *UP, killed_after=changes).code
         assert working(world) == ALL or not world.serving

@@ -5,6 +5,7 @@ import re
 import pytest
 
 from etcd_cluster.operations.commands.members import guard, shutdown
+from tests.bounds import KILL_STEP, bound
 from tests.operations.walk.commands import KILLED, UP, command
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.events import EVENTS, enable_by_hand, on_vms
@@ -118,7 +119,7 @@ def test_the_vm_of_a_removed_member_is_deleted_with_its_volumes(world: World) ->
 @pytest.mark.parametrize("hardware", [NEW_IMAGE, RESIZED], ids=["image", "memory"])
 def test_the_next_run_finishes_a_replacement_that_was_killed_at_any_point(world: World, hardware: Hardware) -> None:
     configure(world, vms=hardware)
-    for changes in range(100):
+    for changes in range(0, 100, KILL_STEP):
         copy = world.copy()
         if command(copy, *UP, killed_after=changes).code != KILLED:
             return
@@ -139,7 +140,7 @@ def test_the_advice_leads_out_of_a_new_image_while_a_later_vm_is_deleted(world: 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(7, 15))  # other seeds meet the expected failures above
+@pytest.mark.parametrize("seed", range(7, bound(quick=10, full=15)))  # other seeds meet the expected failures above
 def test_no_command_breaks_a_law_in_walks_on_vms(seed: int) -> None:
     walk(seed, set(), on_vms(EVENTS), vms=Hardware())
 

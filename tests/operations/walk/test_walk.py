@@ -1,16 +1,14 @@
 """Seeded histories that cross all features. WALKS=1000 runs more of them, SEED=17 repeats one."""
 
-import os
-
 import pytest
 
 from etcd_cluster.operations.commands.shared import inputs
+from tests.bounds import walk_seeds
 from tests.operations.walk import engine, stack
 from tests.operations.walk.states import seen_states
 from tests.operations.walk.walk import walk
 
-WALKS = int(os.environ.get("WALKS", "80"))
-SEEDS = [int(os.environ["SEED"])] if os.environ.get("SEED") else range(WALKS)
+SEEDS = walk_seeds(quick=10, full=80)
 
 
 @pytest.mark.slow

@@ -4,6 +4,7 @@ from contextlib import suppress
 
 import pytest
 
+from tests.bounds import KILL_STEP
 from tests.operations.runs import grown, run
 from tests.operations.targets import desired, file_set
 from tests.operations.world import KilledError, world
@@ -17,7 +18,7 @@ def test_a_killed_change_of_the_members_is_finished_by_the_next_run(before: int,
     start = whole.changes
     grown(whole, after)
     run(whole)
-    for cut in range(2 * (whole.changes - start)):
+    for cut in range(0, 2 * (whole.changes - start), KILL_STEP):
         place = world(before)
         run(place)
         grown(place, after)

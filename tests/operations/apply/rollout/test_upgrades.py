@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
 from etcd_cluster.operations.ssh.script import Script
+from tests.bounds import KILL_STEP, bound
 from tests.operations.minors import minor
 from tests.operations.runs import assert_at, at, go
 from tests.operations.targets import file_set
@@ -95,12 +96,13 @@ def test_an_earlier_minor_needs_release_downgrade_and_uses_the_downgrade_of_etcd
 
 
 def cuts(ready: World, release: str, downgrade: str = "") -> range:
-    """All boundaries between two changes of this upgrade or downgrade."""
+    """The boundaries between two changes of this upgrade or downgrade."""
     place = deepcopy(ready)
     go(place, release, downgrade=downgrade)
-    return range(2 * (place.changes - ready.changes))
+    return range(0, 2 * (place.changes - ready.changes), KILL_STEP)
 
 
+@pytest.mark.slow
 def test_a_downgrade_that_was_killed_anywhere_is_finished_by_the_next_run() -> None:
     ready = at("3.7.3")
     for cut in cuts(ready, "3.6.16", "3.6"):
@@ -159,7 +161,7 @@ CHANGES = st.tuples(
 
 
 @pytest.mark.slow
-@settings(max_examples=200, deadline=None)
+@settings(max_examples=bound(quick=25, full=200), deadline=None)
 @given(targets=st.lists(CHANGES, min_size=1, max_size=5))
 def test_no_member_runs_a_release_that_cannot_read_its_data(
     targets: list[tuple[str, bool, int, int]],

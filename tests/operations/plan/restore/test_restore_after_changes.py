@@ -4,6 +4,7 @@ import pytest
 
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import Refusal
+from tests.bounds import KILL_STEP
 from tests.operations.model.cluster import Cluster, Host
 from tests.operations.model.judged import whole
 from tests.operations.model.restore_search import aborted, begun, finished, is_aborted, reachable, running
@@ -50,7 +51,7 @@ CHANGES = pytest.mark.parametrize(
 def test_every_member_keeps_the_file_set_with_which_it_was_healthy(file_set: str, pause: int) -> None:
     start = changed(file_set, pause)
     assert file_sets(start).count(file_set) == pause
-    for one in reachable(start, 0):
+    for one in reachable(start, 0)[::KILL_STEP]:
         ended = finished(aborted(one) if is_aborted(one) else one)
         assert whole(ended, MEMBERS)
         assert ended.token > start.token

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.bounds import KILL_STEP
 from tests.operations.directory import CLUSTER_FILES, Place
 
 pytestmark = pytest.mark.slow
@@ -89,7 +90,7 @@ def succeeds(scripts: Iterator[subprocess.CompletedProcess[str]]) -> bool:
 
 @pytest.mark.parametrize("data", [True, False])
 def test_a_restore_that_was_killed_anywhere_is_given_up(tmp_path: Path, data: bool) -> None:
-    for call in itertools.count(1):
+    for call in itertools.count(1, KILL_STEP):
         member = Member(tmp_path / str(call), data=data)
         member.kill_at(call)
         if succeeds(member.restore()):
@@ -103,7 +104,7 @@ def test_a_restore_that_was_killed_anywhere_is_given_up(tmp_path: Path, data: bo
 
 
 def test_giving_up_is_killed_anywhere_and_goes_on(tmp_path: Path) -> None:
-    for call in itertools.count(1):
+    for call in itertools.count(1, KILL_STEP):
         member = Member(tmp_path / str(call))
         assert succeeds(member.restore())
         member.kill_at(call)

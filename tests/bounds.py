@@ -1,0 +1,25 @@
+"""Sets how far searches, walks and random tests go: a part in `make test`, and all the way with BOUNDS=full."""
+
+import os
+from typing import TypeVar
+
+Bound = TypeVar("Bound")
+
+_CHOSEN = os.environ.get("BOUNDS") or "quick"
+assert _CHOSEN in {"quick", "full"}, f"BOUNDS is {_CHOSEN!r}: set it to quick or full"
+
+
+def bound(*, quick: Bound, full: Bound) -> Bound:
+    """Return the value for the chosen bounds. Mark a test that uses it as `slow`: the scenarios run only those."""
+    return full if _CHOSEN == "full" else quick
+
+
+def walk_seeds(*, quick: int, full: int) -> list[int]:
+    """Return the seeds of a test's walks. WALKS=1000 runs more of them, and SEED=17 repeats one."""
+    if seed := os.environ.get("SEED"):
+        return [int(seed)]
+    return list(range(int(os.environ.get("WALKS") or bound(quick=quick, full=full))))
+
+
+# The distance between the points at which a run is killed. It is odd: points before and after a change alternate.
+KILL_STEP = bound(quick=5, full=1)
