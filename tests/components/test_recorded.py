@@ -1,4 +1,4 @@
-"""The resources of stacks of the first release. Without an alias, another name or parent replaces them."""
+"""The resources of stacks of earlier releases. Without an alias, another name or parent replaces them."""
 
 import json
 import re
@@ -7,9 +7,11 @@ from typing import Any
 
 import pytest
 
+from etcd_cluster.version import VERSION
 from tests.components.recorded import released
 from tests.components.stacks import PREVIOUS, RELEASE, VIRTUAL, existing, host_key, virtual
-from tests.program import run
+from tests.program import run, run_release
+from tests.released import SIXTH, checkout
 
 # Written once, by the program of 39062f2: `released` of its resources. Never write it again.
 GOLDEN = Path(__file__).parent / "golden/recorded.json"
@@ -38,4 +40,15 @@ def same_scripts(resources: dict[str, Any]) -> dict[str, Any]:
 def test_a_stack_of_the_first_release_keeps_all_its_resources(of: str) -> None:
     recorded = same_scripts(json.loads(GOLDEN.read_text())[of])
     now = same_scripts(released(run(PROGRAMS[of], PREVIOUS)))
+    assert {name: now.get(name) for name in recorded} == recorded
+
+
+@pytest.mark.slow
+def test_vms_of_the_sixth_release_keep_their_resources_and_their_reserved_addresses(tmp_path: Path) -> None:
+    config = PROGRAMS["VMs"] | {"settings": {"extra": {"max-learners": 2}}}
+    recorded = same_scripts(released(run_release(checkout(tmp_path, SIXTH), config)))
+    assert "vm-address free" in recorded["command:local:Command c-m1-address"]["delete"]
+    now = same_scripts(released(run(config)))
+    removal = now["command:local:Command c-client-files"]
+    removal["delete"] = removal["delete"].replace(VERSION, "0.6.0")  # another command only updates the resource
     assert {name: now.get(name) for name in recorded} == recorded

@@ -26,13 +26,17 @@ PULUMI_LOGS = PROJECT / ".lab/pulumi/logs"
 LONGEST = {
     f"test_{name}"
     for name in (
+        "access",
+        "adoption",
         "backups",
+        "bootstrap",
         "client_hosts",
         "kubernetes_page",
+        "ladder",
         "members",
         "released",
         "repairs",
-        "well",
+        "restore",
     )
 }
 

@@ -209,6 +209,7 @@ def test_an_interrupted_backup_leaves_nothing_on_the_host(stack: Stack, machines
     machines.run("m1", "systemctl stop holder")
 
 
+@pytest.mark.soak
 def test_failed_backups_are_warnings_in_status_and_up_and_change_nothing(stack: Stack, machines: Machines) -> None:
     machines.run("m1", "systemctl stop etcd-backup.timer etcd-backup")  # the warning must begin with m2
     machines.run(STORE, "mv /home/keeper/.ssh /home/keeper/away")
@@ -237,6 +238,7 @@ def test_a_deleted_prefix_comes_back_while_a_client_writes(stack: Stack, machine
         machines.run(member, f"timeout 30 sh -c '{gone}'")
 
 
+@pytest.mark.soak
 def test_a_preview_says_what_changes_and_the_run_ends_with_its_result(stack: Stack, machines: Machines) -> None:
     stack.up()
     stack.configure({"settings": {"quota": "3GiB"}, "client_networks": ["10.77.0.0/16"], "clients": {"billing": {}}})

@@ -2,9 +2,12 @@
 
 import json
 import shutil
+from collections.abc import Iterator
+
+import pytest
 
 from tests.engine.adoption_clusters import SHARED, shared_folder
-from tests.engine.conftest import VERSION, Machines
+from tests.engine.conftest import VERSION, Machines, made
 from tests.engine.members import named, plan, set_members
 from tests.engine.stack import PROJECT, Stack
 
@@ -43,12 +46,18 @@ def repair_a_difference(machines: Machines, stack: Stack) -> None:
     assert "app on m3: files current, endpoints current, valid until 20" in stack.operation("status").stdout
 
 
-def test_a_client_follows_a_renewal_a_rotation_and_a_new_member_and_keeps_its_files_if_its_check_fails(
-    machines: Machines, stack: Stack
-) -> None:
+@pytest.fixture
+def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
+    """New machines for each test."""
+    with made("clienth") as those:
+        yield those
+
+
+@pytest.fixture
+def client(machines: Machines, stack: Stack) -> dict:
+    """The configuration of the client `app`, which has its first files from a cluster of one member."""
     shutil.copy(PROJECT / ".cache/release" / VERSION / "etcdctl", shared_folder(machines))
     members = machines.config("test")["members"]
-    urls = {name: f"https://{member['address']}:2379" for name, member in members.items()}
     logins = {name: {key: members[name][key] for key in ("address", "host_key")} for name in HOSTS}
     client = {"hosts": logins, "directory": DIRECTORY, "owner": "app", "reload": RELOAD, "check": CHECK}
     for host in HOSTS:
@@ -61,9 +70,10 @@ def test_a_client_follows_a_renewal_a_rotation_and_a_new_member_and_keeps_its_fi
     assert_current(machines, stack)
     rights = machines.run("m3", f"cd {QUOTED} && stat -c '%n %U %a' * && ls -A | wc -l").splitlines()
     assert rights == ["ca.crt app 644", "client.crt app 644", "client.key app 600", "endpoints app 644", "4"]
-    stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
+    return client
 
-    # A renewal, with a check that fails on the first host
+
+def renew_with_a_check_that_fails_on_the_first_host(machines: Machines, stack: Stack, client: dict) -> None:
     before = files(machines, "m2")
     machines.run("m2", "touch /root/broken")
     stack.configure({"clients": {"app": client | {"timeout": "2s"}}})
@@ -79,9 +89,9 @@ def test_a_client_follows_a_renewal_a_rotation_and_a_new_member_and_keeps_its_fi
     assert "copies of the previous one" not in stack.up()
     assert_current(machines, stack)
     assert files(machines, "m2") != before
-    repair_a_difference(machines, stack)
 
-    # A rotation
+
+def rotate(machines: Machines, stack: Stack) -> None:
     stack.set_key("certificates.authority.generation", "2")
     for phase in ("trust", "sign", "check", "done"):
         output = stack.up()
@@ -89,19 +99,41 @@ def test_a_client_follows_a_renewal_a_rotation_and_a_new_member_and_keeps_its_fi
         assert "new files" not in output
         assert_current(machines, stack)
 
-    # m3 joins, then m2 replaces m1. The client gets its endpoints while all three vote
+
+def add_m3_and_replace_m1(machines: Machines, stack: Stack, client: dict) -> None:
+    """The client gets its endpoints while all three members vote."""
+    urls = {machine["name"]: f"https://{machine['address']}:2379" for machine in machines.machines}
     stack.configure({"allow": ["even_size"]})
     set_members(stack, machines, named("m1", "m3"))
     stack.up()
     set_members(stack, machines, named("m2", "m3"))
-    stack.configure({"clients": {"app": client | {"hosts": {"m2": None, "m3": logins["m3"]}}}})
+    stack.configure({"clients": {"app": client | {"hosts": {"m2": None, "m3": client["hosts"]["m3"]}}}})
     stack.up()
     assert reloads(machines, "m3")[-1] == f"{urls['m2']},{urls['m3']} m1, false m2, false m3, false"
     assert_current(machines, stack)
 
-    # The files stay
+
+def leave_the_files_on_hosts(machines: Machines, stack: Stack, client: dict) -> None:
     stack.configure({"clients": {"app": client | {"hosts": {"m2": None}}}})
     assert f"stay on their hosts, and no client is stopped:\n      app on m3: {DIRECTORY}\n" in stack.up()
     before = files(machines, "m2")
     assert f"app on m2: {DIRECTORY}" in stack.pulumi("destroy", "--yes", "--skip-preview")
     assert [files(machines, host) for host in HOSTS] == [before, before]
+
+
+def test_a_client_keeps_its_files_if_its_check_fails_and_follows_a_renewal_and_a_rotation(
+    machines: Machines, stack: Stack, client: dict
+) -> None:
+    renew_with_a_check_that_fails_on_the_first_host(machines, stack, client)
+    rotate(machines, stack)
+
+
+@pytest.mark.soak
+def test_a_client_is_repaired_follows_new_members_and_keeps_its_files_in_the_end(
+    machines: Machines, stack: Stack, client: dict
+) -> None:
+    stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
+    repair_a_difference(machines, stack)
+    rotate(machines, stack)
+    add_m3_and_replace_m1(machines, stack, client)
+    leave_the_files_on_hosts(machines, stack, client)

@@ -102,6 +102,7 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
         yield those
 
 
+@pytest.mark.soak
 def test_one_program_creates_machines_and_two_clusters_and_changes_them(machines: Machines, tmp_path: Path) -> None:
     stack = own_stack(tmp_path / "first", machines, example() + MORE)
     project = stack.project

@@ -188,6 +188,7 @@ def read_the_outputs_of_staging_from_a_file(project: Project) -> None:
     assert "the stack of staging.json runs 6, and has never run the new value" in refused
 
 
+@pytest.mark.soak
 def test_production_checks_as_much_of_staging_as_it_can_read(project: Project, machines: Machines) -> None:
     refuse_a_change_while_staging_is_unhealthy(project, machines)
     read_the_outputs_of_staging_from_a_file(project)

@@ -83,6 +83,7 @@ def test_a_data_disk_that_is_not_mounted_is_named_and_its_member_is_kept(cluster
     assert listed(machines) == before
 
 
+@pytest.mark.soak
 def test_up_restores_the_names_of_members_in_an_overwritten_hosts_file(cluster: Stack, machines: Machines) -> None:
     before = processes(machines, "m1", "m2", "m3")
     machines.run("m1", "echo '127.0.0.1 localhost' >/etc/hosts")
@@ -93,6 +94,7 @@ def test_up_restores_the_names_of_members_in_an_overwritten_hosts_file(cluster: 
     assert processes(machines, "m1", "m2", "m3") == before
 
 
+@pytest.mark.soak
 def test_a_setting_reaches_a_member_whose_opt_directory_is_a_link(cluster: Stack, machines: Machines) -> None:
     before = processes(machines, "m1", "m2", "m3")
     cluster.set_key("settings.heartbeat_interval", "150ms")
@@ -112,6 +114,7 @@ def add_address(machines: Machines, machine: str, address: str) -> str:
     return other
 
 
+@pytest.mark.soak
 def test_up_uses_a_changed_ssh_user_and_address_at_once(cluster: Stack, machines: Machines, tmp_path: Path) -> None:
     set_members(cluster, machines, {name: {} for name in ("m1", "m2", "m3")})
     before = processes(machines, "m1", "m2", "m3")

@@ -125,6 +125,7 @@ def test_all_members_serve_renewed_certificates_without_a_restart(cluster: Break
     assert cluster.starts() == before
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("port", [pytest.param("server", marks=pytest.mark.soak), "peer"])
 def test_an_expired_certificate_is_rolled_back_at_the_first_member(
     cluster: Breakable, wanted: DesiredState, port: str
@@ -136,6 +137,7 @@ def test_an_expired_certificate_is_rolled_back_at_the_first_member(
     assert f"the certificate on the {name} port is not valid: certificate has expired" in output
 
 
+@pytest.mark.soak
 def test_expired_certificates_are_renewed_without_a_restart(cluster: Breakable, wanted: DesiredState) -> None:
     own, before = authorities(cluster.exported()), cluster.starts()
 
@@ -199,6 +201,7 @@ def test_a_used_port_is_reported_and_the_next_run_finishes_despite_a_reboot(
         assert "9381" in cluster.machines.run(name, "ss -Hltn")
 
 
+@pytest.mark.soak
 def test_an_unreachable_host_is_reported_with_the_time_limit(cluster: Breakable, wanted: DesiredState) -> None:
     wanted = cluster.with_changed_copy(wanted, "settings", "waiting", "true", restarts=True)
     address = cluster.machines.machines[-1]["address"]

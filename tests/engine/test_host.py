@@ -112,6 +112,7 @@ def restore_a_deleted_firewall_table_and_hosts_file(cluster: Stack, machines: Ma
     assert processes(machines) == before
 
 
+@pytest.mark.soak
 def test_the_firewall_is_changed_and_repaired_without_a_restart_of_members(cluster: Stack, machines: Machines) -> None:
     allow_a_network(cluster, machines)
     restore_a_deleted_firewall_table_and_hosts_file(cluster, machines)

@@ -150,10 +150,8 @@ def assert_deleted_namespace_comes_back_whole(machines: Machines, stack: Stack) 
     assert shop.contents_a_minute_later() == before
 
 
-def test_the_page_leads_to_a_secret_that_outlives_a_replaced_member_and_a_restore(
-    machines: Machines, stack: Stack
-) -> None:
-    kernel = kernel_settings()
+def create_a_secret_and_replace_a_member(machines: Machines, stack: Stack) -> dict:
+    """Return what kubeadm has written into its ConfigMap."""
     nodes.install(machines, NODE)
     set_members(stack, machines, named("m1", "m2", "m3"))
     stack.up()
@@ -167,7 +165,19 @@ def test_the_page_leads_to_a_secret_that_outlives_a_replaced_member_and_a_restor
     set_members(stack, machines, named(*LATER_MEMBERS))
     stack.up()
     assert_kubernetes_uses_later_members(machines, configuration)
+    return configuration
 
+
+def test_the_page_leads_to_a_secret_that_outlives_a_replaced_member(machines: Machines, stack: Stack) -> None:
+    kernel = kernel_settings()
+    create_a_secret_and_replace_a_member(machines, stack)
+    assert_kernel_is_unchanged(machines, kernel)
+
+
+@pytest.mark.soak
+def test_a_restore_brings_a_secret_back_and_restore_keys_a_namespace(machines: Machines, stack: Stack) -> None:
+    kernel = kernel_settings()
+    configuration = create_a_secret_and_replace_a_member(machines, stack)
     nodes.kubectl(machines, NODE, "delete secret early")
     nodes.kubectl(machines, NODE, "create secret generic late --from-literal word=lost")
     restore = ("restore", "--yes", "--from", f"./.lab/machines/{machines.name}/shared/with-m1.db")

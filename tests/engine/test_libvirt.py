@@ -96,6 +96,7 @@ def test_init_reads_libvirt_and_chooses_free_addresses_for_each_stack(user: Work
     assert user.hypervisor.belongings() == before
 
 
+@pytest.mark.soak
 def test_init_names_what_it_cannot_know_and_spreads_vms_over_bridges(user: Workstation, remote: LabHypervisor) -> None:
     init = f"etcd-cluster init {LOCAL} {remote.uri}"
     user.groups = "nogroup"
@@ -168,6 +169,7 @@ def fail_to_start_a_vm(user: Workstation, *, protect_data: bool) -> str:
     return output
 
 
+@pytest.mark.soak
 def test_the_printed_way_back_from_a_failed_first_run_leaves_nothing(user: Workstation) -> None:
     assert "'pulumi state unprotect URN' for each data volume" in fail_to_start_a_vm(user, protect_data=True)
     [urn] = set(re.findall(r"urn:pulumi:[^\s'\"]+-data", user.fail(DESTROY)))

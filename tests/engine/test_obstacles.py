@@ -33,6 +33,7 @@ def test_a_host_without_power_is_reported_and_the_next_run_finishes(machines: Ma
     assert len(stack.outputs()["endpoints"]) == 3
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("place", "words"),
     [

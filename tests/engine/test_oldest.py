@@ -2,12 +2,15 @@
 
 from pathlib import Path
 
+import pytest
+
 from tests.engine.conftest import Machines
 from tests.engine.project import copy_checkout
 from tests.engine.stack import PROJECT, Stack
 from tests.oldest import oldest_environment
 
 
+@pytest.mark.soak
 def test_the_oldest_packages_create_and_change_a_cluster_and_the_newest_go_on(
     stack: Stack, machines: Machines, tmp_path: Path
 ) -> None:

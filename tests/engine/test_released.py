@@ -8,12 +8,13 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.version import VERSION
+from tests.company_ca import LAST_CA, root_ca
 from tests.engine.access import BACKUP, NAMES, files_of, rights_of, urls
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import etcdctl, ids, named, processes, set_members, voters, wait_until
 from tests.engine.sshd import PROXY
 from tests.engine.stack import PROJECT, Stack, kill_up_at
-from tests.released import FIFTH, FOURTH, SECOND, THIRD, checkout
+from tests.released import FIFTH, FOURTH, SECOND, SIXTH, THIRD, checkout
 from tests.soak.events import DAMAGE
 
 ELSEWHERE = ("/usr/local/bin", "/etc/systemd/system", "/etc/chrony", "/root")
@@ -44,6 +45,7 @@ def cluster(machines: Machines, released: Path, tmp_path: Path) -> Stack:
     return stack
 
 
+@pytest.mark.soak
 def test_a_cluster_of_the_first_release_needs_no_restart(cluster: Stack, machines: Machines) -> None:
     before = processes(machines, "m1", "m2", "m3")
     preview = cluster.pulumi("preview")
@@ -85,6 +87,7 @@ def second(machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPath
     stack.forget()
 
 
+@pytest.mark.soak
 def test_a_stack_of_the_second_release_keeps_its_members_and_its_backup(second: Stack) -> None:
     stored = json.loads(second.operation("backup", "--json").stdout)["id"]
     second.program = PROJECT
@@ -139,6 +142,7 @@ def archives(machines: Machines) -> list[int]:
     return [machines.run(name, "ls /opt/etcd/data").count("left-") for name in NAMES]
 
 
+@pytest.mark.soak
 def test_a_stack_of_the_third_release_keeps_its_members_until_rebuild_is_raised(
     third: Stack, machines: Machines
 ) -> None:
@@ -175,6 +179,7 @@ def test_a_stack_of_the_third_release_keeps_its_members_until_rebuild_is_raised(
     assert rights_of(files_of(third, "app"), urls(machines)["m2"]) == "-w-"
 
 
+@pytest.mark.soak
 def test_a_stack_of_the_fourth_release_keeps_its_logins_and_names_and_gets_its_list_of_members(
     machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
@@ -203,6 +208,7 @@ def test_a_stack_of_the_fourth_release_keeps_its_logins_and_names_and_gets_its_l
     assert [machines.run(name, "ls /opt/etcd") for name in NAMES] == ["data\n"] * 3
 
 
+@pytest.mark.soak
 @pytest.mark.usefixtures("the_lab")
 def test_a_stack_of_the_fifth_release_keeps_its_member_and_the_values_that_a_preview_compares(
     tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
@@ -223,6 +229,41 @@ def test_a_stack_of_the_fifth_release_keeps_its_member_and_the_values_that_a_pre
         assert not re.search(r"(restart|remove) m|\d (replaced|deleted)", stack.up())
         stack.pulumi("preview", "--expect-no-changes")
         assert processes(machines, "m1") == running
+        stack.forget()
+
+
+@pytest.mark.usefixtures("the_lab")
+def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_its_extra_options(
+    tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    lab("restic")
+    issuing = root_ca(tmp_path).issue("issuing")
+    settings = {"extra": {"max-learners": 2}}
+    keys = {"settings": settings, "certificates": {"authority": {"company_folder": str(tmp_path / "requests")}}}
+    with made("released") as machines:
+        stack = Stack("released-6", tmp_path, machines.config("test", backup=BACKUP, **keys))
+        stack.secret("ssh.private_key", machines.key)
+        stack.program = checkout(tmp_path_factory.mktemp("sixth"), SIXTH)
+        assert "peer-g1.csr" in stack.failed_up()
+        for request in (tmp_path / "requests").glob("*.csr"):
+            request.with_suffix(".crt").write_text(issuing.sign(request.read_text(), LAST_CA) + issuing.chain)
+        stack.up()
+        before, running = stack.outputs(), processes(machines, *NAMES)
+        assert before["etcd_cluster_version"] == "0.6.0"
+        assert issuing.certificate in before["ca_certificate"]
+        stored = json.loads(stack.operation("backup", "--json").stdout)["id"]
+
+        stack.program = PROJECT
+        stack.operation("status")
+        assert not re.search("(restart|remove) m|to (replace|delete)", stack.pulumi("preview"))
+        stack.up()
+        stack.pulumi("preview", "--expect-no-changes")
+        after = stack.outputs()
+        assert after["etcd_cluster_version"] == VERSION
+        assert [key for key in ("cluster_id", "ca_certificate", "clients") if after[key] != before[key]] == []
+        assert processes(machines, *NAMES) == running
+        assert "max-learners: 2" in machines.run("m1", "cat /opt/etcd/cfg/etcd.yml")
+        assert " passed " in stack.operation("drill", stored).stdout
         stack.forget()
 
 

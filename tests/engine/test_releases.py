@@ -66,6 +66,7 @@ def configure_single_member(machines: Machines, stack: Stack, machine: str, rele
     )
 
 
+@pytest.mark.soak
 def test_a_release_that_cannot_be_downloaded_is_reported_before_the_host_is_changed(
     machines: Machines, stack: Stack, mirror: str
 ) -> None:
@@ -95,6 +96,7 @@ def test_a_wrong_checksum_of_a_pulled_release_is_reported_and_the_host_is_not_ch
     assert machines.run("m1", "ls /opt/etcd/releases/*").split() == ["etcd", "etcdctl", "etcdutl"]
 
 
+@pytest.mark.soak
 def test_a_package_at_a_url_is_downloaded_locally_and_pushed(
     machines: Machines, stack: Stack, shelf: Path, mirror: str
 ) -> None:

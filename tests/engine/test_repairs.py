@@ -45,7 +45,7 @@ FAULTS = (
     faults.host_lost,
     faults.quorum_lost,
 )
-EVERYDAY = (faults.stopped, faults.log_damaged, faults.disk_full, faults.host_off, faults.quorum_lost)
+IN_CI = (faults.log_damaged, faults.quorum_lost)
 OUTAGES = (faults.database_full, faults.quorum_lost)
 SYMPTOMS = {  # the headings of troubleshooting.md
     **dict.fromkeys(FAULTS, "A member does not start"),
@@ -115,7 +115,7 @@ def moments(steps: Path) -> dict[str, Observation]:
 
 
 @pytest.mark.parametrize(
-    "fault", [one if one in EVERYDAY else pytest.param(one, marks=pytest.mark.soak) for one in FAULTS]
+    "fault", [one if one in IN_CI else pytest.param(one, marks=pytest.mark.soak) for one in FAULTS]
 )
 def test_the_advice_repairs_a_fault_and_the_model_has_the_same_facts(
     fault: Fault, site: Site, world: World, tmp_path: Path

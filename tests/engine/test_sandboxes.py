@@ -56,6 +56,7 @@ def test_a_drill_passes_after_a_compaction_and_with_authentication(stack: Stack,
     assert machines.run("m1", LEFT) == ""
 
 
+@pytest.mark.soak
 def test_the_unit_of_the_timer_runs_a_drill(stack: Stack, machines: Machines) -> None:
     stack.operation("backup")
     machines.run("m1", "rm -f /opt/etcd/backup/drill.json")

@@ -59,6 +59,7 @@ def test_python_m_operations_works_in_a_checkout(cluster: Stack) -> None:
     assert "3 of 3 members healthy" in lab("run", "python", "-m", "operations", "status", "--stack", cluster.name)
 
 
+@pytest.mark.soak
 def test_status_shows_a_stopped_member_and_the_plan(cluster: Stack, machines: Machines) -> None:
     machines.run("m2", "systemctl stop etcd")
     done = cluster.attempt_operation("status")
@@ -74,6 +75,7 @@ def test_status_shows_a_stopped_member_and_the_plan(cluster: Stack, machines: Ma
     cluster.operation("status")
 
 
+@pytest.mark.soak
 def test_status_names_every_file_that_was_changed_on_a_host(cluster: Stack, machines: Machines) -> None:
     changed = [
         machines.run("m3", f"realpath {file}").strip()
@@ -203,6 +205,7 @@ def test_the_client_port_of_a_cluster_cannot_change(cluster: Stack) -> None:
     assert "members healthy" not in failed.stdout
 
 
+@pytest.mark.soak
 def test_preview_warns_of_an_unreachable_host_and_prints_no_plan(cluster: Stack, machines: Machines) -> None:
     cluster.set_key("settings.heartbeat_interval", "200ms")
     lab("machines", "kill", "m3", "--set", machines.name)

@@ -131,6 +131,7 @@ def test_the_downloaded_pulumi_creates_a_cluster_and_one_on_path_takes_over(
     assert downloads(internet) == []
 
 
+@pytest.mark.soak
 def test_a_pulumi_on_path_continues_after_a_failed_download_and_our_build_takes_over(
     checkout: Checkout, internet: CompanyProxy, shelf: Path
 ) -> None:

@@ -84,6 +84,7 @@ def test_all_commands_print_the_same_findings_and_up_repairs_ours(cluster: Stack
     assert status(cluster) == (0, {})
 
 
+@pytest.mark.soak
 def test_without_quorum_up_fails_and_the_cluster_comes_back_by_itself(cluster: Stack, machines: Machines) -> None:
     lab("machines", "kill", "m2", "m3", "--set", machines.name)
     failed = cluster.failed_up().partition("Diagnostics:")[2]
@@ -97,6 +98,7 @@ def test_without_quorum_up_fails_and_the_cluster_comes_back_by_itself(cluster: S
         wait_for_member(machines, name)
 
 
+@pytest.mark.soak
 def test_a_member_that_was_killed_is_named_until_its_next_restart(cluster: Stack, machines: Machines) -> None:
     quick = "/run/systemd/system/etcd.service.d"
     machines.run("m2", f"mkdir -p {quick} && printf '[Service]\\nRestartSec=0.1' >{quick}/quick.conf")
@@ -112,6 +114,7 @@ def test_a_member_that_was_killed_is_named_until_its_next_restart(cluster: Stack
     assert ("process_ends", "m2") not in status(cluster)[1]
 
 
+@pytest.mark.soak
 def test_a_database_of_root_is_named_and_keeps_its_member(cluster: Stack, machines: Machines) -> None:
     defragment = "/opt/etcd/current/bin/etcdutl defrag --data-dir /opt/etcd/data"
     machines.run("m1", f"systemctl stop etcd && {defragment} && ! systemctl start etcd")
@@ -141,6 +144,7 @@ def _namespace(pid: str) -> str:
     return str(link.readlink()) if link.exists() else ""
 
 
+@pytest.mark.soak
 def test_a_slow_disk_is_named_and_the_plan_is_not_to_wait(cluster: Stack, machines: Machines) -> None:
     slow = min({*NAMES} - {leader(machines)})
     other = min({*NAMES} - {slow})
@@ -157,6 +161,7 @@ def test_a_slow_disk_is_named_and_the_plan_is_not_to_wait(cluster: Stack, machin
     assert "plan: wait" not in printed
 
 
+@pytest.mark.soak
 def test_a_copy_of_the_stack_does_not_advise_deleting_the_files_of_our_client(
     cluster: Stack, machines: Machines, tmp_path: Path
 ) -> None:
@@ -209,6 +214,7 @@ def replace_a_host_that_is_read_only(cluster: Stack, machines: Machines) -> None
     assert voters(machines) == ["m1", "m2", "m4"]
 
 
+@pytest.mark.soak
 def test_a_run_knows_the_machines_that_it_replaces(cluster: Stack, machines: Machines) -> None:
     replace_a_lost_host_by_a_copy(cluster, machines)
     give_a_machine_a_new_host_key(cluster, machines)

@@ -3,11 +3,15 @@
 from datetime import timedelta
 from pathlib import Path
 
+import pytest
+
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.etcd.quantities import SIZES
 from etcd_cluster.etcd.settings import RevisionCompaction, Settings
 
 RELEASES = ("3.5.37", "3.6.18", "3.7.5")
+# For a test that starts etcd: CI runs it with the usual release, and the scenarios with the others.
+EACH_RELEASE = [one if one.startswith("3.6.") else pytest.param(one, marks=pytest.mark.soak) for one in RELEASES]
 
 TYPICAL = (Settings(), Member(name="m1", address="192.0.2.11"))
 CUSTOMISED = (

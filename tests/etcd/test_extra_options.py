@@ -66,6 +66,7 @@ def test_etcd_serves_with_all_options_that_its_release_has(version, tmp_path):
     assert logged.get("max-learners") == extra.get("max-learners")
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("version", RELEASES)
 def test_etcd_sends_keepalives_only_on_a_port_without_http(version, tmp_path):
     """If a release sends them on our client port too, the warning of the preview must go."""

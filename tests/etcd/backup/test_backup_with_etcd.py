@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.etcd.backup_host import WITHOUT_TLS, Host
-from tests.etcd.cases import RELEASES
+from tests.etcd.cases import EACH_RELEASE
 
 pytestmark = pytest.mark.engine
 
@@ -66,7 +66,7 @@ class Cluster:
         return host.run("backup", "now")
 
 
-@pytest.fixture(params=RELEASES)
+@pytest.fixture(params=EACH_RELEASE)
 def cluster(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Cluster]:
     """The disk of m1 has changed a value."""
     subprocess.run([PROJECT / "lab/release", request.param], check=True)

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.etcd.cases import RELEASES
+from tests.etcd.cases import EACH_RELEASE
 from tests.etcd.drill_host import NEW_NETWORK, SYSTEMD_RUN, Drilled
 from tests.etcd.releases import release
 from tests.operations.ssh.real_member import Running, running
@@ -16,9 +16,7 @@ from tests.operations.ssh.real_member import Running, running
 pytestmark = pytest.mark.engine
 
 
-@pytest.fixture(
-    params=[one if one.startswith("3.6.") else pytest.param(one, marks=pytest.mark.soak) for one in RELEASES]
-)
+@pytest.fixture(params=EACH_RELEASE)
 def member(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Running]:
     """A member after two writes, at revision 3."""
     with running(request.param, tmp_path / "member") as member:

@@ -54,6 +54,7 @@ def test_damage_is_named_and_the_next_backup_is_whole_and_makes_the_previous_one
     host.restic("check", "--read-data")
 
 
+@pytest.mark.soak
 @with_both_versions
 def test_a_lost_index_is_written_again_although_this_host_has_it_in_its_cache(host: RealStore) -> None:
     previous = host.back_up(PAGES)
@@ -63,6 +64,7 @@ def test_a_lost_index_is_written_again_although_this_host_has_it_in_its_cache(ho
     assert host.has_whole(previous, PAGES)
 
 
+@pytest.mark.soak
 @with_both_versions
 def test_a_host_without_a_cache_makes_a_backup_although_the_index_was_changed(host: RealStore) -> None:
     previous = host.back_up(PAGES)
@@ -72,6 +74,7 @@ def test_a_host_without_a_cache_makes_a_backup_although_the_index_was_changed(ho
     assert host.has_whole(previous, PAGES)
 
 
+@pytest.mark.soak
 @with_both_versions
 def test_a_repair_keeps_the_whole_data_of_a_changed_file(host: RealStore) -> None:
     """The record of the first backup is in the same file as its snapshot, and no later backup has it."""
@@ -101,6 +104,7 @@ def test_a_backup_that_lacks_data_is_named_with_a_way_out_but_not_deleted(host: 
     host.restic("check", "--read-data")
 
 
+@pytest.mark.soak
 def test_a_file_that_is_put_back_makes_its_backup_whole(host: RealStore) -> None:
     previous = host.back_up(PAGES)
     file = host.files("data")[0]
@@ -111,6 +115,7 @@ def test_a_file_that_is_put_back_makes_its_backup_whole(host: RealStore) -> None
     assert host.has_whole(previous, PAGES)
 
 
+@pytest.mark.soak
 @with_both_versions
 def test_a_changed_description_of_a_backup_is_named_and_does_not_stop_backups(host: RealStore) -> None:
     host.back_up(PAGES)
@@ -124,6 +129,7 @@ def test_a_changed_description_of_a_backup_is_named_and_does_not_stop_backups(ho
     assert host.reason() == ""
 
 
+@pytest.mark.soak
 def test_a_backup_reads_no_data_of_other_backups(host: RealStore) -> None:
     host.back_up(PAGES)
     flip_a_bit_at(host.files("data")[0], 1 << 20)
@@ -157,6 +163,7 @@ def keep_only_the_last_three(host: RealStore) -> None:
     host.settings(KEEP_LAST="3", KEEP_WITHIN="0h")
 
 
+@pytest.mark.soak
 @with_both_versions
 def test_a_full_store_gets_free_with_a_smaller_keep(small: RealStore) -> None:
     previous = [small.back_up(data(seed, 1)) for seed in range(5)]

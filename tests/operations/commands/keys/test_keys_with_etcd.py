@@ -20,7 +20,7 @@ from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.ssh.key_store import KeyStore
 from etcd_cluster.operations.state.desired import DesiredPreflight
 from etcd_cluster.operations.state.keys import KeyRange, KeyWrite
-from tests.etcd.cases import RELEASES
+from tests.etcd.cases import EACH_RELEASE, RELEASES
 from tests.etcd.releases import clean, release
 from tests.operations.kubernetes_objects import ENCRYPTED, below, built_in, custom
 from tests.operations.observations import confirmed
@@ -129,7 +129,7 @@ def cluster(member: Running, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
     return cluster
 
 
-@pytest.mark.parametrize("member", RELEASES, indirect=True)
+@pytest.mark.parametrize("member", EACH_RELEASE, indirect=True)
 def test_keys_come_back_byte_for_byte_and_the_run_can_be_undone(cluster: Cluster) -> None:
     lease = cluster.member.etcdctl("lease", "grant", 600).split()[1]
     cluster.member.etcdctl("put", "/a/leased", "x", f"--lease={lease}")

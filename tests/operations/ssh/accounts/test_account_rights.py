@@ -8,7 +8,7 @@ import pytest
 from etcd_cluster.operations.plan.findings.findings import findings
 from etcd_cluster.operations.state.desired import DesiredUser
 from tests.engine.conftest import VERSION
-from tests.engine.releases import FIRST, LAST
+from tests.etcd.cases import EACH_RELEASE
 from tests.operations.ssh.real_accounts import RealCluster, real_cluster
 from tests.operations.users import PATRONI
 
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.engine
 SERVED = "server.crt"  # the common name of the member's certificate
 
 
-@pytest.fixture(params=[FIRST, VERSION, LAST])
+@pytest.fixture(params=EACH_RELEASE)
 def cluster(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[RealCluster]:
     with real_cluster(request.param, tmp_path) as made:
         yield made

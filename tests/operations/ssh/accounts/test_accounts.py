@@ -16,7 +16,7 @@ from etcd_cluster.operations.plan.accounts.order import plan_restored_accounts
 from etcd_cluster.operations.ssh.script import FOLDER, Script
 from etcd_cluster.operations.state.desired import DesiredUser
 from tests.engine.conftest import VERSION
-from tests.engine.releases import FIRST, LAST
+from tests.etcd.cases import EACH_RELEASE
 from tests.etcd.tls_member import Running
 from tests.operations.directory import Place
 from tests.operations.drawn import confirmed
@@ -64,7 +64,7 @@ class Host:
         return done.returncode == 0
 
 
-@pytest.fixture(params=[FIRST, VERSION, LAST])
+@pytest.fixture(params=EACH_RELEASE)
 def host(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Host]:
     with member_on_host(request.param, tmp_path) as (member, place):
         yield Host(member, place)

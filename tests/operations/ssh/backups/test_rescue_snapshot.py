@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.etcd.cases import RELEASES
+from tests.etcd.cases import EACH_RELEASE, RELEASES
 from tests.etcd.drill_host import NEW_NETWORK
 from tests.etcd.releases import release
 from tests.operations.directory import Place
@@ -51,7 +51,7 @@ def contents(folder: Path) -> dict[str, str]:
 
 
 @pytest.mark.engine
-@pytest.mark.parametrize("version", RELEASES)
+@pytest.mark.parametrize("version", EACH_RELEASE)
 def test_the_snapshot_can_be_restored_and_the_data_of_the_member_do_not_change(place: Place, version: str) -> None:
     with running(version, place.root / "data") as member:
         for number in range(20):

@@ -10,7 +10,7 @@ import pytest
 
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.snapshot.contents import SnapshotContents, read_contents
-from tests.etcd.cases import RELEASES
+from tests.etcd.cases import EACH_RELEASE, RELEASES
 from tests.operations.directory import Place
 from tests.operations.ssh.real_member import PEER_URL, running
 from tests.operations.ssh.restores import prepare
@@ -50,7 +50,7 @@ def restored(place: Place) -> list[str]:
 
 @pytest.mark.engine
 @pytest.mark.parametrize("bump", [0, 1000])
-@pytest.mark.parametrize("version", RELEASES)
+@pytest.mark.parametrize("version", EACH_RELEASE)
 def test_a_member_starts_from_the_directory_with_the_recorded_ids(
     place: Place, snapshots: Snapshots, version: str, bump: int
 ) -> None:
@@ -75,7 +75,7 @@ def test_a_member_starts_from_the_directory_with_the_recorded_ids(
 
 
 @pytest.mark.engine
-@pytest.mark.parametrize("version", RELEASES)
+@pytest.mark.parametrize("version", EACH_RELEASE)
 def test_every_release_restores_data_of_its_own_and_of_earlier_minor_versions(
     place: Place, snapshots: Snapshots, version: str
 ) -> None:
@@ -84,14 +84,14 @@ def test_every_release_restores_data_of_its_own_and_of_earlier_minor_versions(
 
 
 @pytest.mark.engine
-@pytest.mark.parametrize("version", RELEASES)
+@pytest.mark.parametrize("version", EACH_RELEASE)
 def test_a_snapshot_shows_the_minor_version_that_it_needs(snapshots: Snapshots, version: str) -> None:
     size = len(snapshots[version]) - 32  # without its checksum
     assert contents(snapshots[version]) == SnapshotContents(minor=version[:3] if version >= "3.6" else "", size=size)
 
 
 @pytest.mark.engine
-@pytest.mark.parametrize("version", RELEASES)
+@pytest.mark.parametrize("version", EACH_RELEASE)
 def test_users_and_roles_are_read_from_a_snapshot_and_authentication_is_turned_off(
     place: Place, tmp_path: Path, version: str
 ) -> None:
@@ -131,7 +131,7 @@ def test_users_and_roles_are_read_from_a_snapshot_and_authentication_is_turned_o
 
 
 @pytest.mark.engine
-@pytest.mark.parametrize("version", RELEASES)
+@pytest.mark.parametrize("version", EACH_RELEASE)
 def test_the_alarm_corrupt_is_read_from_a_snapshot(tmp_path: Path, version: str) -> None:
     with running(version, tmp_path / "data") as member:
         request = json.dumps({"action": "ACTIVATE", "memberID": member.status()["MemberID"], "alarm": "CORRUPT"})
