@@ -77,7 +77,7 @@ class EtcdCluster:
     # The result of the last run. Pulumi sorts outputs by name, so a run ends with this one.
     what_was_done: pulumi.Output[list[str]]
 
-    @without_garbage_collection()
+    @without_garbage_collection(freeze=False)  # one process can run many stacks
     def __init__(self, **arguments: Unpack[EtcdClusterArgs]) -> None:
         _refuse_second_cluster()
         end_without_traceback()

@@ -24,4 +24,5 @@ if not TYPE_CHECKING:  # a type checker would accept every misspelt name
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         module = _MODULES.get(name, "arguments")
         with without_garbage_collection() if name == "EtcdCluster" else nullcontext():
-            return getattr(import_module(f"etcd_cluster.components.{module}"), name)
+            globals()[name] = getattr(import_module(f"etcd_cluster.components.{module}"), name)
+        return globals()[name]

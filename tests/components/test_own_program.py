@@ -38,9 +38,10 @@ def test_an_interrupt_ends_the_program_without_a_traceback(tmp_path: Path) -> No
 def test_garbage_collection_pauses_only_while_etcd_cluster_is_created(tmp_path: Path, is_enabled: bool) -> None:
     lines = (
         f"import gc; gc.{'enable' if is_enabled else 'disable'}()",
-        "states = set()",
+        "import etcd_cluster; states, frozen = set(), gc.get_freeze_count()",
         "pulumi.runtime.register_stack_transformation(lambda _: states.add(gc.isenabled()))",
-        "EtcdCluster()",
+        "etcd_cluster.EtcdCluster()",
+        "assert gc.get_freeze_count() <= frozen",
         f"assert (states, gc.isenabled()) == ({{False}}, {is_enabled})",
         "states.clear()",
         f"Cluster('own', probe=False, release={RELEASE!r}, members={{'m2': {existing('m1', 'm2')['m2']!r}}})",

@@ -6,8 +6,9 @@ Secrets travel through pipes: they are never in an argument or an environment va
 import os
 import subprocess
 from collections.abc import Iterator, Mapping
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from contextlib import contextmanager
+from threading import Thread
 
 from etcd_cluster.operations.stack.checkpoint import read_between_writes
 
@@ -27,13 +28,26 @@ def read_stack_once(stack: str) -> Iterator[None]:
     Each read starts Pulumi and derives the key from the passphrase, which takes up to a second.
     Use this only for a short command that changes nothing: it does not see later changes.
     """
-    with ThreadPoolExecutor() as pool:
-        for arguments in (READ_STATE, READ_CONFIG):
-            _shared_reads[stack, *arguments] = pool.submit(_run, arguments, stack)
+    for arguments in (READ_STATE, READ_CONFIG):
+        _shared_reads[stack, *arguments] = _start_read(arguments, stack)
+    try:
+        yield
+    finally:
+        _shared_reads.clear()
+
+
+def _start_read(arguments: tuple[str, ...], stack: str) -> Future[Finished]:
+    read: Future[Finished] = Future()
+
+    def run() -> None:
         try:
-            yield
-        finally:
-            _shared_reads.clear()
+            read.set_result(_run(arguments, stack))
+        except Exception as error:
+            read.set_exception(error)
+
+    # An executor would not let a signal end this process while the backend hangs.
+    Thread(target=run, daemon=True).start()
+    return read
 
 
 def run_pulumi(

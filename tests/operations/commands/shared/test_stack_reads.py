@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -10,7 +11,7 @@ import pytest
 from pydantic_core import to_jsonable_python
 
 from tests.components.stacks import RELEASE, existing
-from tests.operations.commands.calls import PROJECT, options_of, run_program
+from tests.operations.commands.calls import PROGRAM, PROJECT, options_of, run_program
 from tests.operations.stack.exports import exported
 from tests.operations.targets import desired
 from tests.toolchain.ssh import closed_port
@@ -51,6 +52,18 @@ def test_the_state_and_the_configuration_are_each_read_once_and_at_the_same_time
     done = run_program(command, "--json", "--stack", "s")
     assert "members.m2" in json.loads(done.stdout).get("edits", ()), done.stdout
     assert sorted(calls.read_text().split()) == ["config", "stack"]
+
+
+def test_a_signal_ends_status_while_the_backend_hangs(calls: Path) -> None:
+    os.mkfifo(calls)
+    calls.with_name("pulumi").write_text('#!/bin/sh\n[ $1 = config ] || echo started >"$0.calls"\nexec sleep 200\n')
+    with subprocess.Popen([*PROGRAM, "status", "--stack", "s"], cwd=PROJECT, process_group=0) as status:
+        try:
+            assert calls.read_text() == "started\n"
+            status.terminate()
+            assert status.wait(60) == 130
+        finally:
+            os.killpg(status.pid, signal.SIGKILL)
 
 
 def test_watch_reads_the_stack_again() -> None:
