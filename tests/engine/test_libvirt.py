@@ -19,7 +19,7 @@ from tests import mirror
 from tests.engine.conftest import VERSION
 from tests.engine.stack import PROJECT, SECONDS, Stack
 from tests.engine.workstations import DESTROY, LOCAL, UP, LabHypervisor, Workstation, installed, logged_in, started
-from tests.released import VERSIONS, checkout
+from tests.released import SIXTH, VERSIONS, checkout
 
 LAST_WORDS = "This disk has no system"
 ONE_VM = f"etcd-cluster init {LOCAL} --members 1"
@@ -312,6 +312,7 @@ def test_the_vm_of_each_release_previews_without_a_replacement(commit: str, tmp_
     preview = stack.pulumi("preview")
     stack.pulumi("destroy", "--yes", "--skip-preview")
     stack.forget()
-    assert "old-m1-address create" in preview
+    has_reserved_address = [*VERSIONS].index(commit) >= [*VERSIONS].index(SIXTH)
+    assert ("old-m1-address create" in preview) == (not has_reserved_address)
     assert re.findall(r"\d+ to (?:replace|delete)", preview) == []
     assert "hypervisor lab" not in preview  # a new VM would get a warning for its name servers
