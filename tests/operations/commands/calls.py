@@ -2,11 +2,11 @@
 
 import subprocess
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
-from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions
+from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions, Subcommand
 from etcd_cluster.operations.commands.status import show as status
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
@@ -19,6 +19,11 @@ def options_of(*arguments: str) -> CommandOptions:
     return parse_arguments(arguments)[1]
 
 
+def action_of(command: Subcommand) -> Callable:
+    """Return the action that does the command's work. `status` imports its own only when it runs."""
+    return status.ACTION if command.name == "status" else command.action
+
+
 def answer_of(*arguments: str) -> Answer:
     """The answer of a command that reads nothing from standard input."""
     command, options = parse_arguments(arguments)
@@ -28,8 +33,7 @@ def answer_of(*arguments: str) -> Answer:
 async def answer_on(hosts: Hosts, desired: Desired, *arguments: str) -> Answer:
     """The answer of a command whose action is OnHosts. No stack is read or locked."""
     command, options = parse_arguments([*arguments, "--stack", desired.stack])
-    action = status.ACTION if command.name == "status" else command.action
-    return await action.work(options.with_member_names(str), desired, hosts)
+    return await action_of(command).work(options.with_member_names(str), desired, hosts)
 
 
 def run_program(

@@ -16,6 +16,7 @@ from etcd_cluster.operations.commands.shared.declaration import NO_RESULT
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.plan.findings.verdict import TROUBLES
 from etcd_cluster.operations.state.finding import Trouble
+from tests.operations.commands.calls import action_of
 from tests.operations.walk import edges
 from tests.operations.walk.engine import run_command
 from tests.operations.walk.histories import cluster
@@ -83,9 +84,9 @@ def test_every_command_is_known_to_change_a_cluster_or_not() -> None:
     others = " ".join(OTHERS.values()).split()
     assert sorted([*CHANGING, *others]) == sorted(MODULES)
     for command in map(load_command, others):
-        assert not any((command.changes_cluster, command.detaches, getattr(command.action, "locks_stack", False))), (
-            command.name
-        )
+        assert not any(
+            (command.changes_cluster, command.detaches, getattr(action_of(command), "locks_stack", False))
+        ), command.name
 
 
 def test_every_trouble_has_its_words_in_the_verdict() -> None:

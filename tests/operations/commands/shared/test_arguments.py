@@ -17,7 +17,7 @@ from etcd_cluster.operations.stack.cache import SharedResult, shared_result
 from etcd_cluster.operations.stack.lock import stack_lock
 from etcd_cluster.operations.stack.no_cluster import note_no_cluster
 from etcd_cluster.version import VERSION
-from tests.operations.commands.calls import PROJECT, options_of, run_program
+from tests.operations.commands.calls import PROJECT, action_of, options_of, run_program
 
 COMMANDS = [load_command(name) for name in MODULES]
 SLOW = {"asyncio", "asyncssh", "cryptography", "pulumi", "pydantic", "rich", "subprocess", "yaml"}
@@ -102,8 +102,8 @@ def test_the_commands_that_do_steps_outlive_a_kill_and_lock_the_stack() -> None:
     assert {command.name for command in detaching} == names
     assert all(command.changes_cluster for command in detaching)
     for command in COMMANDS:
-        if isinstance(command.action, OnHosts):
-            assert command.action.locks_stack == (command.detaches or command.name == "restore-keys"), command.name
+        if isinstance(action := action_of(command), OnHosts):
+            assert action.locks_stack == (command.detaches or command.name == "restore-keys"), command.name
 
 
 def test_members_can_be_typed_with_commas_and_twice() -> None:
