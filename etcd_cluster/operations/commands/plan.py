@@ -30,7 +30,7 @@ class PlanOptions(CommandOptions):
 
     @property
     def reads_stack_once(self) -> bool:
-        """Always true."""
+        """True, because `plan` changes nothing and checks the hosts only once."""
         return True
 
 
