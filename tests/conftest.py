@@ -5,8 +5,12 @@ import os
 import signal
 
 import pytest
+from xdist.remote import Producer
+from xdist.scheduler import LoadFileScheduling
 
 from tests.needs import require_programs, require_root
+
+SHARED_CLUSTER = "tests/engine/running/"
 
 # The tests of the planner keep many states. With the default, 700, collections take a quarter of their time.
 gc.set_threshold(50_000)
@@ -32,3 +36,14 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
         require_programs(*marker.args)
     if item.get_closest_marker("vm"):
         require_root()
+
+
+class ByCluster(LoadFileScheduling):
+    """Gives a worker whole files, and all files that share a cluster together."""
+
+    def _split_scope(self, nodeid: str) -> str:
+        return SHARED_CLUSTER if nodeid.startswith(SHARED_CLUSTER) else super()._split_scope(nodeid)
+
+
+def pytest_xdist_make_scheduler(config: pytest.Config, log: Producer) -> ByCluster | None:
+    return ByCluster(config, log) if config.option.dist == "loadfile" else None

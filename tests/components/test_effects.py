@@ -214,7 +214,7 @@ ELSEWHERE = {
     "certificates.authority.company_folder": "components/pki/test_company.py",
     "certificates.copied": "components/pki/test_client_copies.py",
     "limits.quiet": "engine/test_authorities.py",
-    "probe": "engine/test_status_and_preview.py",
+    "probe": "engine/running/test_status_and_preview.py",
     "promotion.healthy_for": "engine/test_edits.py",
     "promotion.except": "engine/test_edits.py",
     "promotion.override": "engine/test_environments.py",

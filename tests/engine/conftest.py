@@ -2,7 +2,7 @@
 
 A new cluster for each test would take too long, so the tests of a module share one. They always run in the order of
 their file, and each must pass whichever of the tests before it have run. So parts that need each other are steps of
-one test, and only the last test of a module may leave its cluster broken.
+one test, and only the last test of a module may leave its cluster broken. The modules in running/ share one cluster.
 """
 
 import json
@@ -22,6 +22,7 @@ from tests.needs import require_root
 VERSION = "3.6.18"
 NEWER = "13"  # a second Debian release, besides the default
 MEMBERS = 3
+FOLDER = Path(__file__).parent
 PULUMI_LOGS = PROJECT / ".lab/pulumi/logs"
 LONGEST = {
     f"test_{name}"
@@ -43,8 +44,8 @@ LONGEST = {
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Marks all tests in this folder with `engine`, and sorts them."""
-    own = [item for item in items if item.path.parent == Path(__file__).parent]
-    others = [item for item in items if item.path.parent != Path(__file__).parent]
+    own = [item for item in items if item.path.is_relative_to(FOLDER)]
+    others = [item for item in items if not item.path.is_relative_to(FOLDER)]
     for item in own:
         item.add_marker(pytest.mark.engine)
     items[:] = [*sorted(own, key=_position), *others]
@@ -53,7 +54,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 def _position(item: pytest.Item) -> tuple[bool, Path, int | None]:
     """The longest modules start first: then all workers end together."""
     _, line, _ = item.location
-    return item.path.stem not in LONGEST, item.path, line
+    is_long = item.path.stem in LONGEST or item.path.parent != FOLDER
+    return not is_long, item.path, line
 
 
 def lab(*arguments: str) -> str:

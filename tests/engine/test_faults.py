@@ -11,7 +11,7 @@ from tests.engine.stack import Stack
 from tests.engine.writes import writing
 from tests.forged import authorities, forged, stranger
 
-REFUSES = r'[Service]\nExecStartPre=+/bin/sh -c "! grep -qx heartbeat-interval:.150 /opt/etcd/current/cfg/etcd.yml"\n'
+pytestmark = pytest.mark.soak
 HANGS = r"#!/bin/sh\nexec sleep infinity\n"
 # A member with the file cut_off in its settings loses the connection to its peers as soon as it has started.
 CUT_OFF = r"""[Service]
@@ -24,7 +24,6 @@ TABLE = f"""table inet fault {{
   chain out {{ type filter hook output priority -10; oif lo accept; {PEERS}; }}
 }}
 """
-LAST_START = "journalctl -u etcd -o cat | grep 'starting an etcd server' | tail -1"
 STEP = 25  # seconds
 
 
@@ -61,29 +60,6 @@ def expect_rollback(cluster: Breakable, bad: DesiredState, *, restarted: bool = 
     return output
 
 
-def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(cluster: Breakable) -> None:
-    before = cluster.starts()
-    cluster.stack.set_key("settings.heartbeat_interval", "150ms")
-    cluster.stack.set_key("settings.extra.max-learners", "2")
-    for name in cluster.names:
-        cluster.drop_in(name, REFUSES)
-    failed = cluster.stack.run("up", "--yes")
-    assert failed.code != 0
-    assert "was rolled back to file set" in failed.text
-    assert "and is healthy again" in failed.text
-    assert "result exit-code" in failed.text
-    assert "Traceback" not in failed.text
-    assert len([name for name, start in cluster.starts().items() if start != before[name]]) == 1
-    for name in cluster.names:
-        assert '"max-learners":1' in cluster.machines.run(name, LAST_START)
-        cluster.drop_in(name, "")
-    cluster.stack.up()
-    assert not set(cluster.starts().values()) & set(before.values())
-    for name in cluster.names:
-        assert '"max-learners":2' in cluster.machines.run(name, LAST_START)
-
-
-@pytest.mark.soak
 def test_a_binary_that_cannot_be_executed_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
     bad = cluster.with_changed_copy(wanted, "release", "3.6.18-torn", "truncate -s 1M etcd", restarts=True)
     for name in cluster.names:  # as after a run that was killed before it recorded the file set
@@ -94,7 +70,6 @@ def test_a_binary_that_cannot_be_executed_is_rolled_back(cluster: Breakable, wan
     assert cluster.converge(wanted)[0] == 0
 
 
-@pytest.mark.soak
 def test_a_binary_that_hangs_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
     change = f"rm etcd && printf '{HANGS}' >etcd && chmod 755 etcd"
     output = expect_rollback(
@@ -104,29 +79,7 @@ def test_a_binary_that_hangs_is_rolled_back(cluster: Breakable, wanted: DesiredS
     assert "etcd does not answer clients (unit activating/start" in output
 
 
-def served_serials(cluster: Breakable) -> set[str]:
-    """The serial numbers of the certificates on all client and peer ports, read from another member."""
-    serials: set[str] = set()
-    for machine in cluster.machines.machines:
-        neighbour = next(name for name in cluster.names if name != machine["name"])
-        for port in (2379, 2380):
-            seen = f"timeout 20 openssl s_client -connect {machine['address']}:{port} </dev/null 2>/dev/null"
-            serials.add(cluster.machines.run(neighbour, f"{seen} | openssl x509 -noout -serial").strip())
-    return serials
-
-
-def test_all_members_serve_renewed_certificates_without_a_restart(cluster: Breakable) -> None:
-    previous, before = served_serials(cluster), cluster.starts()
-    cluster.stack.set_key("certificates.leaf.validity", "300d")
-    assert "update m1 without a restart" in cluster.stack.up()
-    renewed = served_serials(cluster)
-    assert len(renewed) == len(previous) == 2 * len(cluster.names)
-    assert not renewed & previous
-    assert cluster.starts() == before
-
-
-@pytest.mark.soak
-@pytest.mark.parametrize("port", [pytest.param("server", marks=pytest.mark.soak), "peer"])
+@pytest.mark.parametrize("port", ["server", "peer"])
 def test_an_expired_certificate_is_rolled_back_at_the_first_member(
     cluster: Breakable, wanted: DesiredState, port: str
 ) -> None:
@@ -137,7 +90,6 @@ def test_an_expired_certificate_is_rolled_back_at_the_first_member(
     assert f"the certificate on the {name} port is not valid: certificate has expired" in output
 
 
-@pytest.mark.soak
 def test_expired_certificates_are_renewed_without_a_restart(cluster: Breakable, wanted: DesiredState) -> None:
     own, before = authorities(cluster.exported()), cluster.starts()
 
@@ -157,7 +109,6 @@ def test_expired_certificates_are_renewed_without_a_restart(cluster: Breakable, 
         cluster.machines.run(member["name"], f"cp -a /opt/etcd/credentials/renewed/. {store}")
 
 
-@pytest.mark.soak
 def test_a_member_that_trusts_another_authority_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
     other = {"peer": stranger()}
     ca = {"peer-ca.crt": other["peer"].certificate}
@@ -167,7 +118,6 @@ def test_a_member_that_trusts_another_authority_is_rolled_back(cluster: Breakabl
     assert "rejected connection on peer endpoint" in expect_rollback(cluster, bad)
 
 
-@pytest.mark.soak
 def test_a_member_without_connection_to_its_peers_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:
     for name in cluster.names:
         cluster.machines.run(name, f"printf %s '{TABLE}' >/run/fault.nft")
@@ -179,7 +129,6 @@ def test_a_member_without_connection_to_its_peers_is_rolled_back(cluster: Breaka
         cluster.drop_in(name, "")
 
 
-@pytest.mark.soak
 def test_a_used_port_is_reported_and_the_next_run_finishes_despite_a_reboot(
     cluster: Breakable, wanted: DesiredState
 ) -> None:
@@ -201,7 +150,6 @@ def test_a_used_port_is_reported_and_the_next_run_finishes_despite_a_reboot(
         assert "9381" in cluster.machines.run(name, "ss -Hltn")
 
 
-@pytest.mark.soak
 def test_an_unreachable_host_is_reported_with_the_time_limit(cluster: Breakable, wanted: DesiredState) -> None:
     wanted = cluster.with_changed_copy(wanted, "settings", "waiting", "true", restarts=True)
     address = cluster.machines.machines[-1]["address"]

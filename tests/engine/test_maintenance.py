@@ -1,20 +1,16 @@
-"""A full database, defragmentations and reboots on one cluster. No acknowledged write may be lost."""
+"""The timers that defragment, a host that does not reboot, and a higher quota for a full database."""
 
 import json
-import re
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from tests.engine.maintenance import MIB, PUT, SETTINGS, status
 from tests.engine.members import etcdctl, processes, voters
 from tests.engine.stack import Stack
-from tests.engine.writes import writing
 
+pytestmark = pytest.mark.soak
 NAMES = ("m1", "m2", "m3")
-MIB = 1 << 20
-# 1 MB in small values. With large ones, the size of a database jumps, and differs between members.
-PUT = r"""{ echo; printf "put /registry/secrets/$n-%s $(printf %010000d)\n" {1..100}; echo; echo; } | etcdctl txn"""
-SETTINGS = {"quota": "24MiB", "heartbeat_interval": "400ms", "election_timeout": "4s"}  # load starts no election
 ONCE = "env ETCD_DEFRAG_PATIENCE=0 /opt/etcd/defrag/run"
 
 
@@ -31,26 +27,8 @@ def cluster(machines, tmp_path_factory):
     stack.forget()
 
 
-def status(machines, name):
-    return etcdctl(machines, name, "endpoint status")[0]["Status"]
-
-
 def leader_last(machines):
     return sorted(NAMES, key=lambda name: (one := status(machines, name))["leader"] == one["header"]["member_id"])
-
-
-def test_one_command_repairs_a_database_that_became_full_while_clients_wrote(cluster, machines):
-    before = processes(machines, *NAMES)
-    with writing(cluster):
-        assert "space exceeded" in machines.run("m1", f"for _ in $(seq 40); do {PUT} 2>&1 || break; done")
-        assert "free-space --stack upkeep" in cluster.attempt_operation("status").stdout
-        done = cluster.operation("free-space")
-    assert "upkeep accepts writes." in done.stdout
-    assert re.search(r"/registry/secrets/ +100 +978 KiB", done.stdout)
-    [(host, snapshot)] = re.findall(r"verified snapshot .* on the host of (m\d): (\S+)", done.stderr)
-    assert int(machines.run(host, f"stat -c %s {snapshot}")) > 20 * MIB
-    assert all(status(machines, name)["dbSize"] < 6 * MIB for name in NAMES)
-    assert processes(machines, *NAMES) == before
 
 
 def wait_for_backups_runs_and_other_members(cluster, machines):
@@ -89,13 +67,11 @@ def start_all_timers_together(cluster, machines):
     assert "kvs" not in etcdctl(machines, "m1", "get --prefix /etcd-cluster/")
 
 
-@pytest.mark.soak
 def test_timers_wait_for_their_turn_and_defragment_one_member_at_a_time_and_the_leader_last(cluster, machines):
     wait_for_backups_runs_and_other_members(cluster, machines)
     start_all_timers_together(cluster, machines)
 
 
-@pytest.mark.soak
 def test_a_member_continues_if_its_host_refuses_to_reboot(cluster, machines):
     machines.run("m2", "systemctl mask --runtime reboot.target")
     done = cluster.attempt_operation("reboot", "M2")
@@ -104,17 +80,6 @@ def test_a_member_continues_if_its_host_refuses_to_reboot(cluster, machines):
     machines.run("m2", "systemctl unmask --runtime reboot.target; etcdctl --command-timeout=60s endpoint health")
 
 
-def test_all_hosts_reboot_while_clients_write(cluster, machines):
-    for name in NAMES:
-        machines.run(name, "touch /run/before")
-    with writing(cluster):
-        done = cluster.operation("reboot", "--json")
-    assert sorted(json.loads(done.stdout)["rebooted"]) == voters(machines) == [*NAMES]
-    for name in NAMES:
-        machines.run(name, "test ! -e /run/before && systemctl is-active etcd-defrag.timer etcd-firewall")
-
-
-@pytest.mark.soak
 def test_a_higher_quota_for_a_full_database_does_not_pause(cluster, machines):
     assert "space exceeded" in machines.run("m1", f"for _ in $(seq 40); do {PUT} 2>&1 || break; done")
     cluster.configure({"settings": SETTINGS | {"quota": "128MiB"}, "pause_after": 1})

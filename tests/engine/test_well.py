@@ -1,6 +1,5 @@
 """Green means well: what `status`, `pulumi preview` and `pulumi up` say of a cluster that only looks healthy."""
 
-import json
 import re
 import subprocess
 from collections.abc import Iterator
@@ -10,11 +9,12 @@ from pathlib import Path
 import pytest
 
 from tests.engine.conftest import Machines, lab, made
-from tests.engine.members import ETCDCTL, fresh, leader, processes, set_members, voters, wait_until
+from tests.engine.findings import status
+from tests.engine.members import ETCDCTL, fresh, leader, set_members, voters, wait_until
 from tests.engine.stack import PROJECT, Stack
 
+pytestmark = pytest.mark.soak
 NAMES = ("m1", "m2", "m3")
-WALL = "nft add table inet wall && nft 'add chain inet wall in { type filter hook input priority 0; }'"
 
 
 @pytest.fixture(scope="module")
@@ -35,56 +35,10 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     stack.forget()
 
 
-def status(stack: Stack) -> tuple[int, dict[tuple[str, str], dict]]:
-    """The exit code, and the findings by their kind and their members."""
-    done = stack.attempt_operation("status", "--json")
-    findings = json.loads(done.stdout)["findings"]
-    return done.returncode, {(one["kind"], ",".join(one["members"])): one for one in findings}
-
-
-def follow(machines: Machines, finding: dict) -> None:
-    """Runs the commands on hosts in the first way of this finding."""
-    for action in finding["fix"][0]["actions"]:
-        if action["action"] == "on_host":
-            machines.run(action["members"][0], action["command"])
-
-
 def wait_for_member(machines: Machines, name: str) -> None:
     wait_until(f"{name} serves", lambda: machines.attempt(name, f"{ETCDCTL} endpoint health").returncode == 0)
 
 
-def test_a_sound_cluster_has_no_finding_also_after_a_rolling_restart(cluster: Stack) -> None:
-    cluster.set_key("settings.heartbeat_interval", "150ms")
-    cluster.up()
-    assert status(cluster) == (0, {})
-
-
-def test_all_commands_print_the_same_findings_and_up_repairs_ours(cluster: Stack, machines: Machines) -> None:
-    before = processes(machines, *NAMES)
-    machines.run("m1", "systemctl disable etcd etcd-defrag.timer && chown root /opt/etcd/data/member/snap/db")
-    machines.run("m2", f"{WALL} && nft add rule inet wall in iifname != lo tcp dport 2379 reject")
-    machines.run("m2", "systemctl disable etcd && cp /opt/etcd/cfg/etcd.yml /root && echo '#' >>/opt/etcd/cfg/etcd.yml")
-    machines.run("m3", "mount --bind /opt/etcd/data /opt/etcd/data && chmod 0 /opt/etcd/ssl/peer.key")
-    ours = {("disabled", "m1"), ("unreadable_files", "m1"), ("disabled", "m2")}
-    others = {("client_port", "m2"), ("changed_files", "m2"), ("passing_mount", "m3"), ("unreadable_files", "m3")}
-    code, findings = status(cluster)
-    assert (code, findings.keys()) == (4, ours | others)
-
-    previewed, updated = cluster.pulumi("preview"), cluster.up()
-    assert {key for key, one in findings.items() if one["words"] in previewed} == ours | others
-    assert {key for key, one in findings.items() if one["words"] in updated} == others
-    assert "Now: NOT well: a client port is closed" in updated
-    refused = cluster.attempt_operation("reboot")
-    assert (refused.returncode, findings["passing_mount", "m3"]["words"] in refused.stderr) == (3, True)
-    assert processes(machines, *NAMES) == before
-
-    machines.run("m2", "nft delete table inet wall && cat /root/etcd.yml >/opt/etcd/cfg/etcd.yml")
-    machines.run("m3", "echo '/opt/etcd/data /opt/etcd/data none bind' >>/etc/fstab")
-    follow(machines, findings["unreadable_files", "m3"])
-    assert status(cluster) == (0, {})
-
-
-@pytest.mark.soak
 def test_without_quorum_up_fails_and_the_cluster_comes_back_by_itself(cluster: Stack, machines: Machines) -> None:
     lab("machines", "kill", "m2", "m3", "--set", machines.name)
     failed = cluster.failed_up().partition("Diagnostics:")[2]
@@ -98,7 +52,6 @@ def test_without_quorum_up_fails_and_the_cluster_comes_back_by_itself(cluster: S
         wait_for_member(machines, name)
 
 
-@pytest.mark.soak
 def test_a_member_that_was_killed_is_named_until_its_next_restart(cluster: Stack, machines: Machines) -> None:
     quick = "/run/systemd/system/etcd.service.d"
     machines.run("m2", f"mkdir -p {quick} && printf '[Service]\\nRestartSec=0.1' >{quick}/quick.conf")
@@ -114,7 +67,6 @@ def test_a_member_that_was_killed_is_named_until_its_next_restart(cluster: Stack
     assert ("process_ends", "m2") not in status(cluster)[1]
 
 
-@pytest.mark.soak
 def test_a_database_of_root_is_named_and_keeps_its_member(cluster: Stack, machines: Machines) -> None:
     defragment = "/opt/etcd/current/bin/etcdutl defrag --data-dir /opt/etcd/data"
     machines.run("m1", f"systemctl stop etcd && {defragment} && ! systemctl start etcd")
@@ -144,7 +96,6 @@ def _namespace(pid: str) -> str:
     return str(link.readlink()) if link.exists() else ""
 
 
-@pytest.mark.soak
 def test_a_slow_disk_is_named_and_the_plan_is_not_to_wait(cluster: Stack, machines: Machines) -> None:
     slow = min({*NAMES} - {leader(machines)})
     other = min({*NAMES} - {slow})
@@ -161,7 +112,6 @@ def test_a_slow_disk_is_named_and_the_plan_is_not_to_wait(cluster: Stack, machin
     assert "plan: wait" not in printed
 
 
-@pytest.mark.soak
 def test_a_copy_of_the_stack_does_not_advise_deleting_the_files_of_our_client(
     cluster: Stack, machines: Machines, tmp_path: Path
 ) -> None:
@@ -214,7 +164,6 @@ def replace_a_host_that_is_read_only(cluster: Stack, machines: Machines) -> None
     assert voters(machines) == ["m1", "m2", "m4"]
 
 
-@pytest.mark.soak
 def test_a_run_knows_the_machines_that_it_replaces(cluster: Stack, machines: Machines) -> None:
     replace_a_lost_host_by_a_copy(cluster, machines)
     give_a_machine_a_new_host_key(cluster, machines)
