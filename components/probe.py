@@ -4,10 +4,11 @@ import asyncio
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Self
+from typing import Any
 
 import pulumi
 
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.neighbours import own_advice
 from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.etcd.copies import copy_with
@@ -18,6 +19,7 @@ from etcd_cluster.operations.observe.findings import with_inspections
 from etcd_cluster.operations.plan.findings.findings import findings
 from etcd_cluster.operations.plan.findings.verdict import judge_cluster
 from etcd_cluster.operations.plan.planner import plan, refuse_hosts
+from etcd_cluster.operations.plan.preview.blocked import may_prepare_restore
 from etcd_cluster.operations.plan.preview.plan_text import NO_STEPS, NOTHING_TO_CHANGE, PlanText
 from etcd_cluster.operations.plan.preview.preview import Preview, preview
 from etcd_cluster.operations.plan.preview.summary import describe_cluster
@@ -30,7 +32,7 @@ from etcd_cluster.operations.review.review import Review
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.clusters import RecordedCluster
+from etcd_cluster.operations.stack.clusters import find_cluster
 from etcd_cluster.operations.stack.recorded import RolloutOutput
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
@@ -50,14 +52,9 @@ ONLY_OUTSIDE_ETCD = PlanText((f"{NOTHING_TO_CHANGE} in etcd, so no member restar
 class ProbeResult:
     """The state that the hosts report, and the desired state."""
 
-    desired: Desired  # without `known_cluster`, which `print_preview` adds
+    desired: Desired
     recreated: frozenset[str]  # members whose machines this run creates
     observation: Observation
-
-    def with_departed(self, recorded: RecordedCluster) -> Self:
-        """With the members that only the stack still has. One of them can have the only data."""
-        departed = export.departed_members(self.desired, recorded)
-        return replace(self, desired=copy_with(self.desired, departed=departed))
 
     def joining(self, leaves_first: Mapping[str, bool]) -> list[str]:
         """Of the members whose memberships are created, those that the plan alone does not show."""
@@ -69,6 +66,18 @@ class ProbeResult:
         ]
 
 
+def desired_state(resolved: Mapping[str, Any], memory: Memory) -> Desired:
+    """Return the input of the rollout, completed with what its command reads from the stack."""
+    desired = Desired.model_validate(resolved)
+    recorded = find_cluster(memory.resources, memory.cluster)
+    return copy_with(
+        desired,
+        known_cluster=memory.cluster_id,
+        delivered=memory.rollout.client_hosts,
+        departed=export.departed_members(desired, recorded),
+    )
+
+
 async def probe_hosts(
     desired: Desired, existing: Collection[str], recreated: Collection[str]
 ) -> ProbeResult | None:
@@ -76,13 +85,13 @@ async def probe_hosts(
     members = tuple(member for member in desired.members if member.name in existing)
     not_checked = f"{desired.cluster} was not checked"
     try:
-        seen = await observe_now(
-            copy_with(desired, members=members), SECONDS * _slowness(desired), inspects=True
-        )
+        # `Departures` has already checked the hosts of members that leave.
+        checked = copy_with(desired, members=members, departed=())
+        seen = await observe_now(checked, SECONDS * _slowness(desired), inspects=True)
     except OperationError as error:
         _warn_in_preview(f"{not_checked}: {error}")
         return None
-    if not (seen.hosts or recreated or _has_slow_host(seen)):  # so nothing can show a cluster
+    if not (seen.hosts or recreated or seen.mixed_up or _has_slow_host(seen)):
         problem = f"{not_checked}: {seen.unreachable_text}"
         _warn_in_preview(problem_with_fix(problem, _connection_fix(seen, desired)))
         return None
@@ -198,19 +207,38 @@ def _warn_of_unreachable_hosts(seen: Observation, desired: Desired) -> None:
 
 def print_preview(
     result: ProbeResult,
-    known_cluster: str,
     joining: Collection[str],
     installing: Collection[str] = (),
     changes: Changes = NO_CHANGES,
 ) -> None:
-    """Prints the state of the cluster, the changes and the plan; RunError if that is refused.
+    """Print the state of the cluster, the changes and the plan. Raise RunError for a refusal."""
+    print_warnings(result)
+    show_review(review_run(result, joining, installing, changes))
+
+
+def early_refusal(
+    result: ProbeResult,
+    joining: Collection[str],
+    installing: Collection[str] = (),
+    changes: Changes = NO_CHANGES,
+) -> Review | None:
+    """Return the review of the preview if `pulumi up` must stop before it changes a resource."""
+    if may_prepare_restore(result.observation, result.desired, result.recreated):
+        return None
+    review = review_run(result, joining, installing, changes)
+    return review if review.refusal else None
+
+
+def review_run(
+    result: ProbeResult, joining: Collection[str], installing: Collection[str], changes: Changes
+) -> Review:
+    """Decide what this run does with the cluster. The preview and `pulumi up` both ask this.
 
     If hosts have lost files (`installing`), a refusal is only a warning. These files may be its
     reason, and a restore needs them too. So `pulumi up` has to start, and it refuses after the
     installation.
     """
-    desired = copy_with(result.desired, known_cluster=known_cluster)
-    print_warnings(replace(result, desired=desired))
+    desired = result.desired
     # Pulumi installs the desired file sets before the plan starts.
     complete_hosts = [copy_with(host, missing=()) for host in result.observation.hosts]
     seen = result.observation.with_hosts(*complete_hosts)
@@ -227,7 +255,7 @@ def print_preview(
     if changes.edits and review.plan == NO_STEPS:
         review = replace(review, plan=ONLY_OUTSIDE_ETCD)
     cautions = find_cautions(changes, result.recreated, stops_service=expected.stops_service)
-    show_review(review.with_changes(changes, cautions))
+    return review.with_changes(changes, cautions)
 
 
 def _with_plan(review: Review, expected: Preview, installation: list[str]) -> Review:

@@ -15,6 +15,7 @@ from etcd_cluster.components.clients import renamed_stack as previous_names
 from etcd_cluster.components.clients.hosts import client_hosts_input, client_places
 from etcd_cluster.components.cluster import promotion
 from etcd_cluster.components.cluster.cluster import RunningCluster
+from etcd_cluster.components.cluster.early_check import refuse_like_preview
 from etcd_cluster.components.cluster.phase import record_phase
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.destroy.last_backup import back_up_on_destroy
@@ -37,6 +38,7 @@ from etcd_cluster.components.outputs import next_steps
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs, ClusterParts
 from etcd_cluster.components.pki.company import read_signatures
 from etcd_cluster.components.pki.copies import record_copies
+from etcd_cluster.components.pki.expected import ExpectedPki
 from etcd_cluster.components.pki.pki import Pki, request_first_signatures
 from etcd_cluster.components.private_files import WriteGate, cluster_folders
 from etcd_cluster.components.stack import neighbours, protection
@@ -116,8 +118,15 @@ class Cluster(Component, ClusterOutputs):
         signatures = read_signatures(spec, memory, phases.now)
         uploads = files_to_upload(spec)
         departures = Departures(late, memory)
-        checked_options = _after_checks(opts, late, memory, adoption, departures)
-        super().__init__(COMPONENT, resource_name, checked_options)
+        expected_pki = ExpectedPki(
+            configured=spec.certificates,
+            memory=memory,
+            rotation=phases.now,
+            signatures=signatures,
+            adopted=adoption.authorities,
+        )
+        opts = _after_checks(opts, late, memory, adoption, departures, expected_pki)
+        super().__init__(COMPONENT, resource_name, opts)
         self._is_stack_cluster = memory.is_stack_cluster
         sentinel = protection.create_sentinel(resource_name, memory, self._part())
         if signatures.is_awaited:
@@ -152,16 +161,26 @@ class Cluster(Component, ClusterOutputs):
 
         # The running cluster
         folders = cluster_folders(spec)
-        signer = pki.issuers.client.signs
-        files = client_files.files_of_all_runs(folders, signer, memory, client_places(spec))
+        files = client_files.files_of_all_runs(
+            folders, pki.issuers.client.signs, memory, client_places(spec)
+        )
         adopted = adoption.authorities("client")
+        client_hosts = client_hosts_input(
+            late,
+            hosts.hosts,
+            pki.client_files,
+            own_digests=files.apply(lambda known: " ".join(known.authorities)),
+            adopted=adopted,
+            shared=pki.shared_authorities,
+            revokes=pki.rotation.revoked,
+        )
         running = RunningCluster(
             late,
             hosts,
             members,
             pki,
             memory,
-            client_hosts=client_hosts_input(late, hosts.hosts, pki, files, adopted),
+            client_hosts=client_hosts,
             sentinel=sentinel,
             opts=self._part(),
         )
@@ -175,18 +194,17 @@ class Cluster(Component, ClusterOutputs):
         removal = client_files.remove_with_stack(spec.name, files, self._part(*everything))
         last_backup = back_up_on_destroy(late, hosts, password, self._part(removal))
         check = check_logins_on_destroy(spec.name, hosts, self._part(last_backup or removal))
-        first_deleted = check or last_backup or removal
-        protection.protect_data(spec, self._part(first_deleted), is_wanted=is_protected(self))
+        before_all = self._part(check or last_backup or removal)
+        protection.protect_data(spec, before_all, is_wanted=is_protected(self))
 
         # Files on this machine
         gate = WriteGate(has_cluster=memory.is_bootstrapped, cluster_id=running.cluster_id)
-        previous_ca = memory.last.ca_certificate
         self._write_client_files = partial(
             client_files.write_after_gate,
             folders,
             pki.copied_files,
             gate,
-            previous_ca=previous_ca,
+            previous_ca=memory.last.ca_certificate,
             adopted=adopted,
             shared=pki.shared_authorities,
         )
@@ -236,6 +254,7 @@ def _after_checks(
     memory: Memory,
     adoption: Adoption,
     departures: Departures,
+    expected_pki: ExpectedPki,
 ) -> pulumi.ResourceOptions:
     """The options of the component, which then waits for the checks that need Outputs.
 
@@ -251,6 +270,7 @@ def _after_checks(
             await check_before_vms(late.spec, memory)
             await adoption.check()
             await departures.check()
+            await refuse_like_preview(late, memory, departures, expected_pki)
         return []
 
     own_options = pulumi.ResourceOptions(

@@ -4,7 +4,7 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from etcd_cluster.config.urls import HIDDEN, hide_url_secrets
+from etcd_cluster.config.urls import HIDDEN, hide_secrets_in_text, hide_url_secrets
 
 __all__ = ["HIDDEN", "LONGEST_VALUE", "InvalidConfigError", "Violation", "format_value"]
 
@@ -19,11 +19,13 @@ class Violation:
     value: str | None
     problem: str
     fix: str
+    commands: tuple[str, ...] = ()  # that the fix refers to
 
     def __str__(self) -> str:
-        """The error in two lines."""
+        """Return the key and its value, the problem and the fix, then each command on a line."""
         subject = self.key if self.value is None else f"{self.key}: {self.value}"
-        return f"{subject}\n    {self.problem}; {self.fix}"
+        advice = hide_secrets_in_text(f"{self.problem}; {self.fix}")
+        return "\n      ".join([f"{subject}\n    {advice}", *self.commands])
 
 
 class InvalidConfigError(Exception):

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 import pulumi
 from pulumi.runtime import config as source
 
+from etcd_cluster.config.command_line import misplaced_key_warnings
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.parse import decode_config, decode_value, parse
@@ -18,6 +19,8 @@ READ_PLAIN = "read it with pulumi.Config().require(KEY), also if it is a secret"
 def load_spec() -> ClusterSpec:
     """The cluster of the stack's configuration; RunError with all errors."""
     raw, secrets = _read_stack_config()
+    for warning in misplaced_key_warnings(_all_texts(), pulumi.get_project()):
+        pulumi.log.warn(warning)
     try:
         return parse(raw, stack=pulumi.get_stack(), secrets=secrets)
     except InvalidConfigError as error:

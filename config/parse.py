@@ -7,6 +7,11 @@ from dataclasses import replace
 from pydantic import ValidationError
 
 from etcd_cluster.config.backup import BackupConfig
+from etcd_cluster.config.command_line import (
+    flat_path_violations,
+    is_flat_path,
+    split_name_violations,
+)
 from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.files import Files, LocalFiles, checksum_beside
 from etcd_cluster.config.hosts import Image
@@ -72,7 +77,12 @@ def parse(
     violations = list(length_violations(raw))
     if violations:
         raise _config_error(stack, arguments_of, violations)
+    typed_wrong = []
+    if not arguments_of:
+        typed_wrong = [*flat_path_violations(raw, secrets), *split_name_violations(raw)]
+        raw = {key: value for key, value in raw.items() if not is_flat_path(key)}
     configuration, violations = _validate_values(raw, hidden_keys={*ALWAYS_HIDDEN, *secrets})
+    violations += typed_wrong
     draft = parse_draft(raw, files=files, secrets=secrets)
     for rule in RULES:
         violations += apply_rule(rule, draft)

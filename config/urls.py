@@ -1,22 +1,37 @@
-"""Hides the secrets that a URL can have. All that prints a configured URL uses this."""
+"""Hides the secrets that a URL can contain: its credentials, its query and its fragment."""
 
 import re
 
 HIDDEN = "[secret]"
+URL_IN_TEXT = re.compile(r"""\b[A-Za-z][\w+]{0,15}://[^\s"<>]*[^\s"<>'`.,;:)]""")
+# A URL whose scheme was forgotten: `me:password@mirror`, `token@mirror/file`, `mirror/file?token`.
+WITHOUT_SCHEME = re.compile(
+    r"(?!sftp:[^:@]*@)([^\s:/]+:.*@|[^\s/]+@[^\s:]*/|\w[^\s:]*(:\d+\S*)?[?#]\S)"
+)
 
 
 def hide_url_secrets(value: str) -> str:
-    """The value without the login, the query and the fragment of its URL.
+    """Return the value without the credentials, the query and the fragment of its URL.
 
     Errors print URLs that are not valid, so a password can have any character. If it is not clear
-    where a secret ends, more is hidden.
+    where a secret ends, more is hidden. The query of a libvirt URI has only options, and the
+    commands that we print need them.
     """
     scheme, separator, rest = value.partition("://")
+    if not separator and WITHOUT_SCHEME.match(value):
+        scheme, rest = "", value
     login, _, place = rest.rpartition("@")
     if _is_secret_login(scheme, login):
         may_be_query = "?" in login or "#" in login
         rest = HIDDEN if may_be_query else f"{HIDDEN}@{place}"
-    return scheme + separator + re.sub(r"(?s)(?<=[?#]).+", HIDDEN, rest)
+    if not scheme.startswith("qemu"):
+        rest = re.sub(r"(?s)(?<=[?#]).+", HIDDEN, rest)
+    return scheme + separator + rest
+
+
+def hide_secrets_in_text(text: str) -> str:
+    """Return a message in which each URL has lost its secrets."""
+    return URL_IN_TEXT.sub(lambda url: hide_url_secrets(url[0]), text) if "://" in text else text
 
 
 def _is_secret_login(scheme: str, login: str) -> bool:

@@ -9,6 +9,7 @@ from pydantic import BaseModel, SecretStr, ValidationError
 from pydantic_core import ErrorDetails
 
 from etcd_cluster.config import placeholders
+from etcd_cluster.config.command_line import unknown_key_hint
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.schema_walk import (
     Location,
@@ -30,7 +31,8 @@ PROBLEMS_AND_FIXES = {
         "is not text",
         (
             'put the value in quotes, for example "5": '
-            "without quotes, YAML does not read 5, yes and null as text"
+            "without quotes, YAML does not read 5, yes and null as text. "
+            "With `pulumi config set`, add `--type string`"
         ),
     ),
     "int_type": (
@@ -144,7 +146,7 @@ def _unknown_key(loc: Sequence[str | int], root: type[BaseModel]) -> tuple[str, 
             return "is not a valid key", f"write this option of etcd as settings.extra.{name}"
         if reserved := reservation(name):
             return reserved.problem, reserved.fix
-    return "is not a valid key", _unknown_key_fix(key, valid_keys)
+    return "is not a valid key", unknown_key_hint(tuple(loc)) or _unknown_key_fix(key, valid_keys)
 
 
 def _unknown_key_fix(key: str, valid_keys: Sequence[str]) -> str:

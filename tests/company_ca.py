@@ -20,8 +20,9 @@ def openssl(folder: Path, command: str, stdin: str = "") -> bytes:
 
 
 def new_request(folder: Path, name: str) -> str:
-    """Writes NAME.key, and returns a request with this common name."""
-    return openssl(folder, f"req -new {NEW_KEY} -keyout {name}.key -subj /CN={name}").decode()
+    """Writes NAME.key, and returns a request with this common name, as a PrintableString like that of Go."""
+    (folder / "printable").write_text("[req]\nstring_mask=default\ndistinguished_name=name\n[name]\n")
+    return openssl(folder, f"req -new -config printable {NEW_KEY} -keyout {name}.key -subj /CN={name}").decode()
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,7 @@
 """What the program does for etcd's users: their input for operations, and their passwords."""
 
 import hashlib
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
 
@@ -9,7 +9,7 @@ import pulumi
 
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.operation_input import DesiredInput, UserInput
-from etcd_cluster.components.pki.certificates import KeyPair, private_key
+from etcd_cluster.components.pki.certificates import private_key
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.accounts import ClientAccess
@@ -67,13 +67,18 @@ def configured_passwords(late: LateSpec) -> Passwords:
 
 
 def client_passwords(late: LateSpec, opts: pulumi.ResourceOptions) -> Passwords:
-    """The password of each client of the gateway, as a secret."""
+    """Return the password of each client of the gateway, and create those that are not set."""
+    return passwords_from_keys(late, lambda name: private_key(name, opts).private_key_pem)
+
+
+def passwords_from_keys(late: LateSpec, key_of: Callable[[str], pulumi.Output[str]]) -> Passwords:
+    """Return the configured passwords, and derive the others from the key with a resource name."""
     passwords = dict(configured_passwords(late))
     for name in late.spec.gateway_clients:
         if name not in passwords:
             # Not the key of its certificate: a rotation replaces that one.
-            source = private_key(f"{late.spec.name}-client-{name}-password", opts)
-            passwords[name] = pulumi.Output.secret(source.private_key_pem.apply(_digest))
+            key = key_of(f"{late.spec.name}-client-{name}-password")
+            passwords[name] = pulumi.Output.secret(key.apply(_digest))
     return passwords
 
 
@@ -92,14 +97,14 @@ def with_users(desired: DesiredInput, spec: ClusterSpec, passwords: Passwords) -
     )
 
 
-def with_unused_password(desired: DesiredInput, authority: KeyPair) -> DesiredInput:
+def with_unused_password(desired: DesiredInput, ca_key: pulumi.Output[str]) -> DesiredInput:
     """The desired state with a password that no client gets.
 
     The hosts of members see it. So it changes with the authority, like the keys that they have.
     """
     if not desired.authentication:
         return desired
-    password = authority.key.apply(lambda key: _digest(f"etcd-cluster unused password\n{key}"))
+    password = ca_key.apply(lambda key: _digest(f"etcd-cluster unused password\n{key}"))
     return replace(desired, unused_password=pulumi.Output.secret(password))
 
 

@@ -4,7 +4,7 @@ Their files travel with the file sets, so no command has files that the members 
 accept. `leave` and `restore` change only endpoints.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 import pulumi
 
@@ -15,45 +15,51 @@ from etcd_cluster.components.operation_input import (
     ClientHostsInput,
     ClientInput,
 )
-from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack.client_directories import ClientFiles
 from etcd_cluster.operations.state.client_hosts.hosts import client_host_name
 from etcd_cluster.operations.state.client_hosts.texts import authority_digests
 from etcd_cluster.remote.host import SshTarget
+
+FilesByClient = Mapping[str, Mapping[str, pulumi.Input[str]]]  # the text of each file, by its name
 
 
 def client_hosts_input(
     late: LateSpec,
     members: Mapping[str, SshTarget],
-    pki: Pki,
-    files: pulumi.Output[ClientFiles],
+    files: FilesByClient,
+    *,
+    own_digests: pulumi.Input[str],
     adopted: pulumi.Output[list[str]],
+    shared: Sequence[str],
+    revokes: bool,
 ) -> ClientHostsInput | None:
-    """None if no client has hosts. `adopted` has the authorities of an adopted cluster."""
-    clients = [_client_input(late, name, members, pki) for name in late.spec.clients_with_hosts]
+    """Return the clients that have hosts, or None if there are none.
+
+    `own_digests` identifies the CAs of this stack. `adopted` has the CA certificates of an adopted
+    cluster, and `shared` those of a company, which other clusters can use too.
+    """
+    clients = [_client_input(late, name, members, files) for name in late.spec.clients_with_hosts]
     if not clients:
         return None
     # Two values, because the preview of an adoption knows only the second one.
-    own_digests = files.apply(lambda known: " ".join(known.authorities))
-    shared = authority_digests("".join(pki.shared_authorities))
-    former = adopted.apply(lambda pems: authority_digests("".join(pems)) - shared)
+    shared_digests = authority_digests("".join(shared))
+    former = adopted.apply(lambda pems: authority_digests("".join(pems)) - shared_digests)
     adopted_digests = former.apply(lambda digests: " ".join(sorted(digests)))
     return ClientHostsInput(
-        clients=clients, authorities=[own_digests, adopted_digests], revokes=pki.rotation.revoked
+        clients=clients, authorities=[own_digests, adopted_digests], revokes=revokes
     )
 
 
 def _client_input(
-    late: LateSpec, name: str, members: Mapping[str, SshTarget], pki: Pki
+    late: LateSpec, name: str, members: Mapping[str, SshTarget], files: FilesByClient
 ) -> ClientInput:
     client = late.spec.clients[name]
     hosts = [_host_input(late, name, host, members) for host in sorted(client.hosts)]
     return ClientInput(
         name=name,
         hosts=hosts,
-        files=pki.client_files[name],
+        files=files[name],
         update_kubeadm_config=client.update_kubeadm_config or None,
         **client.on_hosts,
     )

@@ -13,34 +13,28 @@ from functools import partial
 import pulumi
 import pulumi_command as command
 
-from etcd_cluster.components.clients.accounts import with_unused_password, with_users
+from etcd_cluster.components.cluster.desired import ResourceValues, desired_input
 from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.replacements import recorded_hosts
-from etcd_cluster.components.hosts.ssh import first_rebuild
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.operation_input import (
     ClientHostsInput,
     DesiredInput,
-    MemberInput,
-    preflight_input,
 )
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.applied import read_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.rules.risks import risk_warnings
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.invocation import command_line as typed_line
 from etcd_cluster.operations.review.changes import Changes
 from etcd_cluster.operations.review.result import result_lines, result_text
 from etcd_cluster.operations.stack.recorded import BOOTSTRAP, MEMBERSHIP, STASH, RolloutOutput
-from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.desired import WITH_FORMER
 from etcd_cluster.remote.host import SshTarget
 
 
@@ -84,9 +78,14 @@ class RunningCluster(Component):
         self._recorded_id = memory.recorded(STASH, "-founded").stashed
         self._departures = hosts.departures
         self._joining: set[str] = set()  # members that join in this run, or leave and join again
-        desired = _rollout_input(spec, hosts.common_input, members, pki.rotation, memory)
-        desired = with_users(desired, spec, pki.passwords).with_client_hosts(client_hosts)
-        desired = with_unused_password(desired, pki.issuers.client.signs)
+        values = ResourceValues(
+            common=hosts.common_input,
+            members={name: files.desired for name, files in members.items()},
+            passwords=pki.passwords,
+            client_ca_key=pki.issuers.client.signs.key,
+            client_hosts=client_hosts,
+        )
+        desired = desired_input(spec, memory, pki.rotation, values)
         recorded = recorded_hosts(late, memory)
         self._check = ClusterCheck(desired, recorded, memory, probe=spec.probe)
 
@@ -110,7 +109,7 @@ class RunningCluster(Component):
             members = self._members.items()
             installing = [name for name, files in members if files.installed.is_repeated]
             changes = await self._changes_in_preview()
-            await self._check.print_preview(self._recorded_id, joining, installing, changes)
+            await self._check.print_preview(joining, installing, changes)
 
         if pulumi.runtime.is_dry_run():
             # Hooks and triggers find these members. They have run when the rollout is registered.
@@ -272,62 +271,6 @@ def _needs_bootstrap_resource(spec: ClusterSpec, memory: Memory) -> bool:
     if memory.is_bootstrapped:
         return bool(memory.command(BOOTSTRAP).stdout)
     return bool(spec.clients_with_hosts) and not spec.adopt
-
-
-def _rollout_input(
-    spec: ClusterSpec,
-    common: DesiredInput,
-    members: Mapping[str, MemberFiles],
-    rotation: Rotation,
-    memory: Memory,
-) -> DesiredInput:
-    """The whole desired state. Only the running cluster gets it, so a change runs no guard."""
-    desired = replace(
-        common,
-        members=[
-            _with_rebuild(_with_names(_member_input(members[name], rotation), spec), spec, memory)
-            for name in sorted(members)
-        ],
-        client_networks=list(spec.networks.client),
-        metrics_networks=list(spec.networks.metrics),
-        open_firewall=spec.networks.opens_host or None,
-        downgrade=spec.release.downgrade,
-        pause_after=spec.pause_after,
-        restored_cluster=spec.restored_cluster or None,
-        adopt=spec.adopt,
-        preflight=preflight_input(spec),
-    )
-    if rotation.phase == "done":
-        return desired
-    return replace(desired, renewal=copy_with(rotation, quiet=spec.limits.quiet))
-
-
-def _member_input(files: MemberFiles, rotation: Rotation) -> MemberInput:
-    """The host of an adopted member adds the former certificates to the installed credentials."""
-    file_set = files.desired.revision
-    if file_set is None or not rotation.serves_adopted:
-        return files.desired
-    credentials = pulumi.Output.concat(file_set.credentials, WITH_FORMER)
-    return replace(files.desired, revision=replace(file_set, credentials=credentials))
-
-
-def _with_names(member: MemberInput, spec: ClusterSpec) -> MemberInput:
-    return replace(
-        member,
-        names=spec.further_names(member.name) or None,
-        endpoint_name=spec.members[member.name].endpoint_name,
-    )
-
-
-def _with_rebuild(member: MemberInput, spec: ClusterSpec, memory: Memory) -> MemberInput:
-    """Pulumi rebuilds VMs, and the plan all other members."""
-    if member.data_volume:
-        return member
-    return replace(
-        member,
-        rebuild=spec.members[member.name].rebuild or None,
-        first_rebuild=first_rebuild(member.name, spec, memory) or None,
-    )
 
 
 def _membership_input(desired: DesiredInput) -> DesiredInput:

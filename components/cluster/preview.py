@@ -6,6 +6,7 @@ It is slow to import, so it is imported only if there is a host to check.
 
 import asyncio
 import hashlib
+import json
 import time
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
@@ -14,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 import pulumi
 
 from etcd_cluster.components.component import gather
+from etcd_cluster.components.engine.placeholders import has_placeholder, with_placeholders
 from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.operation_input import DesiredInput
 from etcd_cluster.components.stack.memory import Memory
@@ -22,18 +24,15 @@ from etcd_cluster.operations.plan.preview.plan_text import with_first_files
 from etcd_cluster.operations.review.cautions import find_cautions
 from etcd_cluster.operations.review.changes import Changes
 from etcd_cluster.operations.review.review import Review
-from etcd_cluster.operations.stack.clusters import find_cluster
 from etcd_cluster.operations.stack.recorded import ROLLOUT, RecordedMember, RolloutOutput
-from etcd_cluster.operations.state.desired import Desired
 
 if TYPE_CHECKING:
     from etcd_cluster.components.probe import ProbeResult
 
-# Replaces values that only `pulumi up` knows. It differs from every real value.
-UNKNOWN = "(known when it is made)"
 # Variables of the rollout that no program reads: another value runs the rollout.
 MARK = "ETCD_CLUSTER_RUN"
 STAMPS = "ETCD_CLUSTER_STAMPS"
+ADDED_BY_RUN = frozenset({"stamps", "known_cluster"})  # only the input of the rollout has them
 
 Recorded = Mapping[str, RecordedMember]  # members on existing hosts, as the last run had them
 
@@ -51,8 +50,7 @@ class ClusterCheck:
     ) -> None:
         self._desired = desired
         self._recorded = recorded
-        self._resources = memory.resources
-        self._delivered = memory.rollout.client_hosts
+        self._memory = memory
         self._cluster_id = memory.cluster_id
         self._has_left_out = bool(memory.rollout.left_out)
         self._mark = memory.command(ROLLOUT).outputs.get("environment", {}).get(MARK)
@@ -74,15 +72,19 @@ class ClusterCheck:
         if not existing:
             self._future_hosts = sorted(recreated)
             return None
-        from etcd_cluster.components.probe import probe_hosts  # noqa: PLC0415
+        from etcd_cluster.components.probe import desired_state, probe_hosts  # noqa: PLC0415
 
         _mark_future_client_hosts(resolved, recreated)
-        desired = Desired.model_validate({**resolved, "delivered": self._delivered})
-        return await probe_hosts(desired, existing, recreated)
+        return await probe_hosts(desired_state(resolved, self._memory), existing, recreated)
+
+    async def is_recorded(self) -> bool:
+        """Return whether the last successful rollout had the same desired state."""
+        resolved, *_ = await _resolve_hosts(self._desired, self._recorded)
+        recorded = json.loads(self._memory.command(ROLLOUT).stdin or "{}")
+        return resolved == {key: recorded[key] for key in recorded.keys() - ADDED_BY_RUN}
 
     async def print_preview(
         self,
-        known_cluster: str,
         leaves_first: Mapping[str, bool],
         installing: Collection[str],
         changes: Changes,
@@ -91,17 +93,15 @@ class ClusterCheck:
 
         `leaves_first` has the members whose memberships are created.
         """
-        cluster_id = known_cluster or self._cluster_id
         if self._probe and (result := await self.result()):
             from etcd_cluster.components.probe import print_preview  # noqa: PLC0415
 
-            result = result.with_departed(find_cluster(self._resources, self._desired.cluster))
-            print_preview(result, cluster_id, result.joining(leaves_first), installing, changes)
+            print_preview(result, result.joining(leaves_first), installing, changes)
             return
         name = self._desired.cluster
         review = Review(cluster=name, state=f"{name}: the hosts were not checked")
         if self._future_hosts:
-            review = _future_review(self._desired, self._future_hosts, is_new=not cluster_id)
+            review = _future_review(self._desired, self._future_hosts, is_new=not self._cluster_id)
         *_, recreated = await _resolve_hosts(self._desired, self._recorded)
         show_review(review.with_changes(changes, find_cautions(changes, recreated)))
 
@@ -177,19 +177,18 @@ async def _resolve_hosts(
     desired: DesiredInput, recorded: Recorded
 ) -> tuple[dict[str, Any], set[str], set[str]]:
     """The desired state, the members whose hosts exist, and those that get a new machine."""
-    with_placeholders = _with_placeholders(desired.as_dict())
-    resolved = await gather(with_placeholders).future() or {}
+    resolved = await gather(with_placeholders(desired.as_dict())).future() or {}
     existing: set[str] = set()
     recreated: set[str] = set()
     for member in resolved.get("members", ()):
         name = member["name"]
-        if name in recorded and _has_placeholder([member["host"], member["address"]]):
+        if name in recorded and has_placeholder([member["host"], member["address"]]):
             # The member is still on its previous machine, and the previous login still works.
             member.update(host=recorded[name].host, address=recorded[name].address)
-        has_login = not _has_placeholder(member["host"])
+        has_login = not has_placeholder(member["host"])
         if has_login:
             existing.add(name)
-        if not has_login or _has_placeholder(member["host_identity"]):
+        if not has_login or has_placeholder(member["host_identity"]):
             recreated.add(name)
     return resolved, existing, recreated
 
@@ -198,7 +197,7 @@ def _mark_future_client_hosts(resolved: Mapping[str, Any], recreated: Collection
     new_logins = [member["host"] for member in resolved["members"] if member["name"] in recreated]
     for client in resolved.get("declared", ()):
         for host in client["hosts"]:
-            host["is_future"] = _has_placeholder(host["login"]) or host["login"] in new_logins
+            host["is_future"] = has_placeholder(host["login"]) or host["login"] in new_logins
 
 
 def _future_review(desired: DesiredInput, members: Sequence[str], *, is_new: bool) -> Review:
@@ -213,26 +212,3 @@ def _future_review(desired: DesiredInput, members: Sequence[str], *, is_new: boo
         ),
         plan=with_first_files(bootstrap, clients) if is_new else None,
     )
-
-
-def _with_placeholders(value: object) -> Any:  # noqa: ANN401  the same type as `value`
-    """The value, with UNKNOWN in place of everything that only `pulumi up` knows."""
-    if isinstance(value, dict):
-        return {key: _with_placeholders(part) for key, part in value.items()}
-    if isinstance(value, list):
-        return [_with_placeholders(part) for part in value]
-    if isinstance(value, pulumi.Output):
-        return value.apply(_value_or_placeholder, run_with_unknowns=True)
-    return value
-
-
-def _value_or_placeholder(value: object) -> object:
-    return UNKNOWN if pulumi.contains_unknowns(value) else value
-
-
-def _has_placeholder(value: object) -> bool:
-    if isinstance(value, dict):
-        return any(map(_has_placeholder, value.values()))
-    if isinstance(value, list):
-        return any(map(_has_placeholder, value))
-    return value == UNKNOWN

@@ -42,6 +42,12 @@ class Departures:
         self.replaced: frozenset[str] = frozenset()
         self.leaving: frozenset[str] = frozenset()
 
+    @property
+    def membership_input(self) -> str:
+        """The recorded input of a member that stays, or else of any. Empty before a bootstrap."""
+        names = sorted(self._inputs, key=lambda name: name not in self._late.spec.members)
+        return self._inputs[names[0]] if names else ""
+
     def leaves_first(self, name: str) -> bool:
         """Whether this member leaves the cluster before Pulumi creates its membership."""
         return name in self._inputs and name not in self.replaced - self.leaving

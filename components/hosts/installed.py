@@ -77,7 +77,7 @@ class HostInstallation:
             inventory = await self._inventory_after(self._install_resource)
             if inventory is None or inventory.stores or inventory.has_member:
                 return False
-            return bool(await self._missing_files())
+            return bool(await self.missing_files())
 
         return self._trigger(self._preflight_resource, is_empty)
 
@@ -96,7 +96,7 @@ class HostInstallation:
         """The trigger of `install`."""
 
         async def is_needed() -> bool:
-            if missing := await self._missing_files():
+            if missing := await self.missing_files():
                 self.is_repeated = True
                 lost = describe_missing(missing)
                 pulumi.log.info(f"{self._host.name}: install again what its host has lost: {lost}")
@@ -198,7 +198,8 @@ class HostInstallation:
         machine, _ = self._recorded_trigger(resource)
         return identity is not None and machine == identity
 
-    async def _missing_files(self) -> tuple[str, ...]:
+    async def missing_files(self) -> tuple[str, ...]:
+        """Return the files that `install` has written, and that the host no longer has."""
         inventory = await self._inventory_after(self._install_resource)
         if inventory is None:
             return ()

@@ -52,15 +52,17 @@ class Credentials(Component):
     ) -> None:
         super().__init__("etcd:members:Credentials", name, opts)
 
-        def issue(purpose: str, holder: CertificateHolder, issuer: Issuer) -> KeyPair:
+        def issue(purpose: str, issuer: Issuer) -> KeyPair:
+            holder = holders[purpose]
             leaf = Leaf(
                 f"{name}-{purpose}", holder, issuer=issuer, lifetime=lifetime, opts=self.child()
             )
             return leaf.pair
 
-        server = issue("server", _server_holder(member, address, further_names), issuers.client)
-        peer = issue("peer", _peer_holder(member, address), issuers.peer)
-        tools = issue("tools", _tools_holder(member, is_root=root_tools), issuers.client)
+        holders = member_holders(member, address, further_names, root_tools=root_tools)
+        server = issue("server", issuers.client)
+        peer = issue("peer", issuers.peer)
+        tools = issue("tools", issuers.client)
         self.not_after = {
             f"{member}-server": server.not_after,
             f"{member}-peer": peer.not_after,
@@ -90,6 +92,17 @@ def served_name(member: str) -> str:
     No client can have the name of a member, or a name with a blank. But these two always exist.
     """
     return f"member {member}" if member in {ROOT, ADMIN} else member
+
+
+def member_holders(
+    member: str, address: pulumi.Input[str], further_names: Sequence[str], *, root_tools: bool
+) -> dict[str, CertificateHolder]:
+    """Return the subjects of the three certificates of a member, by their purpose."""
+    return {
+        "server": _server_holder(member, address, further_names),
+        "peer": _peer_holder(member, address),
+        "tools": _tools_holder(member, is_root=root_tools),
+    }
 
 
 def _server_holder(

@@ -56,15 +56,7 @@ class MemberFiles(Component):
         spec = late.spec
         member = spec.member_on_its_host(host.name)
         name = f"{spec.name}-{member.name}"
-
-        def render_settings(known: ClusterSpec) -> dict[str, str]:
-            etcd_member = known.etcd_member(host.name)
-            gateway = bool(spec.gateway_clients)
-            return files.settings_files(
-                spec.etcd_settings, etcd_member, spec.version, gateway=gateway
-            )
-
-        settings = late.value(render_settings, ("members", host.name, "address"))
+        settings = settings_files(late, host.name)
         # Not in the command line of `install`: Pulumi prints that line above every error.
         shown = {files.CONFIG: settings.apply(lambda own: own[files.CONFIG])}
         super().__init__("etcd:members:MemberFiles", f"{name}-files", opts, shown=shown)
@@ -115,7 +107,9 @@ class MemberFiles(Component):
             )
 
         install = installed.register(f"{name}-install", register)
-        file_set = _file_set(spec, host.name, settings, credentials)
+        file_set = file_set_input(
+            spec, host.name, settings, credentials.fingerprint, credentials.trust
+        )
         self.desired = replace(member_input(host), revision=file_set)
         self.not_after = credentials.not_after
         self.resources = [*uploads, install]
@@ -123,17 +117,34 @@ class MemberFiles(Component):
         self.register_outputs({})
 
 
-def _file_set(
-    spec: ClusterSpec, member: str, settings: SettingsFiles, credentials: Credentials
+def settings_files(late: LateSpec, member: str) -> SettingsFiles:
+    """Render the files in the settings directory of this member."""
+    spec = late.spec
+
+    def render(known: ClusterSpec) -> dict[str, str]:
+        gateway = bool(spec.gateway_clients)
+        etcd_member = known.etcd_member(member)
+        return files.settings_files(spec.etcd_settings, etcd_member, spec.version, gateway=gateway)
+
+    return late.value(render, ("members", member, "address"))
+
+
+def file_set_input(
+    spec: ClusterSpec,
+    member: str,
+    settings: SettingsFiles,
+    fingerprint: pulumi.Input[str],
+    trust: pulumi.Output[dict[str, str]],
 ) -> FileSetInput:
+    """Return the file set with these settings, and with the credentials of this fingerprint."""
     release = spec.release.store
     served = served_name(member)
     alias = served if spec.gateway_clients and served != member else ""
-    with_trust = pulumi.Output.all(settings, credentials.trust)
+    with_trust = pulumi.Output.all(settings, trust)
     return FileSetInput(
         release=release,
         settings=settings.apply(files.settings_digest),
-        credentials=credentials.fingerprint,
+        credentials=fingerprint,
         restart=with_trust.apply(
             lambda both: files.restart_digest(release, both[0], both[1], alias)
         ),

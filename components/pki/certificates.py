@@ -108,6 +108,13 @@ class CertificateHolder:
     addresses: Sequence[pulumi.Input[str]] = ()
 
 
+def client_holder(name: str, *, uses_gateway: bool) -> CertificateHolder:
+    """Return the subject of a client. With authentication, the gateway refuses a common name."""
+    if uses_gateway:
+        return CertificateHolder(common_name=None, organization=name, uses=CLIENT_ONLY)
+    return CertificateHolder(common_name=name, uses=CLIENT_ONLY)
+
+
 class Leaf(Component):
     """A certificate that an authority signs. A rotation of the authorities gives it a new key."""
 

@@ -11,7 +11,7 @@ from pathlib import Path
 import pulumi
 
 from etcd_cluster.components.pki.authority import authority_suffix
-from etcd_cluster.components.pki.company_chain import UNSIGNED, CompanyChain, has_bridge
+from etcd_cluster.components.pki.company_chain import REENCODED, UNSIGNED, CompanyChain, has_bridge
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import AUTHORITY, REQUEST, SELF_SIGNED
 from etcd_cluster.config.late import LateValue
@@ -48,7 +48,9 @@ def read_signatures(spec: ClusterSpec, memory: Memory, now: Rotation) -> Signatu
     }
     trusted = [chains["client", generation] for generation in now.trust("client").trusted]
     if len(trusted) > 1 and not has_bridge(*trusted):
-        raise pulumi.RunError(_no_bridge_error(now.generation))
+        is_reencoded = trusted[1] is not None and trusted[1].is_reencoded
+        explain = _reencoded_error if is_reencoded else _no_bridge_error
+        raise pulumi.RunError(explain(now.generation))
     warnings = tuple(_warnings(spec, chains, now))
     for warning in warnings:
         pulumi.log.warn(warning)
@@ -201,6 +203,15 @@ def _warnings(spec: ClusterSpec, chains: Chains, now: Rotation) -> Iterator[str]
             "members. Add the certificates of your company's CAs to it, up to the root. "
             "Then run 'pulumi up', which restarts no member, and give clients the new ca.crt"
         )
+
+
+def _reencoded_error(generation: int) -> str:
+    return (
+        f"clients with the previous ca.crt could not verify client-g{generation}.crt, because "
+        f"{REENCODED}. Have the request signed again with its subject unchanged. Or set "
+        'certificates.authority.revoke_former to "now", and give all clients their new files at '
+        "once. Nothing was changed"
+    )
 
 
 def _no_bridge_error(generation: int) -> str:

@@ -13,7 +13,7 @@ from typing import TypeVar
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, pkcs7
-from cryptography.x509.oid import ExtendedKeyUsageOID, SignatureAlgorithmOID
+from cryptography.x509.oid import ExtendedKeyUsageOID, ExtensionOID, SignatureAlgorithmOID
 
 from etcd_cluster.components.pki.company_chain import CompanyChain
 from etcd_cluster.config.served_names import is_address
@@ -25,6 +25,19 @@ Extension = TypeVar("Extension", bound=x509.ExtensionType)
 BLOCK = re.compile(rb"-----BEGIN ((?:X509 )?CERTIFICATE|PKCS7|CMS)-----(.*?)-----END \1", re.DOTALL)
 DER_START = re.compile(rb"\x30\x82(..)(?=[\x30\x06])", re.DOTALL)  # a sequence, and its length
 WEAK = {SignatureAlgorithmOID.RSA_WITH_SHA1, SignatureAlgorithmOID.ECDSA_WITH_SHA1}
+# What crypto/x509/parser.go handles in Go 1.24 and later.
+GO_NAMES = (x509.DNSName, x509.IPAddress, x509.RFC822Name, x509.UniformResourceIdentifier)
+GO_CRITICAL = {
+    ExtensionOID.BASIC_CONSTRAINTS,
+    ExtensionOID.CERTIFICATE_POLICIES,
+    ExtensionOID.CRL_DISTRIBUTION_POINTS,
+    ExtensionOID.EXTENDED_KEY_USAGE,
+    ExtensionOID.INHIBIT_ANY_POLICY,
+    ExtensionOID.KEY_USAGE,
+    ExtensionOID.POLICY_CONSTRAINTS,
+    ExtensionOID.POLICY_MAPPINGS,
+}
+PRINTABLE_STRING = 0x13  # the ASN.1 tag with which the tls provider writes a subject
 SIGN_AGAIN = "Sign the request beside it again"
 SIGN_ELSEWHERE = "Let another CA of your company sign the request, for example the root"
 
@@ -142,10 +155,16 @@ def _path_faults(
     path: Certificates, subject: x509.Name, names: Sequence[str], now: datetime
 ) -> Iterator[str]:
     own = path[0]
-    if own.subject.public_bytes() != subject.public_bytes():
+    if own.subject != subject:  # another encoding of the same text is equal
         yield (
             f"has the subject {_quoted(own.subject)} instead of {_quoted(subject)}. "
             f"{SIGN_AGAIN}, without a change of the subject"
+        )
+    # Go stops at this certificate, which members and clients trust. It never reads those above.
+    for extension in filter(_is_unknown_to_go, own.extensions):
+        yield (
+            f"has the critical extension {_extension_name(extension)}, which Go does not support, "
+            f"so etcd would refuse every connection. {SIGN_AGAIN}, without this extension"
         )
     for level, certificate in enumerate(path):
         start = f"has the certificate of {_quoted(certificate.subject)}, which"
@@ -162,6 +181,28 @@ def _path_faults(
             yield f"{start} {problem}. {fix}"
         if certificate is not path[-1] and certificate.signature_algorithm_oid in WEAK:
             yield f"{start} is signed with SHA-1. Clients refuse that: have it signed with SHA-256"
+
+
+def _is_unknown_to_go(extension: x509.Extension[x509.ExtensionType]) -> bool:
+    """Return whether crypto/x509 rejects a certificate because of this critical extension."""
+    value = extension.value
+    if not extension.critical:
+        return False
+    if isinstance(value, x509.NameConstraints):
+        subtrees = [*(value.permitted_subtrees or ()), *(value.excluded_subtrees or ())]
+        return not all(isinstance(name, GO_NAMES) for name in subtrees)
+    if isinstance(value, x509.SubjectAlternativeName):
+        return not any(isinstance(name, GO_NAMES) for name in value)
+    return extension.oid not in GO_CRITICAL
+
+
+def _extension_name(extension: x509.Extension[x509.ExtensionType]) -> str:
+    oid = extension.oid.dotted_string
+    if isinstance(extension.value, x509.NameConstraints):
+        return f"{oid} (name constraints with a directory name or another unusual kind of name)"
+    if isinstance(extension.value, x509.UnrecognizedExtension):
+        return oid
+    return f"{oid} ({type(extension.value).__name__})"
 
 
 def _signing_faults(
@@ -220,7 +261,14 @@ def _as_chain(path: Certificates) -> CompanyChain:
         not_after=_first_end(path).isoformat().replace("+00:00", "Z"),
         own_levels=_path_length(own),
         levels=min(_path_length(certificate) - level for level, certificate in enumerate(path)),
+        is_reencoded=_is_reencoded(own.subject),
     )
+
+
+def _is_reencoded(subject: x509.Name) -> bool:
+    texts = [str(attribute.value).encode() for attribute in subject]
+    encoded = subject.public_bytes()
+    return any(bytes([PRINTABLE_STRING, len(text)]) + text not in encoded for text in texts)
 
 
 def _path_length(certificate: x509.Certificate) -> float:

@@ -23,6 +23,9 @@ class CompanyChain:
     # directly, and for those who go on to the root.
     own_levels: float = math.inf
     levels: float = math.inf
+    # The company has changed the encoding of the subject, for example to UTF8String. Go compares
+    # names byte by byte, so it cannot use a cross-certificate, which has the original encoding.
+    is_reencoded: bool = False
 
     @property
     def below_root(self) -> tuple[str, ...]:
@@ -30,6 +33,10 @@ class CompanyChain:
         return (self.certificate, *self.issuers)[:-1]
 
 
+REENCODED = (
+    "your company's CA has changed the encoding of its subject from PrintableString to another "
+    "type, such as UTF8String. Go compares names byte by byte"
+)
 UNSIGNED = CompanyChain(certificate="")
 
 
@@ -38,9 +45,10 @@ def has_bridge(previous: CompanyChain | None, new: CompanyChain | None) -> bool:
 
     That needs a cross-certificate, or one root for both. None is a self-signed authority.
     """
-    if previous is None or previous.levels > 0:
+    may_cross_sign = previous is None or previous.levels > 0
+    if may_cross_sign and not (new and new.is_reencoded):
         return True
-    return new is not None and bool(new.root) and new.root == previous.root
+    return bool(previous and new and new.root and new.root == previous.root)
 
 
 def served_chain(

@@ -15,15 +15,14 @@ from etcd_cluster.components.engine.sdk import wait_for
 from etcd_cluster.components.pki import both, company, kept_keys
 from etcd_cluster.components.pki.authority import Authority
 from etcd_cluster.components.pki.certificates import (
-    CLIENT_ONLY,
-    CertificateHolder,
     Issuer,
     Issuers,
     KeyPair,
     Leaf,
     bundle,
+    client_holder,
 )
-from etcd_cluster.components.pki.company_chain import UNSIGNED, served_chain
+from etcd_cluster.components.pki.company_chain import REENCODED, UNSIGNED, served_chain
 from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import PKI
@@ -73,7 +72,7 @@ class Pki(Component):
         kept = kept_keys.warn_of_kept_keys(memory, self.rotation)
         self._authorities = {plane: self._create_generations(plane) for plane in PLANES}
         self.issuers = Issuers(peer=self._issuer("peer"), client=self._issuer("client"))
-        self.shared_authorities = self._company_certificates()
+        self.shared_authorities = company_certificates(signatures, self.rotation)
         trusted = pulumi.Output.all(self.issuers.client.trusted, *self.shared_authorities)
         self.ca_certificate = trusted.apply(bundle)
         self.clients = {name: self._create_client(name) for name in spec.certificates.client_names}
@@ -110,6 +109,12 @@ class Pki(Component):
         """
         other._require_cross_signing()
         signer = self._authorities["client"][self.issuers.client.generation]
+        if signer.chain and signer.chain.is_reencoded:
+            raise pulumi.RunError(
+                f"client_for_both: {other._spec.name} cannot sign the client CA of "
+                f"{self._spec.name}, because {REENCODED}. "
+                "Have the request signed again with its subject unchanged"
+            )
         lifetime = other._spec.certificates.leaf
         purpose = both.purpose(client, other._spec.name)
         cross = signer.cross_certificate(other.issuers.client.signs, lifetime, purpose)
@@ -162,17 +167,6 @@ class Pki(Component):
             for number in self.rotation.generations
         }
 
-    def _company_certificates(self) -> list[str]:
-        """The CAs above the client authorities: OpenSSL accepts a chain only up to a root.
-
-        CRITICAL: members must not trust them. etcd takes the name in any verified certificate as
-        the user, so each certificate of the company with the name root would be an administrator.
-        """
-        trusted = self.rotation.trust("client").trusted
-        chains = [self.signatures.chains["client", generation] for generation in trusted]
-        issuers = [issuer for chain in chains if chain for issuer in chain.issuers]
-        return list(dict.fromkeys(issuers))
-
     def _issuer(self, plane: Plane) -> Issuer:
         trust = self.rotation.trust(plane)
         authorities = self._authorities[plane]
@@ -208,12 +202,9 @@ class Pki(Component):
         return served_chain(signer.chain, previous.chain, cross)
 
     def _create_client(self, name: str) -> KeyPair:
-        holder = CertificateHolder(common_name=name, uses=CLIENT_ONLY)
-        if name in self.passwords:  # with authentication, the gateway refuses a common name
-            holder = replace(holder, common_name=None, organization=name)
         leaf = Leaf(
             f"{self._spec.name}-client-{name}",
-            holder,
+            client_holder(name, uses_gateway=name in self.passwords),
             issuer=self.issuers.client,
             lifetime=self._spec.certificates.leaf,
             opts=self.child(),
@@ -239,6 +230,17 @@ class Pki(Component):
         if kept:
             progress[kept_keys.OUTPUT] = kept
         self.register_outputs(progress)
+
+
+def company_certificates(signatures: company.Signatures, rotation: Rotation) -> list[str]:
+    """Return the CAs above the client CAs, because OpenSSL accepts a chain only up to a root.
+
+    CRITICAL: members must not trust them. etcd takes the name in any verified certificate as the
+    user, so each certificate of the company with the name root would be an administrator.
+    """
+    chains = [signatures.chains["client", number] for number in rotation.trust("client").trusted]
+    issuers = [issuer for chain in chains if chain for issuer in chain.issuers]
+    return list(dict.fromkeys(issuers))
 
 
 def request_first_signatures(spec: ClusterSpec, opts: pulumi.ResourceOptions) -> None:

@@ -157,7 +157,8 @@ def _open_prefix_warnings(accesses: Mapping[str, ClientAccess]) -> Iterator[str]
             if not prefix.endswith("/"):
                 yield (
                     f"clients.{name}.access: the prefix {prefix} does not end with /, "
-                    f"so it also opens keys such as {prefix}-other/. Write {prefix}/"
+                    f"so it also opens keys such as {prefix}-other/. Write {prefix}/, "
+                    "unless the client needs the prefix without the slash, as APISIX does"
                 )
 
 

@@ -34,7 +34,7 @@ def check_network_or_bridge(draft: Draft) -> Iterator[Violation]:
             value = None
             problem = "has neither a network nor a bridge for its VMs"
         elif network is not None and bridge is not None:
-            value = format_value(f"{network}, {bridge}")
+            value = f"{format_value(network)}, {format_value(bridge)}"
             problem = "has both a network and a bridge for its VMs"
         else:
             continue

@@ -7,6 +7,7 @@ from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.files import ANOTHER_SHA512, CHECKSUMS, DAMAGED, Files, checksum_beside
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.release import ReleaseSource
+from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.versions import FLOORS, MINORS, is_below_floor, is_end_of_life, is_known
 
 BINARIES = ("etcd", "etcdctl", "etcdutl")
@@ -72,7 +73,7 @@ def check_archive(key: str, source: ReleaseSource | Restic, files: Files) -> Ite
         problem, fix = ANOTHER_SHA512
         yield Violation(key=f"{key}.archive", value=format_value(archive), problem=problem, fix=fix)
     elif checksum is None:
-        problem = f"is missing for {archive or source.url}"
+        problem = f"is missing for {hide_url_secrets(str(archive or source.url))}"
         fix = "write the checksum of this archive from the SHA256SUMS file of the release"
         if archive:
             fix += f", or add a {CHECKSUMS} file in the same directory"

@@ -80,6 +80,7 @@ class UnreachableError(OperationError):
         refused: bool = False,
         exists: bool = False,
         has_other_host_key: bool = False,
+        presented_key: str = "",
     ) -> None:
         problem = "no access to the host" if refused else "the host is unreachable"
         super().__init__(f"{name}: {problem}: {reason}")
@@ -88,6 +89,7 @@ class UnreachableError(OperationError):
         self.refused = refused  # the host answers, but rejects the login or sudo
         self.exists = refused or exists  # so it still has what is installed on it
         self.has_other_host_key = has_other_host_key
+        self.presented_key = presented_key  # that other key, if it has the type of the pinned one
 
 
 class NotHealthyError(OperationError):

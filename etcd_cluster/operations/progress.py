@@ -10,6 +10,8 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 
+from etcd_cluster.config.urls import hide_secrets_in_text
+
 STARTED = time.monotonic()
 LINE = 4000  # characters
 TEXT = 40_000  # bytes of one message
@@ -49,8 +51,8 @@ def has_printed_progress() -> bool:
 
 
 def bounded_text(text: str) -> str:
-    """The text without the end of very long lines, and without its middle if it is very long."""
-    lines = map(_bounded_line, text.split("\n"))
+    """Return the text without secrets of URLs, the ends of long lines, and a very long middle."""
+    lines = map(_bounded_line, hide_secrets_in_text(text).split("\n"))
     encoded = "\n".join(lines).encode(errors="replace")
     if len(encoded) <= TEXT:
         return encoded.decode()

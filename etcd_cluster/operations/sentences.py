@@ -2,6 +2,8 @@
 
 from collections.abc import Iterable
 
+from etcd_cluster.config.urls import hide_secrets_in_text
+
 
 def count_text(count: int, singular: str, plural: str = "") -> str:
     """The number with the words that fit it. Without `plural`, the singular gets an s."""
@@ -24,5 +26,5 @@ def problem_with_fix(problem: str, fix: Iterable[object]) -> str:
     if problem and ways and not problem.endswith((".", "\n")):
         problem += "."
     if len(ways) > 1:
-        return "\n".join(filter(None, [problem.rstrip(), *ways]))
-    return join_sentences(problem, *ways).rstrip()
+        return hide_secrets_in_text("\n".join(filter(None, [problem.rstrip(), *ways])))
+    return hide_secrets_in_text(join_sentences(problem, *ways).rstrip())

@@ -9,6 +9,7 @@ import hashlib
 import json
 import logging
 import os
+import re
 import sys
 from dataclasses import dataclass
 from typing import Any
@@ -18,6 +19,11 @@ import pulumi
 from pulumi.runtime import mocks
 
 from etcd_cluster import EtcdCluster
+from etcd_cluster.components.cluster.early_check import ExpectedRun
+from etcd_cluster.components.cluster.preview import ADDED_BY_RUN
+from etcd_cluster.components.component import gather
+from etcd_cluster.components.engine.placeholders import UNKNOWN
+from etcd_cluster.components.stack.recorded_keys import KEY
 from etcd_cluster.operations.stack.recorded import COMPONENT
 from tests.program import OUTPUTS
 
@@ -35,13 +41,20 @@ class Providers(mocks.Mocks):
         inputs = json.dumps(args.inputs, sort_keys=True, default=lambda _: "a file")
         if args.custom:
             self.inputs[args.name] = json.loads(inputs)
-        digest = hashlib.sha256(inputs.encode()).hexdigest() + "\n"
+        signed = re.sub(r'"earlyRenewalHours": [\d.]+', "", inputs)  # an update of this keeps the certificate
+        digest = hashlib.sha256(signed.encode()).hexdigest() + "\n"
         outputs = {key: digest if key.startswith("cert_") else one for key, one in OUTPUTS.get(args.typ, {}).items()}
         if "cert_pem" in outputs:
-            outputs["certPem"] = outputs.pop("cert_pem")  # its name in the state
+            outputs["validity_end_time"] = "2099-01-01T00:00:00Z"
+        if args.typ == KEY:
+            outputs |= {key: f"{one}{args.name}\n" for key, one in outputs.items() if key.startswith("private_")}
+        outputs = {re.sub("_(.)", lambda letter: letter[1].upper(), key): one for key, one in outputs.items()}
         if "input" in args.inputs:
             outputs["output"] = args.inputs["input"]
-        return f"/{args.inputs.get('size')}/{args.inputs.get('name', args.name)}", args.inputs | outputs
+        own_id = f"/{args.inputs.get('size')}/{args.inputs.get('name', args.name)}"
+        if args.typ.endswith("Domain"):  # a new domain has another UUID
+            own_id = outputs["id"] = digest.strip()
+        return own_id, args.inputs | outputs
 
     def call(self, args: mocks.MockCallArgs) -> tuple[dict[str, Any], list[Any]]:
         return {"outputs": self.state if args.token.endswith("readStackResourceOutputs") else {}}, []
@@ -62,6 +75,7 @@ class MockedRun:
     state: dict[str, Any]
     messages: list[str]  # without the list of the changes, which has every edit
     error: str
+    expected: dict[str, Any] | None = None  # the input of the rollout, as predicted before the first resource
 
     @property
     def memory(self) -> dict[str, Any]:
@@ -70,8 +84,13 @@ class MockedRun:
         return {key: outputs.get(key) for key in ("authority_renew_days", "client_copies")}
 
     @property
+    def desired(self) -> dict[str, Any]:
+        whole = json.loads(self.inputs["c-rollout"]["stdin"]["value"])
+        return {key: whole[key] for key in whole.keys() - ADDED_BY_RUN}
+
+    @property
     def member(self) -> dict[str, Any]:
-        return json.loads(self.inputs["c-rollout"]["stdin"]["value"])["members"][0]
+        return self.desired["members"][0]
 
 
 async def run_program(config: dict[str, Any], state: dict[str, Any]) -> MockedRun:
@@ -86,8 +105,19 @@ async def run_program(config: dict[str, Any], state: dict[str, Any]) -> MockedRu
     registered = asyncio.get_running_loop().create_future()
     registered.set_result(None)
     hooks = "pulumi.resource_hooks.register"
+    expected: dict[str, Any] = {}
+
+    async def predict(late, memory, departures, pki) -> None:
+        if departures.membership_input:
+            run = ExpectedRun(late, late.spec, memory, pki, departures.membership_input)
+            expected.update(await gather(run.desired.as_dict()).future())
+
     try:
-        with patch(f"{hooks}_resource_hook", lambda _: registered), patch(f"{hooks}_error_hook", lambda _: registered):
+        with (
+            patch(f"{hooks}_resource_hook", lambda _: registered),
+            patch(f"{hooks}_error_hook", lambda _: registered),
+            patch("etcd_cluster.components.program.refuse_like_preview", predict),
+        ):
             await pulumi.runtime.stack.run_pulumi_func(EtcdCluster)
     except pulumi.RunError as error:
         return MockedRun({}, {}, [], str(error))
@@ -95,7 +125,27 @@ async def run_program(config: dict[str, Any], state: dict[str, Any]) -> MockedRu
         urn: {"type": urn.split("::")[2].rpartition("$")[2], "outputs": one.state}
         for urn, one in monitor.resources.items()
     }
-    return MockedRun(providers.inputs, recorded, sorted(one for one in messages if "\nchanges: " not in one), "")
+    said = sorted(one for one in messages if "\nchanges: " not in one)
+    return MockedRun(providers.inputs, recorded, said, "", expected)
+
+
+def leaves(value: Any, path: str = "") -> dict[str, Any]:
+    if not isinstance(value, dict | list):
+        return {path: value}
+    parts = value.items() if isinstance(value, dict) else enumerate(value)
+    return {place: leaf for key, part in parts for place, leaf in leaves(part, f"{path}.{key}").items()}
+
+
+def mispredictions(before: MockedRun, after: MockedRun) -> list[str]:
+    """The values that the prediction has wrong. One that a new resource makes only has to be predicted as new."""
+    previous, real, expected = map(leaves, (before.desired, after.desired, after.expected))
+
+    def is_right(place: str) -> bool:
+        is_made = UNKNOWN in str(expected.get(place)) or place.endswith(("restart", "password"))
+        both_new = real.get(place) != previous.get(place) != expected.get(place)
+        return expected.get(place) == real.get(place) or (is_made and both_new)
+
+    return [place for place in sorted({*real, *expected}) if not is_right(place)]
 
 
 def differences(before: MockedRun, after: MockedRun) -> dict[str, Any]:
@@ -113,6 +163,7 @@ def differences(before: MockedRun, after: MockedRun) -> dict[str, Any]:
         "restarts": before.member["revision"]["restart"] != after.member["revision"]["restart"],
         "switches_files": before.member["revision"] != after.member["revision"],
         "changes": (before.inputs, before.memory) != (after.inputs, after.memory),
+        "mispredicted": mispredictions(before, after),
         "says": "\n".join(sorted(set(before.messages) ^ set(after.messages))),
     }
 

@@ -133,12 +133,13 @@ def test_a_refusal_does_not_stop_the_preview_if_up_installs_lost_files_first(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     seen, wanted = confirmed()
+    wanted = copy_with(wanted, known_cluster="c1")
     for name in ("m1", "m2", "m3"):
         seen = changed(seen, name, **DOWN, data=False, missing=("/opt/etcd/releases/1",))
     looked = probe.ProbeResult(desired=wanted, recreated=frozenset(), observation=seen)
     with pytest.raises(pulumi.RunError, match="refused"):
-        probe.print_preview(looked, "c1", [])
-    probe.print_preview(looked, "c1", [], ["m2"])
+        probe.print_preview(looked, [])
+    probe.print_preview(looked, [], ["m2"])
     printed = capsys.readouterr().err
     assert "Without the missing files, 'pulumi up' would be refused: " in printed
     assert printed.endswith("\nplan: install the missing files on m2\n      then check the cluster again\n")
@@ -147,7 +148,7 @@ def test_a_refusal_does_not_stop_the_preview_if_up_installs_lost_files_first(
 def test_a_preview_ends_with_the_plan_in_one_step_a_line(capsys: pytest.CaptureFixture[str]) -> None:
     seen, wanted = confirmed()
     other = with_settings(wanted, "other")
-    probe.print_preview(probe.ProbeResult(desired=other, recreated=frozenset(), observation=seen), "c1", [])
+    probe.print_preview(probe.ProbeResult(desired=other, recreated=frozenset(), observation=seen), [])
     assert capsys.readouterr().err.splitlines()[1:] == [
         f"plan: restart m2 (because of {REPAIR})",
         f"      then restart m3 (because of {REPAIR})",
@@ -212,7 +213,7 @@ def test_a_slow_host_discards_no_other_answer_and_is_left_to_the_rollout(monkeyp
     assert looked
     assert looked.observation.reached.keys() == seen.reached.keys() - slow
     assert probe.is_repair_needed(looked)
-    probe.print_preview(looked, "c1", [])
+    probe.print_preview(looked, [])
     printed = capsys.readouterr().err
     assert "m2: it has not answered within 0.01 s" in printed
     assert "not checked" not in printed

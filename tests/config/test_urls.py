@@ -4,12 +4,19 @@ from collections.abc import Callable
 
 import pytest
 
-from etcd_cluster.config.errors import format_value
+from etcd_cluster.config.errors import InvalidConfigError, Violation, format_value
+from etcd_cluster.config.parse import parse
 from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.config.values import ConfiguredValue
 from etcd_cluster.operations.commands.report.anonymous import anonymize_text
 from etcd_cluster.operations.downloads import DownloadError
+from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.preflight.finding import error
+from etcd_cluster.operations.progress import bounded_text
 from etcd_cluster.operations.review.changes import shown_text
+from etcd_cluster.operations.state.fixes import UP, way
+from tests.config.edits import DECLARED, EXAMPLES, PLAIN, with_values
+from tests.config.fixtures import FakeFiles
 
 PRINTERS = {
     "error": format_value,
@@ -43,3 +50,58 @@ def test_the_rest_of_a_url_stays() -> None:
 
 def test_a_password_with_blanks_and_quotes_is_hidden_in_an_error() -> None:
     assert format_value('https://me:HUSH "HUSH@host/') == '"https://[secret]@host/"'
+
+
+WITHOUT_SCHEME = {
+    "me:HUSH@mirror/file": "[secret]@mirror/file",
+    "me:HUSH@mirror": "[secret]@mirror",
+    "HUSH@mirror/file": "[secret]@mirror/file",
+    "mirror/file?token=HUSH": "mirror/file?[secret]",
+    "mirror:8443/file#HUSH": "mirror:8443/file#[secret]",
+    "s3:id:HUSH@host/bucket": "[secret]@host/bucket",
+    "sftp:me:HUSH@host:/path": "[secret]@host:/path",
+}
+
+
+def test_a_url_without_a_scheme_loses_its_secrets_too() -> None:
+    assert {url: hide_url_secrets(url) for url in WITHOUT_SCHEME} == WITHOUT_SCHEME
+    for text in ("root@host", "/mnt/a#b", "./why?x", "52:54:00:00:00:01", "qemu+ssh://host/system?keyfile=/k"):
+        assert hide_url_secrets(text) == text
+
+
+@pytest.mark.parametrize(
+    "render",
+    [
+        lambda text: str(OperationError(text, way(UP))),
+        lambda text: str(Violation(key="k", value=None, problem=text, fix=text)),
+        lambda text: error("release", text, "").found,
+        bounded_text,
+    ],
+    ids=["error", "configuration", "preflight", "progress"],
+)
+def test_a_message_loses_the_secrets_of_its_urls_when_it_is_rendered(render: Callable[[str], str]) -> None:
+    assert [url for url in HIDDEN if "HUSH" in render(f"no answer from {url}, or '{url}'.")] == []
+    assert "from https://host/a?[secret], or" in render("from https://host/a?HUSH, or")
+
+
+def configurations() -> list[dict]:
+    """Together they have every key. The second half has the errors that a missing checksum causes."""
+    examples = [with_values(PLAIN, given) for given, _ in EXAMPLES]
+    no_checksums = {"release.sha256": None, "backup.restic.sha256": None, "image.sha256": None}
+    lacking = [{key: None for key in no_checksums if key.partition(".")[0] in one} for one in examples]
+    return [*examples, *map(with_values, examples, lacking)]
+
+
+@pytest.mark.slow
+def test_no_error_of_any_key_prints_the_secret_of_a_url() -> None:
+    """Any key can hold a URL by mistake, so all keys get valid, invalid and misplaced ones."""
+    urls = ["https://mirror.example/etcd.tar.gz?token=HUSH", "https://me:HUSH@mirror/x", "me:HUSH@mirror/x"]
+    leaks = set()
+    for config in configurations():
+        for key in (key for key in DECLARED if key.partition(".")[0] in config or "." not in key):
+            for url in urls:
+                try:
+                    parse(with_values(config, {key: url}), files=FakeFiles(absent=frozenset(urls)))
+                except InvalidConfigError as refused:
+                    leaks.update(one.key for one in refused.violations if "HUSH" in str(one))
+    assert leaks == set()

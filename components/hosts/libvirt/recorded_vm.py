@@ -5,8 +5,11 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
+from etcd_cluster.components.engine.placeholders import UNKNOWN
 from etcd_cluster.components.hosts.libvirt import cloud_init
 from etcd_cluster.components.hosts.libvirt.keys import is_from_earlier_release
+from etcd_cluster.components.hosts.logins import vm_jump_login
+from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import KEY
 from etcd_cluster.config.spec import ClusterSpec, HypervisorSpec, LibvirtMember
@@ -14,12 +17,14 @@ from etcd_cluster.operations.commands.members.vm_address import VmAddress
 from etcd_cluster.operations.hypervisors.work import VmWork
 from etcd_cluster.operations.stack.recorded import HYPERVISOR, MEMBERSHIP, ROLLOUT
 from etcd_cluster.operations.stack.renamed import token_prefix
+from etcd_cluster.remote.host import SshTarget
 
 DOMAIN = "libvirt:index/domain:Domain"
 VOLUME = "libvirt:index/volume:Volume"
 ADDRESS = "-address"  # the ending of the command that reserves it
 SHORT = 12  # hex digits of a checksum in a volume's name
 GIB = 1 << 30
+DATA_DEVICE = "/dev/vdb"  # the second virtio disk of the domain
 
 
 def recorded_prefix(memory: Memory) -> str:
@@ -112,6 +117,26 @@ class RecordedVm:
             is_established=stays and self._is_in_cluster,
         )
 
+    def expected_host(self, late: LateSpec) -> SshTarget:
+        """Return the host that `Machine` will report, with UNKNOWN for what this run creates."""
+
+        def key(suffix: str, output: str) -> str:
+            return str(self.memory.recorded(KEY, suffix).outputs.get(output, UNKNOWN))
+
+        is_earlier = is_from_earlier_release(self.member, self.memory)
+        return SshTarget(
+            name=self.member,
+            address=str(self.declared.address),
+            user=self.spec.machine.user,
+            host_key=key(f"-{self.member}-host-key", "publicKeyOpenssh").strip(),
+            private_key=key("-operator-key" if is_earlier else "-login-key", "privateKeyOpenssh"),
+            jump=vm_jump_login(late, self.declared.hypervisor),
+            proxy_command=self.hypervisor.proxy_command,
+            identity=UNKNOWN if self.work.domain else self._outputs(DOMAIN, "domain").get("id", ""),
+            data_identity=UNKNOWN,
+            data_device=DATA_DEVICE,
+        )
+
     def _outputs(self, kind: str, part: str) -> Mapping[str, Any]:
         return self.memory.recorded(kind, f"-{self.member}-{part}").outputs
 
@@ -154,7 +179,18 @@ class RecordedVm:
             "memory": self.spec.memory_of(self.declared),
         }
         has_same_size = wanted.items() <= self._outputs(DOMAIN, "domain").items()
-        return has_same_size and self._description.endswith(self.description_end)
+        has_same_seed = self._description.endswith(self.description_end)
+        return has_same_size and has_same_seed and self._keeps_kernel
+
+    @property
+    def _keeps_kernel(self) -> bool:
+        domain, image = self._outputs(DOMAIN, "domain"), self.spec.vm_image
+        files = {"kernel": image.kernel_checksum, "initrd": image.initrd_checksum}
+        has_same_files = all(
+            str(domain.get(kind) or "")[-SHORT:] == checksum[:SHORT]
+            for kind, checksum in files.items()
+        )
+        return has_same_files and (domain.get("cmdlines") or []) == (image.cmdlines or [])
 
     @property
     def _is_in_cluster(self) -> bool:

@@ -10,12 +10,17 @@ from etcd_cluster.operations.commands.shared.declaration import (
     MemberOptions,
     Subcommand,
 )
+from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.causes import keep_journal_actions
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import way
 
 DEFAULT_LINES = 100
+DISCARDED = "discarded\n"  # from logs.sh
 
 
 def add_lines_option(parser: ArgumentParser) -> None:
@@ -46,8 +51,12 @@ async def show_logs(options: LogsOptions, _desired: Desired, hosts: Hosts) -> An
 
 
 async def read_journal(name: str, lines: int, hosts: Hosts) -> str:
-    """The last lines that the member has logged."""
-    return await hosts.run(name, Script("logs", {"LINES_ASKED": str(lines)}))
+    """Return the last lines that the member has logged. Warn if journald keeps no messages."""
+    printed = await hosts.run(name, Script("logs", {"LINES_ASKED": str(lines)}))
+    if printed.startswith(DISCARDED):
+        problem = f"{name}: the journal gets no new lines, because journald has Storage=none"
+        warn(problem_with_fix(problem, [way(*keep_journal_actions(name))]))
+    return printed.removeprefix(DISCARDED)
 
 
 COMMAND = Subcommand(

@@ -12,6 +12,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.adoption.stages import may_adopt_from_stack
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_list import leaving_urls
+from etcd_cluster.operations.state.mixups import mixed_up_host, owner_of_addresses, owner_of_key
 from etcd_cluster.operations.state.observed import Observation, ObservedHost, Unreachable
 
 REQUESTS = 6  # each request to etcd may take limits.observe divided by this: 3 s of the usual 20
@@ -54,12 +55,18 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
     script = Script("observe", values, is_repeated=True)
     try:
         host = parse_host(member, await hosts.run(name, script, desired.limits.observe))
-        if isinstance(host, Unreachable) or not _has_former_etcd(host, desired):
+        if isinstance(host, Unreachable):
+            return host
+        if owner := owner_of_addresses(host.addresses, name, desired):
+            return mixed_up_host(name, owner)
+        if not _has_former_etcd(host, desired):
             return host
         from etcd_cluster.operations.observe.adoption import former_etcd as adoption  # noqa: PLC0415
 
         return await adoption.with_former_etcd(host, desired, hosts, request_seconds(desired))
     except UnreachableError as error:
+        if owner := _owner_of_answering_host(error, desired):
+            return mixed_up_host(name, owner)
         return Unreachable(
             name=name,
             reason=error.reason,
@@ -69,6 +76,14 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
     except ScriptError as error:
         reason = f"the script 'observe' failed: {error.reason}"
         return Unreachable(name=name, reason=reason, has_run_script=True)
+
+
+def _owner_of_answering_host(error: UnreachableError, desired: Desired) -> str:
+    """Return the other member whose host key the host has presented, or an empty string."""
+    if not error.presented_key:
+        return desired.key_owners.get(error.name, "") if error.refused else ""
+    members = (*desired.members, *desired.departed)
+    return owner_of_key(error.presented_key, desired.target(error.name), members)
 
 
 def _has_former_etcd(host: ObservedHost, desired: Desired) -> bool:

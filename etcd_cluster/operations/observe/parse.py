@@ -1,6 +1,7 @@
 """Parses the output of observe.sh. Pure."""
 
 import json
+import re
 from collections import defaultdict
 from collections.abc import Mapping
 from functools import cache
@@ -80,6 +81,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         data=bool(values["data"]),
         rebuild=values["rebuild"],
         unmounted=values["unmounted"],
+        read_only=values["read_only"],
         reset_directory=values["reset_directory"],
         missing=tuple(values["missing"].splitlines()),
         has_wrong_owner=bool(values["wrong_owner"]),
@@ -94,6 +96,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         complaint=_complaint(values),
         served=tuple(map(ServedCertificate.read, values.get("served", "").splitlines())),
         names=_certificate_names(values["certificate"]),
+        addresses=tuple(re.findall(r"\binet6? ([^/\s]+)", values["addresses"])),
         clock=float(values["clock"]),
         disk_size=_number_or_zero(disk_size),
         disk_free=_number_or_zero(disk_free),

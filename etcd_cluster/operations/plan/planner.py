@@ -80,7 +80,8 @@ def plan_early_leave(
     seen: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
 ) -> Plan | Refusal:
     """The steps of `leave`, which Pulumi runs before it replaces a machine."""
-    return refuse_during_restore(seen, desired) or plan_leave(seen, desired, name, notes)
+    refusal = refuse_during_restore(seen, desired) or refusals.mixed_up_hosts(seen.mixed_up)
+    return refusal or plan_leave(seen, desired, name, notes)
 
 
 def refuse_replaced(
@@ -104,8 +105,9 @@ def refuse_any_change(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if a host belongs to another cluster, or if this cannot be read."""
-    return refuse_foreign(seen, desired) or refuse_unusable_data(seen)
+    """Return the refusal if a host is that of another member or cluster, or if that is unknown."""
+    mixed_up = refusals.mixed_up_hosts(seen.mixed_up)
+    return mixed_up or refuse_foreign(seen, desired) or refuse_unusable_data(seen)
 
 
 def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:

@@ -1,6 +1,6 @@
 """Every refusal of a change: the danger or the obstacle, the members concerned, and the fix."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from urllib.parse import urlsplit
 
 from etcd_cluster.etcd import paths
@@ -29,7 +29,8 @@ from etcd_cluster.operations.state.fixes import (
     way,
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
-from etcd_cluster.operations.state.observed import Observation, ObservedHost
+from etcd_cluster.operations.state.mixups import mixup_fix
+from etcd_cluster.operations.state.observed import Observation, ObservedHost, Unreachable
 
 DATA = f"{paths.DATA}/member"
 IDENTITY = str(paths.IDENTITY)
@@ -368,6 +369,14 @@ def copy_of_member(name: str, original: str) -> Refusal:
         f"the host of {name} is a copy of the disk of {original}, with its data and identity.",
         way(*set_aside([name], DATA, IDENTITY, INITIAL), AGAIN, note=JOINS_EMPTY),
     )
+
+
+def mixed_up_hosts(hosts: Collection[Unreachable]) -> Refusal | None:
+    """Return the refusal if the SSH settings of these members lead to the hosts of others."""
+    if not hosts:
+        return None
+    reasons = ", and ".join(host.reason for host in hosts)
+    return refusal(f"{reasons}.", *mixup_fix(host.name for host in hosts))
 
 
 def moved_members(listed_urls: Mapping[str, str]) -> Refusal:

@@ -63,6 +63,7 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     yield from network_checks.check_large_packets(name, visit)
     yield from network_checks.check_source_address(name, target.address, visit)
     yield from network_checks.check_clock(name, visit)
+    yield from network_checks.check_operator_clock(name, visit, desired)
     # A new machine has not had the time to synchronise its clock.
     if name in desired.preflight.existing and not desired.preflight.timed:
         yield from network_checks.check_time_service(facts)

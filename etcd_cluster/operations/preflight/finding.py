@@ -2,11 +2,12 @@
 
 from collections.abc import Iterable
 from io import StringIO
-from typing import Literal
+from typing import Annotated, Literal
 
-from pydantic import Field
+from pydantic import AfterValidator, Field
 
 from etcd_cluster.config.preflight import Check
+from etcd_cluster.config.urls import hide_secrets_in_text
 from etcd_cluster.etcd.model import Strict
 
 Level = Literal["ok", "warning", "error"]
@@ -19,7 +20,7 @@ class Finding(Strict):
     host: str = ""  # `evaluate.all_findings` sets it
     check: Check
     level: Level
-    found: str
+    found: Annotated[str, AfterValidator(hide_secrets_in_text)]
     fix: str = Field(default="", serialization_alias="way_out")
 
     @property

@@ -111,8 +111,9 @@ def check_name_and_address(target: DesiredMember, facts: Facts) -> Iterator[Find
         yield warning(
             "name",
             f"the hostname is {facts.hostname}",
-            "check that this is the right machine; "
-            f"'hostnamectl set-hostname {target.name}' changes its hostname",
+            # Never advise a new hostname: it is also the name of a Kubernetes node.
+            f"check that this is the host of {target.name}. If it is, keep the hostname, "
+            "which etcd does not use, and add `name` to preflight.skip",
         )
     if target.address not in facts.addresses and "ip" not in facts.lacks:
         yield error(

@@ -10,8 +10,10 @@ from etcd_cluster.operations.preflight.finding import Finding, error, warning
 from etcd_cluster.operations.preflight.firewall_checks import is_explained
 from etcd_cluster.operations.state import packets
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.units import duration_text
 
 SKEW = 1.0  # seconds
+OPERATOR_SKEW = 60.0  # seconds between this machine and a host
 
 
 def check_ports(facts: Facts, ports: Ports) -> Iterator[Finding]:
@@ -122,3 +124,23 @@ def check_clock(host: str, visit: HostVisit) -> Iterator[Finding]:
                 "synchronise the clocks of both hosts: "
                 "'timedatectl' shows whether a clock is synchronised",
             )
+
+
+def check_operator_clock(host: str, visit: HostVisit, desired: Desired) -> Iterator[Finding]:
+    """Compare the clock of the host with that of this machine, which signs the certificates.
+
+    A certificate is valid from the time of its signature. A host that is behind can wait for that
+    within limits.bootstrap, and `time.servers` can still correct it.
+    """
+    least_ahead, most_ahead = visit.clocks.get(host, (0, 0))
+    difference = max(least_ahead, -most_ahead)
+    if difference <= OPERATOR_SKEW:
+        return
+    fix = "synchronise the clock that is wrong: 'timedatectl' shows whether a clock is synchronised"
+    found = f"its clock is {duration_text(difference)} {{}} the clock of this machine"
+    if least_ahead > 0:
+        yield warning("clock", found.format("ahead of"), fix)
+        return
+    is_hopeless = difference > desired.limits.bootstrap and not desired.preflight.timed
+    problem = f"{found.format('behind')}, so new certificates are not yet valid there"
+    yield (error if is_hopeless else warning)("clock", problem, fix)

@@ -61,11 +61,11 @@ def _snapshot_clients(
     locks: set[str] = set()
     lasting: set[str] = set()
     for lease, prefixes in _prefixes_by_lease(leased).items():
-        is_spared = any(prefix.startswith((OWN_PREFIX, *kubernetes)) for prefix in prefixes)
+        is_spared = any(prefix.startswith(tuple(kubernetes)) for prefix in prefixes)
         # The end of a value can look like a lease, but has no known ID.
         if lease in leases and not is_spared:
             kind = locks if leases[lease] <= LONGEST_LOCK else lasting
-            kind.update(prefixes)
+            kind.update(prefix for prefix in prefixes if not prefix.startswith(OWN_PREFIX))
     return SnapshotClients(
         patroni=tuple(sorted(patroni)),
         kubernetes=tuple(sorted(kubernetes)),

@@ -1,4 +1,4 @@
-"""Explains that a host and this program have no common algorithm for SSH. Pure."""
+"""Explains a failed SSH handshake: no common algorithm, or another host key."""
 
 import re
 
@@ -23,6 +23,24 @@ def _mismatch(error: Exception) -> tuple[str, list[str]]:
     if not found:
         return "", []
     return found[1], [name for name in found[2].split(",") if not name.startswith(EXTENSIONS)]
+
+
+class OtherHostKeyError(asyncssh.HostKeyNotVerifiable):
+    """The host has presented this key instead of the pinned one."""
+
+    def __init__(self, key: asyncssh.SSHKey) -> None:
+        super().__init__("Host key is not trusted")
+        self.key = key.export_public_key().decode().strip()
+
+
+class PinningClient(asyncssh.SSHClient):
+    """Rejects every host key but the pinned one, and reports which key the host has presented."""
+
+    def validate_host_public_key(
+        self, _host: str, _addr: str, _port: int, key: asyncssh.SSHKey
+    ) -> bool:
+        """Raise OtherHostKeyError. asyncssh calls this only for a key that is not pinned."""
+        raise OtherHostKeyError(key)
 
 
 def has_other_host_key(error: Exception) -> bool:

@@ -11,7 +11,11 @@ from types import TracebackType
 from typing import Any, Self
 
 from etcd_cluster.operations.errors import OperationError, UnreachableError
-from etcd_cluster.operations.ssh.algorithms import has_other_host_key
+from etcd_cluster.operations.ssh.algorithms import (
+    OtherHostKeyError,
+    PinningClient,
+    has_other_host_key,
+)
 from etcd_cluster.operations.ssh.attempts import Attempts
 from etcd_cluster.operations.ssh.auth import (
     NoAccessError,
@@ -193,6 +197,7 @@ class Connections:
                 refused=is_login_refused(error),
                 exists=is_host_present(error),
                 has_other_host_key=has_other_host_key(error),
+                presented_key=error.key if isinstance(error, OtherHostKeyError) else "",
             ) from None
 
     async def _script_error(
@@ -278,7 +283,7 @@ class Connections:
 
 
 @dataclass
-class _LoginTimer(asyncssh.SSHClient):
+class _LoginTimer(PinningClient):
     """Moves the time limit of an attempt when the host has accepted the TCP connection."""
 
     limit: asyncio.Timeout

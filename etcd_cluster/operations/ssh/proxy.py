@@ -13,6 +13,7 @@ import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 
+from etcd_cluster.operations.ssh.algorithms import PinningClient
 from etcd_cluster.operations.ssh.auth import NoAccessError
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.state.desired import SshAccess
@@ -29,7 +30,7 @@ def proxy_line(access: SshAccess) -> str:
     return re.sub("%([hpr%])", lambda token: shlex.quote(values[token[1]]), command)
 
 
-class ProxyProcess(asyncssh.SSHClient):
+class ProxyProcess(PinningClient):
     """A running proxy command. As the client of a connection, it ends with that connection."""
 
     def __init__(self, access: SshAccess) -> None:

@@ -26,6 +26,7 @@ from etcd_cluster.operations.stack.logins import (
 from etcd_cluster.operations.stack.recorded import Resources
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.member_notes import MemberNotes
+from etcd_cluster.operations.state.mixups import owner_of_key
 from etcd_cluster.operations.state.subject import is_in_program
 
 if TYPE_CHECKING:
@@ -80,13 +81,16 @@ def with_configuration(desired: Desired, own: str, spec: "ClusterSpec") -> Desir
 
     A refused run may have recorded fewer members. Those that are configured again are members.
     """
-    everyone = with_configured_logins((*desired.members, *desired.departed), spec, replaced=[own])
+    recorded = (*desired.members, *desired.departed)
+    everyone = with_configured_logins(recorded, spec, replaced=[own])
+    owners = {one.name: owner_of_key(one.host.host_key, one, recorded) for one in everyone}
     names = {*desired.names, *spec.members}
     current = copy_with(
         desired,
         members=tuple(member for member in everyone if member.name in names),
         departed=tuple(member for member in everyone if member.name not in names),
         unconfigured=tuple(one.name for one in everyone if one.name not in spec.members),
+        key_owners={name: owner for name, owner in owners.items() if owner},
         store_login=SecretStr(spec.backup.login_file if spec.backup else ""),
     )
     return with_configured_clients(current, spec, drops_hosts=bool(own))

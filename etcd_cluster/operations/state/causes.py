@@ -73,6 +73,7 @@ def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
         return Cause(words="etcd defragments its database", fix=(way(wait),))
     return (
         mount_cause(host)
+        or read_only_cause(host)
         or damage_cause(host, seen)
         or _mask_cause(host)
         or failure_cause(host, seen.inspections.get(host.name))
@@ -97,6 +98,21 @@ def mount_cause(host: ObservedHost) -> Cause | None:
         words=f"etcd cannot start, because {host.unmounted} is not mounted",
         fix=mount_fix(host.name, host.unmounted, UP),
     )
+
+
+def read_only_cause(host: ObservedHost) -> Cause | None:
+    """Return the cause if etcd is down, and a file system that it needs is read-only.
+
+    This reads a fact, because the journal often has only the exit code, or cannot be written.
+    """
+    is_down = host.unit.has_failed or host.unit.restarts or not host.unit.is_started
+    if host.status or not host.read_only or not is_down:
+        return None
+    place = host.read_only
+    words = f"repair the file system of {place}, and mount it for writing"
+    problem = f"etcd cannot start, because the file system of {place} is read-only"
+    mount = by_hand_on(host.name, "mount_for_writing", words)
+    return _cause_with_fix(problem, mount, note=KERNEL_LOG)
 
 
 def damage_cause(host: ObservedHost, seen: Observation) -> Cause | None:
@@ -291,13 +307,14 @@ def _journal_fix(host: ObservedHost, seen: Observation) -> Fix:
 
 def _empty_journal_way(name: str) -> Way:
     """The way to a journal that shows why etcd ends."""
+    return way(*keep_journal_actions(name), Wait(until="etcd has ended once more"), AGAIN)
+
+
+def keep_journal_actions(name: str) -> tuple[Action, ...]:
+    """Return the actions after which journald keeps the messages of this member."""
     words = "make journald keep messages ('Storage=auto' in journald.conf and its drop-ins)"
-    return way(
-        by_hand_on(name, "enable_journal", words),
-        OnHost(members=(name,), command="systemctl restart systemd-journald"),
-        Wait(until="etcd has ended once more"),
-        AGAIN,
-    )
+    restart = OnHost(members=(name,), command="systemctl restart systemd-journald")
+    return by_hand_on(name, "enable_journal", words), restart
 
 
 def _is_unlisted(host: ObservedHost, seen: Observation) -> bool:

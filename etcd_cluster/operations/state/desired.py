@@ -235,6 +235,8 @@ class Desired(Record):
     departed: tuple[DesiredMember, ...] = ()
     # Those of `members` that the configuration does not have any more.
     unconfigured: tuple[str, ...] = ()
+    # For each member whose configured host key the stack has recorded for another one: that one.
+    key_owners: Mapping[str, str] = Field(default={})
     # When the certificate of each client expires, and when the first one that may be in use.
     clients: Mapping[str, datetime] = Field(default={})
     client_copies: Mapping[str, datetime] = Field(default={})

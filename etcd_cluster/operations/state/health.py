@@ -107,7 +107,7 @@ def unreachable_issue(seen: Observation, desired: Desired, target: DesiredMember
     host = next((host for host in seen.unreachable if host.name == target.name), None)
     if host is None:
         return HealthIssue(member=target.name, words="the host was not checked")
-    problem = "no access to the host" if host.refused else host.problem
+    problem = "no access to the host" if host.refused and not host.host_of else host.problem
     return HealthIssue(
         member=target.name,
         words=f"{problem}: {host.reason}",

@@ -153,6 +153,8 @@ class ObservedHost(Record):
     data: bool  # the host has a write-ahead log
     rebuild: str = Field(default="", exclude_if=not_)  # the mark of state/rebuilds.py
     unmounted: str = ""  # the mount point of the data, if nothing is mounted there
+    # A directory that etcd or its start needs, and that is read-only. Empty while etcd runs.
+    read_only: str = Field(default="", exclude=True)
     reset_directory: str = ""  # it has the data, and `kubeadm reset` empties it
     has_wrong_owner: bool = False  # the user etcd does not own a part of its data, or its keys
     wrong_owner_of: str = Field(default="", exclude=True)  # the first such path
@@ -172,6 +174,8 @@ class ObservedHost(Record):
     served: tuple[ServedCertificate, ...] = ()
     # The DNS names in its current server certificate, in lower case.
     names: tuple[str, ...] = Field(default=(), exclude=True)
+    # The IP addresses of the host. Read only if its etcd.yml does not have that of the member.
+    addresses: tuple[str, ...] = Field(default=(), exclude=True)
 
     clock: float  # seconds since 1970
     disk_size: int  # bytes of the file system that holds the data
@@ -270,10 +274,13 @@ class Unreachable(Record):
     has_run_script: bool = Field(default=False, exclude=True)  # it has failed, or its output is bad
     # The host answers with another key than the pinned one: it may be reinstalled.
     has_other_host_key: bool = Field(default=False, exclude=True)
+    host_of: str = Field(default="", exclude=True)  # the other member whose host has answered
 
     @property
     def problem(self) -> str:
         """What is wrong with the host."""
+        if self.host_of:
+            return "another host answers"
         return "the host cannot be checked" if self.has_run_script else "the host is unreachable"
 
 
@@ -354,6 +361,11 @@ class Observation(Record):
         """What is wrong with these hosts."""
         has_run_script = any(host.has_run_script for host in self.unreachable)
         return "these hosts cannot be checked" if has_run_script else "these hosts are unreachable"
+
+    @property
+    def mixed_up(self) -> tuple[Unreachable, ...]:
+        """The members whose SSH settings lead to the host of another member."""
+        return tuple(host for host in self.unreachable if host.host_of)
 
     def unreachable_host(self, name: str) -> Unreachable:
         """Why the host of this member was not read."""

@@ -18,6 +18,7 @@ from etcd_cluster.operations.state.fixes import (
     add_again_action,
     way,
 )
+from etcd_cluster.operations.state.mixups import mixup_fix
 from etcd_cluster.operations.state.observed import Observation
 
 # For a cluster whose keys are arguments in a program.
@@ -34,6 +35,8 @@ def unreachable_fix(
 ) -> Fix:
     """The fix for these unreachable hosts, or for all of them."""
     away = sorted(names or seen.why_unreachable)
+    if any(host.name in away for host in seen.mixed_up):
+        return mixup_fix(host.name for host in seen.mixed_up)
     bring_back = bring_back_way(seen, desired, away, again=again)
     if not seen.has_quorum:  # only a cluster with quorum can replace a host
         return (bring_back,)

@@ -125,3 +125,38 @@ def test_a_rotation_is_allowed_exactly_if_openssl_accepts_new_members_with_previ
         verify = ["openssl", "verify", "-trusted", "trusted", "-untrusted", "sent", "m1.crt"]
         done = subprocess.run(verify, cwd=tmp_path, capture_output=True)
         assert (done.returncode == 0) == has_bridge(read(previous), read(new)), done.stderr
+
+
+DIRECTORY = "permitted;dirName:company\n[company]\nO=company"
+
+
+@pytest.mark.parametrize(
+    ("extension", "named"),
+    [
+        (f"nameConstraints=critical,{DIRECTORY}", "2.5.29.30 (name constraints with a directory name"),
+        ("1.2.3.4=critical,ASN1:NULL", "1.2.3.4,"),
+        ("subjectAltName=critical,RID:1.2.3", "2.5.29.17 (SubjectAlternativeName)"),
+        ("issuerAltName=critical,DNS:ca.example.org", "2.5.29.18 (IssuerAlternativeName)"),
+    ],
+)
+def test_a_critical_extension_that_go_does_not_know_is_refused(tmp_path: Path, extension: str, named: str) -> None:
+    root = root_ca(tmp_path)
+    with pytest.raises(AnswerError) as refused:
+        read(root.issue("own", f"{CA}\n{extension}"))
+    assert f"has the critical extension {named}" in str(refused.value)
+    assert read(root.issue("own", f"{CA}\n{extension.replace('critical,', '')}"))
+
+
+def test_critical_extensions_that_go_knows_are_accepted(tmp_path: Path) -> None:
+    known = "nameConstraints=critical,permitted;DNS:example.org\ncertificatePolicies=critical,1.2.3"
+    assert read(root_ca(tmp_path).issue("own", f"{CA}\n{known}"))
+
+
+def test_a_subject_in_another_encoding_is_accepted_but_cannot_be_cross_signed(tmp_path: Path) -> None:
+    root = root_ca(tmp_path)
+    own = root.issue("own")
+    as_utf8 = openssl(tmp_path, "req -new -key own.key -subj /CN=own").decode()
+    same, reencoded = read(own), read(own, root.sign(as_utf8) + own.above)
+    assert (same.is_reencoded, reencoded.is_reencoded) == (False, True)
+    assert (has_bridge(None, same), has_bridge(None, reencoded)) == (True, False)
+    assert has_bridge(read(root.issue("previous")), reencoded), "clients have the same root"

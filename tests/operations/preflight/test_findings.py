@@ -7,6 +7,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings
 from etcd_cluster.operations.preflight.facts import Reach, UnreachableHost
 from etcd_cluster.operations.preflight.finding import findings_table
+from etcd_cluster.operations.state.desired import DesiredLimits
 from etcd_cluster.operations.state.packets import PacketLoss
 from tests.operations.looks import GIB, bad, look, wanted
 
@@ -229,3 +230,25 @@ def test_a_host_without_a_route_gets_advice_about_its_address_and_not_about_the_
     [found, *_] = all_findings(wanted(), copy_with(look(), hosts={}, unreachable={"m1": no_route}))
     assert "`ssh_address`" in found.fix
     assert "log in" not in found.fix
+
+
+@pytest.mark.parametrize(
+    ("ahead", "level", "found"),
+    [
+        (-5 * 3600, "error", "its clock is 5 h behind the clock of this machine, so new certificates are not yet"),
+        (-90, "warning", "its clock is 1 min behind the clock of this machine"),
+        (5 * 3600, "warning", "its clock is 5 h ahead of the clock of this machine"),
+    ],
+)
+def test_the_clocks_of_hosts_are_compared_with_this_machine(ahead: int, level: str, found: str) -> None:
+    clocks = dict.fromkeys(("m1", "m2", "m3"), (ahead, ahead))
+    desired = copy_with(wanted(), limits=DesiredLimits())
+    findings = [one for one in all_findings(desired, look(clocks=clocks)) if one.check == "clock"]
+    assert [(one.level, one.found[: len(found)]) for one in findings] == [(level, found)] * 3
+    assert not bad(look(clocks=dict.fromkeys(clocks, (-59, -58))))
+
+
+def test_another_hostname_never_gets_the_advice_to_rename_the_host() -> None:
+    """The host may be a Kubernetes node, whose name is its hostname."""
+    [finding] = bad(look(hostname="node1"))
+    assert "keep the hostname" in finding.fix

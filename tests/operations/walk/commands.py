@@ -13,6 +13,7 @@ from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.state.fixes import Fix
 from tests.operations.walk import edges, laws
+from tests.operations.walk.agreement import preview_and_up
 from tests.operations.walk.client_hosts import kubeadm_init
 from tests.operations.walk.engine import Up, run_command
 from tests.operations.walk.etcd import write
@@ -78,9 +79,10 @@ def _answer(run: Run, line: Line) -> Outcome:
         fix = json.loads(answer.text).get("fix", ()) if "--json" in line else ()
         return Outcome(line, answer.code, answer.text, fix=FIX.validate_python(fix))
     up = UpOnVms(run) if run.world.configuration.vms else Up(run)
-    if "--skip-preview" not in line:
-        up.preview()
-    up.update()
+    if "--skip-preview" in line:
+        up.update()
+    else:
+        preview_and_up(up)
     run.world.previous = run.world.configuration
     return Outcome(line, 0)
 

@@ -4,11 +4,9 @@ The commands of the resources are the real ones. Left out are `guard`, which onl
 """
 
 import asyncio
-import io
 import json
 import os
 from collections.abc import Callable, Iterator
-from contextlib import redirect_stderr, redirect_stdout
 from datetime import datetime
 from functools import cache, partial
 
@@ -16,6 +14,8 @@ import pulumi
 
 from etcd_cluster.components import probe
 from etcd_cluster.components.cluster.phase import RolloutResult, phase_after_run
+from etcd_cluster.components.cluster.preview import ADDED_BY_RUN
+from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.departures import check_departures
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
@@ -27,10 +27,11 @@ from etcd_cluster.operations.plan.adoption.takeover import refusals_before_insta
 from etcd_cluster.operations.plan.planner import refuse_foreign
 from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.rotation.phases import last_valid_phase, next_phase
+from etcd_cluster.operations.review.review import Review
 from etcd_cluster.operations.stack.clusters import find_cluster
 from etcd_cluster.operations.stack.export import newest_desired, parse_desired
 from etcd_cluster.operations.stack.previous_output import PREVIOUS
-from etcd_cluster.operations.stack.recorded import RolloutOutput, exported_resources
+from etcd_cluster.operations.stack.recorded import LastRun, exported_resources
 from etcd_cluster.operations.state.adoption.former_etcd import Adopted
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.desired import Desired
@@ -75,10 +76,11 @@ class Up:
             self.phase = {"renewal": self.renewal.model_dump(mode="json") | {"quiet": 1}}
         else:
             self.phase = {}
-        delivered = RolloutOutput.parse(self.stack.rollout.stdout).client_hosts if self.stack.rollout else {}
-        self.desired = Desired.model_validate(self.wanted | self.phase | {"delivered": delivered})
-        self.known = copy_with(self.desired, known_cluster=self.stack.cluster_id)
+        resources = exported_resources(self.stack.exported())
+        self.memory = Memory(cluster="c", is_stack_cluster=True, last=LastRun(), resources=resources)
+        self.desired = probe.desired_state(self.wanted | self.phase, self.memory)
         self.leaving: frozenset[str] = frozenset()
+        self.has_rolled_out = False
         self.is_checked = self.is_takeover  # whose hosts these are
         self.warning: Fix = ()  # the advice of the preview, if `status` cannot read the stack yet
 
@@ -121,32 +123,50 @@ class Up:
         )
 
     def look(self) -> probe.ProbeResult:
-        seen = asyncio.run(probe.observe_now(self.desired, inspects=True))
+        seen = asyncio.run(probe.observe_now(copy_with(self.desired, departed=()), inspects=True))
         return probe.ProbeResult(desired=self.desired, recreated=frozenset(), observation=seen)
 
-    def preview(self) -> None:
-        self._check_departures()
-        cluster = find_cluster(exported_resources(self.stack.exported()), "c")
-        seen = self.look().with_departed(cluster)
+    def _facts_of_engine(self) -> tuple[probe.ProbeResult, list[str], list[str]]:
+        """The observation, the members that join, and those whose hosts have lost files."""
+        seen = self.look()
         recorded = {name for name, resources in self.stack.members.items() if resources.membership}
         created = [
             one.name for one in self.configuration.members if one.name not in recorded or self._leaves_first(one)
         ]
         joining = seen.joining({name: name in recorded for name in created})
-        installing = list(filter(self._has_lost_files, self.configuration.names))
-        try:
-            with redirect_stderr(io.StringIO()), redirect_stdout(io.StringIO()):
-                probe.print_preview(seen, self.stack.cluster_id, joining, installing)
-        except pulumi.RunError:
-            raise previews[-1] from None
-        if newest_desired(cluster) is None:
+        return seen, joining, list(filter(self._has_lost_files, self.configuration.names))
+
+    def preview(self) -> Review | None:
+        self._check_departures()
+        seen, *facts = self._facts_of_engine()
+        review = probe.review_run(seen, *facts, probe.NO_CHANGES)
+        if review.refusal:
+            raise previews[-1]
+        if newest_desired(find_cluster(self.memory.resources, "c")) is None:
             self.warning = self._advice(seen.observation)
+        return review
 
     def _advice(self, seen: Observation) -> Fix:
-        return preview(seen, self.known).fix if seen.hosts else probe._connection_fix(seen, self.desired)
+        return preview(seen, self.desired).fix if seen.hosts else probe._connection_fix(seen, self.desired)
+
+    @property
+    def changes_resources(self) -> bool:
+        """Whether the desired state is another one than the last rollout has recorded."""
+        recorded = json.loads(self.stack.rollout.stdin) if self.stack.rollout else {}
+        for member in recorded.get("members", ()):
+            member["host_identity"] = "" if member.get("data_volume") else member["host_identity"]
+        wanted = json.loads(json.dumps(self.wanted | self.phase))
+        return wanted != {key: recorded[key] for key in recorded.keys() - ADDED_BY_RUN}
+
+    def check(self) -> None:
+        """The checks before the first resource, as components/program.py runs them."""
+        self._check_departures()
+        has_membership = any(resources.membership for resources in self.stack.members.values())
+        if has_membership and self.changes_resources and probe.early_refusal(*self._facts_of_engine()):
+            raise previews[-1]
 
     def update(self) -> None:
-        self._check_departures()
+        self.check()
         self.stack.begun = self.renewal
         self._apply_members()
         self._bootstrap()
@@ -247,7 +267,7 @@ class Up:
         settle(self.world)
 
     def _check_ownership(self) -> None:
-        if not self.is_checked and (refusal := refuse_foreign(self.look().observation, self.known)):
+        if not self.is_checked and (refusal := refuse_foreign(self.look().observation, self.desired)):
             raise refusal.error()
         self.is_checked = True
 
@@ -273,6 +293,7 @@ class Up:
         stamps = " ".join(self.stack.members[name].membership.stdout for name in self.configuration.names)
         stdin, last = json.dumps(self.wanted | self.phase | known | {"stamps": stamps}), self.stack.rollout
         if last is None or last.stdin != stdin or self._differs():
+            self.has_rolled_out = True
             stdout = operation("converge", stdin=stdin, previous=last.stdout if last else "")
             self.run.change()
             self.stack.rollout = Recorded(stdin, stdout, self.world.count())

@@ -111,6 +111,7 @@ def test_a_restore_does_what_a_waiting_rebuild_would_do() -> None:
     world = cluster(1)
     assert command(world, "backup").code == 0
     rebuild_m1(world)
+    world.machines["m1"].stop()  # with quorum, the refusal would record nothing
     assert command(world, *UP, "--skip-preview").code == 3
     assert command(world, "restore", "--yes", "--from", "latest").code == 0
     assert (command(world, *UP).code, command(world, *STATUS).code) == (0, 0)

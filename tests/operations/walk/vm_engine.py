@@ -19,6 +19,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members import guard
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError
 from etcd_cluster.operations.observe.wait import wait_until
+from etcd_cluster.operations.review.review import Review
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, Pulumi, way
 from tests.operations.walk.engine import Task, Up, operation
@@ -57,13 +58,16 @@ class UpOnVms(Up):
     def look(self) -> probe.ProbeResult:
         """A new member has no login before the run has created its host key."""
         existing = tuple(member for member in self.desired.members if member.name in self.stack.vms)
-        seen = asyncio.run(probe.observe_now(copy_with(self.desired, members=existing)))
+        seen = asyncio.run(probe.observe_now(copy_with(self.desired, members=existing, departed=())))
         recreated = frozenset(one.name for one in self.configuration.members if self._gets_domain(one))
         return probe.ProbeResult(desired=self.desired, recreated=recreated, observation=seen)
 
-    def preview(self) -> None:
-        if self.stack.vms.keys() & self.configuration.names:
-            super().preview()
+    def preview(self) -> Review | None:
+        return super().preview() if self.stack.vms.keys() & self.configuration.names else None
+
+    @property
+    def changes_resources(self) -> bool:
+        return super().changes_resources or any(map(self._gets_domain, self.configuration.members))
 
     def _root(self, member: Declared) -> tuple[int, int]:
         return self.configuration.vms.image, member.rebuild

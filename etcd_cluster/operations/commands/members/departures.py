@@ -9,6 +9,7 @@ from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.roster import observe_roster
 from etcd_cluster.operations.plan.members.departures import refuse_departed
 from etcd_cluster.operations.plan.planner import refuse_foreign, refuse_replaced
+from etcd_cluster.operations.plan.refusals import mixed_up_hosts
 from etcd_cluster.operations.preflight.run import run_preflight
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack.silent_hosts import note_silent_hosts
@@ -16,6 +17,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import UP, SetKey, set_back_action, way
 from etcd_cluster.operations.state.member_notes import MemberNotes
+from etcd_cluster.operations.state.mixups import mixed_up_host, owner_of_key
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -29,6 +31,7 @@ async def check_departures(
 
     `roster` has the machines of the last run, and `successors` the new ones that can exist yet.
     """
+    await _check_not_mixed_up(successors, roster)
     began = time.time()
     seen = await _observe_now(roster)
     leaving = frozenset(
@@ -41,6 +44,20 @@ async def check_departures(
         raise refusal.error()
     note_silent_hosts(roster, _silent_members(seen, replaced), began)
     return leaving
+
+
+async def _check_not_mixed_up(successors: Sequence[DesiredMember], roster: Desired) -> None:
+    """Refuse a new host that has the host key of another member, unless it is known to be empty."""
+    recorded = (*roster.members, *roster.departed)
+    owners = {one.name: owner_of_key(one.host.host_key, one, recorded) for one in successors}
+    suspects = tuple(one for one in successors if owners[one.name])
+    if not suspects:
+        return
+    seen = await _observe_now(copy_with(roster, members=suspects, departed=()))
+    empty = [host.name for host in seen.hosts if not host.has_member_files]
+    hosts = [mixed_up_host(one.name, owners[one.name]) for one in suspects if one.name not in empty]
+    if refusal := mixed_up_hosts(hosts):
+        raise refusal.error()
 
 
 def _silent_members(seen: Observation, replaced: Collection[str]) -> list[str]:

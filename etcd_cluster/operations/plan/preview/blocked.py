@@ -11,8 +11,8 @@ from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.members.join import refuse_renamed, refuse_weak_join
 from etcd_cluster.operations.plan.members.stop import healthy_client_urls, refuse_stop
-from etcd_cluster.operations.plan.planner import plan_early_joins, plan_early_leave
-from etcd_cluster.operations.plan.questions import is_checked, unlisted_members
+from etcd_cluster.operations.plan.planner import plan_early_joins, plan_early_leave, refuse_foreign
+from etcd_cluster.operations.plan.questions import is_checked, restoring_members, unlisted_members
 from etcd_cluster.operations.plan.rollout.down_members import plan_starts
 from etcd_cluster.operations.plan.rollout.upgrade import refuse_other_minor
 from etcd_cluster.operations.plan.steps import Refusal
@@ -36,6 +36,18 @@ def refuse_replacements(
         or _refuse_first_leave(seen, desired, joining)
         or _refuse_first_join(seen, desired, recreated, joining)
     )
+
+
+def may_prepare_restore(seen: Observation, desired: Desired, recreated: Collection[str]) -> bool:
+    """Return whether `pulumi up --skip-preview` must install its files although it is refused.
+
+    A restore gets its hosts, SSH credentials and files only from such a run. That run may not
+    replace a machine that answers, and may not write to the host of another member or stack.
+    """
+    has_existed = desired.known_cluster or seen.identities
+    needs_restore = restoring_members(seen) or (has_existed and not seen.has_quorum)
+    has_wrong_host = seen.mixed_up or refuse_foreign(seen, desired)
+    return bool(needs_restore) and not has_wrong_host and seen.reached.keys().isdisjoint(recreated)
 
 
 def _refuse_new_address(

@@ -23,7 +23,7 @@ from etcd_cluster.operations.plan.preview.summary import (
     ways_to_unpause,
 )
 from etcd_cluster.operations.plan.questions import with_only
-from etcd_cluster.operations.plan.refusals import comma_list
+from etcd_cluster.operations.plan.refusals import comma_list, mixed_up_hosts
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore, restore_command
 from etcd_cluster.operations.plan.steps import (
     Pause,
@@ -87,10 +87,10 @@ def preview(
     The `joining` members join. If they are members already, they leave first.
     `explain` gives a step its reason.
     """
-    if members_to_take_over(seen, desired):
+    if members_to_take_over(seen, desired) and not seen.mixed_up:
         return _preview_adoption(seen, desired)
     state = describe_cluster(seen, desired)
-    if refusal := refuse_departed(seen, desired):
+    if refusal := mixed_up_hosts(seen.mixed_up) or refuse_departed(seen, desired):
         return Preview(state=state, refusal=refusal.words, fix=refusal.fix)
     if unreachable := sorted(set(desired.names) - {*seen.reached, *recreated}):
         return _preview_unreachable(seen, desired, state, unreachable, explain)

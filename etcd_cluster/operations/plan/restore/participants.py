@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterable
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.lost_quorum import install_before_restore, restore_ways
 from etcd_cluster.operations.plan.questions import restoring_members, with_only
-from etcd_cluster.operations.plan.refusals import RESTORE, comma_list, refusal
+from etcd_cluster.operations.plan.refusals import RESTORE, comma_list, mixed_up_hosts, refusal
 from etcd_cluster.operations.plan.restore.unfinished import (
     abort_obstacle,
     begun_restore,
@@ -122,6 +122,8 @@ def refuse_unreachable_hosts(
     seen: Observation, desired: Desired, lost: Collection[str] = ()
 ) -> Refusal:
     """Two of three hosts with the old data are a quorum of the old cluster when they return."""
+    if mixed_up := mixed_up_hosts(seen.mixed_up):
+        return mixed_up
     # The configuration has no place for the new host keys of members that it does not have.
     if reinstalled := [name for name in desired.unconfigured if seen.has_other_host_key(name)]:
         return _refuse_removed_members(reinstalled, lost)

@@ -20,7 +20,7 @@ from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
 def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
     """Whether a member of the cluster is stopped, and has the desired file set and its data."""
     host = seen[target.name]
-    if host.unit.is_started or is_outdated(host, target):
+    if host.unit.is_started or host.read_only or is_outdated(host, target):
         return False
     return _has_member_data(seen, desired, target.name)
 
@@ -38,7 +38,8 @@ def down_and_outdated(seen: Observation, desired: Desired) -> list[str]:
     return [
         name
         for name in outdated_members(seen, desired)
-        if seen[name].status is None and _has_member_data(seen, desired, name)
+        if seen[name].status is None and not seen[name].read_only
+        if _has_member_data(seen, desired, name)
     ]
 
 

@@ -50,7 +50,7 @@ from etcd_cluster.operations.plan.steps import (
     WaitHealthy,
 )
 from etcd_cluster.operations.plan.unreachable import can_leave_out, refuse_unreachable
-from etcd_cluster.operations.state.causes import damage_cause, failure_cause
+from etcd_cluster.operations.state.causes import damage_cause, failure_cause, read_only_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import (
     has_unrecorded_file_set,
@@ -117,7 +117,8 @@ def _plan_changes(seen: Observation, desired: Desired, rule: JoinRule) -> Plan |
     if unreachable := refuse_unreachable(seen, desired):
         return _plan_without_unreachable(seen, desired, unreachable)
     return (
-        refuse_minority(seen, desired)
+        _refuse_read_only(seen, desired)
+        or refuse_minority(seen, desired)
         or refuse_alarms(seen, desired)
         or _refuse_change_without_quorum(seen, desired)
         or refuse_pause_in_alarm(seen, desired, _paused_members(seen, desired))
@@ -177,6 +178,12 @@ def refuse_damaged(
         cause = damage_cause(host, seen)
         if cause and host.name not in besides:
             issues.append(issue_of(host, cause))
+    return refusals.needs_repair(issues, restore_ways(seen, desired)) if issues else None
+
+
+def _refuse_read_only(seen: Observation, desired: Desired) -> Refusal | None:
+    """Return the refusal if a member is down on a host that no step can change."""
+    issues = [issue_of(host, cause) for host in seen.hosts if (cause := read_only_cause(host))]
     return refusals.needs_repair(issues, restore_ways(seen, desired)) if issues else None
 
 

@@ -23,6 +23,12 @@ LEASES = {
     "/cache/pages/1": 3601,
     "/k8s/events/default/a": 600,
 }
+SHARED_LEASES = [
+    (*(f"/app/{number}" for number in range(20)), "/k8s/y"),  # etcd lists the keys of a lease in any order
+    ("/k8s/z", "/other/x"),
+    ("/etcd-cluster/defrag", "/beside/x"),
+    ("/named /k8s/x",),
+]
 OTHERS = {
     "/my db/orders/initialize": "7453000000000000001",
     "/my db/orders/sync": "{}",
@@ -60,13 +66,18 @@ def test_the_locks_that_are_named_are_those_that_end(place: Place, tmp_path: Pat
         member.etcdctl("lease", "revoke", lease)
         for key, seconds in LEASES.items():
             put_leased(member, key, seconds, "several pages\n" * 700)
+        for first, *others in SHARED_LEASES:
+            lease = put_leased(member, first, 600, "")
+            for key in others:
+                member.etcdctl("put", key, "", "--lease", lease)
+        unused = member.etcdctl("lease", "grant", 600).split()[1]
         for key, value in OTHERS.items():
             member.etcdctl("put", key, value)
         member.etcdctl("snapshot", "save", file)
         assert clients_in(place, file) == SnapshotClients(
             patroni=("/my db/orders/",),
             kubernetes=("/k8s/",),
-            locks=("/my db/orders/", "cilium/.locks/", "lock"),
+            locks=("/beside/", "/my db/orders/", "/named /k8s/", "cilium/.locks/", "lock"),
             lasting=("/cache/pages/",),
         )
 
@@ -78,7 +89,9 @@ def test_the_locks_that_are_named_are_those_that_end(place: Place, tmp_path: Pat
         )
         assert (done.returncode, done.stderr) == (0, "")
         left = member.etcdctl("get", "", "--prefix", "--keys-only").splitlines()
+        assert unused in member.etcdctl("lease", "list")
     assert {*LEASES, *OTHERS} - {*left} == {"/my db/orders/leader", "/my db/orders/sync", "lock", "cilium/.locks/a/b"}
+    assert [keys for keys in SHARED_LEASES if set(keys) <= {*left}] == SHARED_LEASES[:2]
 
 
 @pytest.mark.engine

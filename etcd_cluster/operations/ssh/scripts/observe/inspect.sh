@@ -5,6 +5,7 @@
 # A part that cannot look prints "unchecked PROBE REASON". state/inspection.py lists the probes.
 source "$LIBRARY/as_root.sh"
 source "$LIBRARY/checksums.sh"
+source "$LIBRARY/journal.sh"
 source "$LIBRARY/links.sh"
 source "$LIBRARY/next_boot.sh"
 source "$LIBRARY/stores.sh"
@@ -66,11 +67,6 @@ print_changed_files() {
   # shellcheck disable=SC2153  # one of the PLACES of script.py
   cmp -s "$file_set/settings/etcd.service" "$UNIT" || echo "changed $UNIT"
   [[ ! -d "$UNIT.d" ]] || find "$UNIT.d" -type f ! -name revision.conf -printf 'changed %p\n'
-}
-
-is_journal_discarded() { # grep only saves the start of a larger program
-  grep -qs '^Storage *= *none' {/etc,/run,/usr/lib}/systemd/journald.conf{,.d/*.conf} &&
-    [[ "$(systemd-analyze cat-config systemd/journald.conf | sed -n 's/^Storage *= *//p')" == *none ]]
 }
 
 read_journal() { # journalctl also fails when `head` has enough, but then nothing reads that line

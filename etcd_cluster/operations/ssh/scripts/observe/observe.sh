@@ -145,6 +145,13 @@ report_disabled_units() { # the firewall's unit is a part of `firewall_state`
   report disabled "$names"
 }
 
+# Only the addresses tell the host of another member from a clone of its disk.
+report_addresses() {
+  local settings
+  read_file settings "$ROOT/current/cfg/etcd.yml"
+  [[ "$settings" == *"//$PEER"* ]] || report addresses "$(exec ip -o address show 2>/dev/null)"
+}
+
 has_other_etcd() {
   [[ "$(exec ss -Hltnp "sport = :${PEER##*:}" 2>/dev/null)" =~ \"etcd\",pid=([0-9]+) ]] || return 1
   # The member may have started after its unit was read.
@@ -199,6 +206,10 @@ report clock "$now"
 report unit "$unit"
 if [[ "$unit" != *SubState=running* && "$unit" != *LoadState=not-found* ]]; then
   report journal "$(end_of_journal 2>/dev/null || true)"
+  # For root, only a read-only file system is not writable.
+  for place in "$ROOT/data" "$ROOT"; do
+    if [[ -d "$place" && ! -w "$place" ]]; then report read_only "$place"; fi
+  done
 fi
 report current "$current"$'\n'"$release"
 report last_good "$last_good"$'\n'"$last_good_release"
@@ -207,6 +218,7 @@ report wrong_owner "$wrong_owner"
 report runs_as "$runs_as"
 report missing "$missing"
 report_disabled_units
+report_addresses
 compgen -G "$ROOT/releases/*/etcd" >/dev/null || report installed no
 from_file restart "$ROOT/revisions/${running:-none}/restart"
 from_file identity "$ROOT/identity.json"

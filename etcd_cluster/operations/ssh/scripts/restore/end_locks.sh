@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # At the member ENDPOINT, deletes the KEYS, and revokes each lease of at most LONGEST seconds that
-# has no key below one of the prefixes SPARED. Both lists have an entry in each line.
+# has keys, but none below one of the prefixes SPARED. Both lists have an entry in each line.
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/locks.sh"
 
@@ -12,11 +12,13 @@ ask() { # a lease can end by itself at any time
 }
 
 end_lease() { # ID
-  local lease prefix granted='granted with TTL\(([0-9]+)s\)'
-  lease=$(ask lease timetolive --keys -- "$1")
+  local lease prefix granted='"GrantedTTL" : ([0-9]+)' key=$'\n"Key" : "'
+  lease=$(ask lease timetolive --write-out=fields --keys -- "$1")
   [[ "$lease" =~ $granted ]] && ((BASH_REMATCH[1] <= LONGEST)) || return 0
+  [[ "$lease" == *"$key"* ]] || return 0
   while IFS= read -r prefix; do
-    [[ -z "$prefix" || "$lease" != *"keys([$prefix"* ]] || return 0
+    prefix=${prefix//\\/\\\\} # etcdctl prints each key as a quoted string of Go
+    [[ -z "$prefix" || "$lease" != *"$key${prefix//\"/\\\"}"* ]] || return 0
   done <<<"$SPARED"
   ask lease revoke -- "$1" >/dev/null
 }

@@ -1,0 +1,84 @@
+"""Builds the desired state of the running cluster. Every check and every command gets this one."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+
+import pulumi
+
+from etcd_cluster.components.clients.accounts import Passwords, with_unused_password, with_users
+from etcd_cluster.components.hosts.ssh import first_rebuild
+from etcd_cluster.components.operation_input import (
+    ClientHostsInput,
+    DesiredInput,
+    MemberInput,
+    preflight_input,
+)
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.state.authorities import Rotation
+from etcd_cluster.operations.state.desired import WITH_FORMER
+
+
+@dataclass(frozen=True, kw_only=True)
+class ResourceValues:
+    """The parts of the desired state that are outputs of resources."""
+
+    common: DesiredInput  # with the token prefix
+    members: Mapping[str, MemberInput]  # with their file sets
+    passwords: Passwords
+    client_ca_key: pulumi.Output[str]
+    client_hosts: ClientHostsInput | None
+
+
+def desired_input(
+    spec: ClusterSpec, memory: Memory, rotation: Rotation, values: ResourceValues
+) -> DesiredInput:
+    """Return the whole desired state.
+
+    Only the memberships and the rollout get all of it, so that a change does not run the guards.
+    """
+    members = [_with_adopted_files(values.members[name], rotation) for name in sorted(spec.members)]
+    is_rotating = rotation.phase != "done"
+    desired = replace(
+        values.common,
+        members=[_with_rebuild(_with_names(member, spec), spec, memory) for member in members],
+        client_networks=list(spec.networks.client),
+        metrics_networks=list(spec.networks.metrics),
+        open_firewall=spec.networks.opens_host or None,
+        downgrade=spec.release.downgrade,
+        pause_after=spec.pause_after,
+        restored_cluster=spec.restored_cluster or None,
+        adopt=spec.adopt,
+        preflight=preflight_input(spec),
+        renewal=copy_with(rotation, quiet=spec.limits.quiet) if is_rotating else None,
+    )
+    desired = with_users(desired, spec, values.passwords).with_client_hosts(values.client_hosts)
+    return with_unused_password(desired, values.client_ca_key)
+
+
+def _with_adopted_files(member: MemberInput, rotation: Rotation) -> MemberInput:
+    """Mark the credentials to which the host adds the certificates from before the adoption."""
+    if member.revision is None or not rotation.serves_adopted:
+        return member
+    credentials = pulumi.Output.concat(member.revision.credentials, WITH_FORMER)
+    return replace(member, revision=replace(member.revision, credentials=credentials))
+
+
+def _with_names(member: MemberInput, spec: ClusterSpec) -> MemberInput:
+    return replace(
+        member,
+        names=spec.further_names(member.name) or None,
+        endpoint_name=spec.members[member.name].endpoint_name,
+    )
+
+
+def _with_rebuild(member: MemberInput, spec: ClusterSpec, memory: Memory) -> MemberInput:
+    """Add `rebuild` for a member on an existing host. Pulumi itself rebuilds a VM."""
+    if member.data_volume:
+        return member
+    return replace(
+        member,
+        rebuild=spec.members[member.name].rebuild or None,
+        first_rebuild=first_rebuild(member.name, spec, memory) or None,
+    )

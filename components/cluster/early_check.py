@@ -1,0 +1,191 @@
+"""Stops `pulumi up` before it changes any resource, if a preview would refuse the run.
+
+A preview learns from the engine which resources change. `pulumi up` learns that only when they have
+changed, so this module predicts it from the state. tests/components/test_effects.py compares the
+prediction with the real input of the rollout, for an edit of every key.
+"""
+
+import json
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
+
+import pulumi
+
+from etcd_cluster.components.clients.accounts import Passwords, passwords_from_keys
+from etcd_cluster.components.clients.hosts import client_hosts_input
+from etcd_cluster.components.cluster.desired import ResourceValues, desired_input
+from etcd_cluster.components.cluster.preview import ClusterCheck
+from etcd_cluster.components.engine.placeholders import UNKNOWN
+from etcd_cluster.components.hosts.departures import Departures
+from etcd_cluster.components.hosts.installed import installations
+from etcd_cluster.components.hosts.replacements import recorded_hosts
+from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
+from etcd_cluster.components.late_spec import AWAITED_ALONE, LateSpec
+from etcd_cluster.components.members.credentials import member_holders
+from etcd_cluster.components.members.member import file_set_input, settings_files
+from etcd_cluster.components.operation_input import (
+    DesiredInput,
+    MemberInput,
+    common_input,
+    member_input,
+)
+from etcd_cluster.components.pki.authority import authority_suffix
+from etcd_cluster.components.pki.certificates import bundle, client_holder, key_name
+from etcd_cluster.components.pki.expected import ExpectedPki
+from etcd_cluster.components.pki.pki import company_certificates
+from etcd_cluster.components.stack.applied import known_changes
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.review import show_review
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd import paths
+from etcd_cluster.operations.stack.recorded import MEMBERSHIP, RecordedInput
+from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
+from etcd_cluster.operations.state.desired import WITH_FORMER
+from etcd_cluster.remote.host import SshTarget
+
+if TYPE_CHECKING:
+    from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm
+
+
+async def refuse_like_preview(
+    late: LateSpec, memory: Memory, departures: Departures, pki: ExpectedPki
+) -> None:
+    """Raise the RunError of the preview. A run that changes no resource connects to no host."""
+    recorded_input = departures.membership_input
+    if pulumi.runtime.is_dry_run() or not late.spec.probe or not recorded_input:
+        return
+    run = ExpectedRun(late, await late.checked(), memory, pki, recorded_input)
+    check = ClusterCheck(run.desired, recorded_hosts(late, memory), memory, probe=True)
+    changes = known_changes(late, memory)
+    if not changes.edits and await check.is_recorded():
+        return
+    if (result := await check.result()) is None:
+        return
+    from etcd_cluster.components.probe import early_refusal  # noqa: PLC0415  slow to import
+
+    joining = result.joining(run.created_memberships(departures))
+    if not early_refusal(result, joining):
+        return
+    # Only a refusal is worth another look at the hosts.
+    installed = installations(late.spec, run.hosts, memory)
+    installing = [name for name, host in installed.items() if await host.missing_files()]
+    if review := early_refusal(result, joining, installing, changes):
+        show_review(review)
+
+
+@dataclass(frozen=True)
+class ExpectedRun:
+    """The desired state of this run, with UNKNOWN for each value that the run creates."""
+
+    late: LateSpec
+    known: ClusterSpec  # with the values of Outputs
+    memory: Memory
+    pki: ExpectedPki
+    recorded_input: str  # of a membership
+
+    @property
+    def desired(self) -> DesiredInput:
+        """The input that the rollout will get."""
+        spec, rotation = self.late.spec, self.pki.rotation
+        signer = spec.name + authority_suffix("client", rotation.trust("client").signs)
+        values = ResourceValues(
+            common=replace(common_input(spec), founder=self._recorded["founder"]),
+            members={name: self._member(name) for name in spec.members},
+            passwords=self._passwords,
+            client_ca_key=self.pki.key(key_name(signer)),
+            client_hosts=client_hosts_input(
+                self.late,
+                self.hosts,
+                {name: self._client_files(name) for name in spec.clients_with_hosts},
+                own_digests=next(iter(self._recorded.get("client_authorities", ())), UNKNOWN),
+                adopted=self.pki.adopted("client"),
+                shared=company_certificates(self.pki.signatures, rotation),
+                revokes=rotation.revoked,
+            ),
+        )
+        return desired_input(spec, self.memory, rotation, values)
+
+    @cached_property
+    def hosts(self) -> dict[str, SshTarget]:
+        """The host of each member."""
+        existing = self.late.spec.members.keys() - self._vms.keys()
+        hosts = {name: ssh_target(name, self.late, self._identity(name)) for name in existing}
+        return hosts | {name: vm.expected_host(self.late) for name, vm in self._vms.items()}
+
+    def created_memberships(self, departures: Departures) -> dict[str, bool]:
+        """Return the members whose membership this run creates, and whether each leaves first."""
+
+        def is_created(name: str) -> bool:
+            if not self.memory.command(f"-{name}{MEMBERSHIP}").urn:
+                return True
+            if vm := self._vms.get(name):
+                return vm.work.root_volume or vm.work.data_volume
+            return name in departures.replaced or not recorded_member(name, self.memory)
+
+        names = filter(is_created, self.late.spec.members)
+        return {name: departures.leaves_first(name) for name in names}
+
+    @cached_property
+    def _recorded(self) -> Any:  # noqa: ANN401  parsed JSON
+        return json.loads(self.recorded_input)
+
+    @cached_property
+    def _passwords(self) -> Passwords:
+        return passwords_from_keys(self.late, self.pki.key)
+
+    @cached_property
+    def _vms(self) -> dict[str, "RecordedVm"]:
+        spec = self.late.spec
+        if not spec.vm_members:
+            return {}
+        from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm  # noqa: PLC0415
+
+        return {name: RecordedVm(name, spec, self.memory) for name in spec.vm_members}
+
+    def _identity(self, name: str) -> pulumi.Output[str]:
+        """CRITICAL: never wait for a `machine_id`. Its machine can wait for another member."""
+        if not self.late.is_late(("members", name, AWAITED_ALONE)):
+            return machine_identity(self.late, name, self.memory)
+        recorded = recorded_member(name, self.memory)
+        return pulumi.Output.from_input(recorded.host_identity if recorded else UNKNOWN)
+
+    def _member(self, name: str) -> MemberInput:
+        spec = self.late.spec
+        trust = {
+            paths.PEER_AUTHORITIES: self.pki.trusted("peer"),
+            paths.CLIENT_AUTHORITIES: self.pki.trusted("client"),
+        }
+        settings = settings_files(self.late, name)
+        fingerprint = self._fingerprint(name)
+        file_set = file_set_input(spec, name, settings, fingerprint, pulumi.Output.all(**trust))
+        return replace(member_input(self.hosts[name]), revision=file_set)
+
+    def _fingerprint(self, name: str) -> str:
+        spec, address = self.late.spec, str(self.known.members[name].address)
+        holders = member_holders(
+            name, address, spec.further_names(name), root_tools=spec.root_tools
+        )
+        keeps_certificates = all(
+            self.pki.keeps(
+                f"-{name}-credentials-{purpose}", holder, "peer" if purpose == "peer" else "client"
+            )
+            for purpose, holder in holders.items()
+        )
+        for member in RecordedInput.parse(self.recorded_input).members:
+            if member.name == name and keeps_certificates:
+                return member.revision["credentials"].removesuffix(WITH_FORMER)
+        return UNKNOWN
+
+    def _client_files(self, name: str) -> dict[str, pulumi.Input[str]]:
+        holder = client_holder(name, uses_gateway=name in self._passwords)
+        recorded = {one["name"]: one["files"] for one in self._recorded.get("declared", ())}
+        kept = recorded.get(name, {}) if self.pki.keeps(f"-client-{name}", holder, "client") else {}
+        shared = company_certificates(self.pki.signatures, self.pki.rotation)
+        generation = self.pki.rotation.trust("client").signs
+        files: dict[str, pulumi.Input[str]] = {
+            CA: self.pki.trusted("client").apply(lambda own: bundle([own, *shared])),
+            CERTIFICATE: kept.get(CERTIFICATE, UNKNOWN),
+            KEY: self.pki.key(key_name(f"{self.late.spec.name}-client-{name}", generation)),
+        }
+        return files | ({PASSWORD: self._passwords[name]} if name in self._passwords else {})

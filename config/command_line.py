@@ -1,0 +1,81 @@
+"""Explains keys that a wrong `pulumi config` command has written, and prints the right commands."""
+
+import re
+import shlex
+from collections.abc import Collection, Iterator, Mapping
+
+from etcd_cluster.config.errors import Violation
+from etcd_cluster.config.namespace import NAMESPACE, set_secret_command
+from etcd_cluster.config.schema import Configuration
+from etcd_cluster.config.urls import hide_url_secrets
+
+KEYS = frozenset(field.alias or name for name, field in Configuration.model_fields.items())
+SECRET_KEY = re.compile(r"password|private_key|credentials")
+HOW = "run these commands, with the options for this stack"
+
+
+def is_flat_path(key: str) -> bool:
+    """Return whether a top-level key is a path, as `pulumi config set` without --path writes it."""
+    first, *rest = re.split(r"[.\[]", key, maxsplit=1)
+    return bool(rest) and first in KEYS and "=" not in key
+
+
+def flat_path_violations(
+    raw: Mapping[str, object], secrets: Collection[str]
+) -> Iterator[Violation]:
+    """Yield an error for each such key. It never shows a value that may be a secret."""
+    for key in filter(is_flat_path, raw):
+        full_key = shlex.quote(f"{NAMESPACE}:{key}")
+        value = raw[key]
+        text = str(value).lower() if isinstance(value, bool) else str(value)
+        is_plain = isinstance(value, str | int | float) and hide_url_secrets(text) == text
+        write = f"pulumi config set --path {full_key}"  # Pulumi asks for the value
+        if key in secrets or SECRET_KEY.search(key):
+            write = set_secret_command(key)
+        elif is_plain and text.isprintable() and not key.startswith(("ssh", "backup")):
+            write += f" {'-- ' * text.startswith('-')}{shlex.quote(text)}"
+        commands = (f"pulumi config rm {full_key}", write)
+        problem = "was set without --path"
+        yield Violation(key=key, value=None, problem=problem, fix=HOW, commands=commands)
+
+
+def unknown_key_hint(place: tuple[str | int, ...]) -> str:
+    """Return the fix if another usual mistake explains this unknown key, or an empty string."""
+    match place:
+        case [str(key)] if key == NAMESPACE:
+            return f"write a colon after the namespace, not a dot: {NAMESPACE}:KEY"
+        case [str(key)] if "=" in key and re.split(r"[.\[=]", key)[0] in KEYS:
+            return "remove this key, and write a space between the key and its value, not `=`"
+    return ""
+
+
+def split_name_violations(raw: Mapping[str, object]) -> Iterator[Violation]:
+    """Yield an error for each member whose name Pulumi has split at its dots."""
+    members = raw.get("members")
+    for name, member in members.items() if isinstance(members, Mapping) else ():
+        if isinstance(member, Mapping) and len(member) == 1 and "kind" not in member:
+            [(label, below)] = member.items()
+            if isinstance(below, Mapping) and label != "jump":
+                yield Violation(
+                    key=f"members.{name}.{label}",
+                    value=None,
+                    problem="looks like a name that --path has split at its dots",
+                    fix="remove it, and put the whole name in brackets and quotes: "
+                    f"'{NAMESPACE}:members[\"NAME\"].KEY'",
+                    commands=(f"pulumi config rm --path '{NAMESPACE}:members.{name}'",),
+                )
+
+
+def misplaced_key_warnings(full_keys: Collection[str], project: str) -> Iterator[str]:
+    """Yield a warning for each of our keys in another namespace, where it has no effect.
+
+    Without a namespace, Pulumi uses the name of the project. A program can have its own `name` or
+    `image` there, so only the keys that no other program is likely to have count.
+    """
+    distinct = {"settings", "members", "hypervisors", "pause_after", "client_networks", "backup"}
+    for full_key in sorted(full_keys):
+        namespace, _, key = full_key.partition(":")
+        first = re.split(r"[.\[]", key)[0]
+        is_misspelt = re.fullmatch(r"etcd[-_]?(cluster)?", namespace.lower()) and first in KEYS
+        if namespace != NAMESPACE and (is_misspelt or (namespace == project and first in distinct)):
+            yield f"the key {full_key} has no effect. Did you mean {NAMESPACE}:{key}?"
