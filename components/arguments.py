@@ -272,7 +272,7 @@ class LimitsArgs(TypedDict, total=False):
 class PreflightArgs(TypedDict, total=False):
     """The checks of hosts before anything is installed on them."""
 
-    skip: Sequence[Literal["ssh", "system", "programs", "sandbox", "architecture", "name", "address", "ports", "firewall", "reach", "clock", "release", "disk", "memory", "data", "fdatasync", "leftovers", "pool", "network", "nat", "kvm", "image"]]
+    skip: Sequence[Literal["ssh", "system", "programs", "sandbox", "architecture", "name", "address", "ports", "firewall", "reach", "clock", "release", "disk", "memory", "data", "fdatasync", "leftovers", "pool", "network", "nat", "kvm", "image", "plugin", "domain"]]
 
 
 PromotionArgs = TypedDict("PromotionArgs", {

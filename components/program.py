@@ -267,7 +267,7 @@ def _after_checks(
         await neighbours.refuse_shared_hosts(late, earlier, memory)
         with reviewed_refusals(late.spec.name, partial(known_changes, late, memory)):
             await refuse_blocked_replacements(late, memory)
-            await check_before_vms(late.spec, memory)
+            departures.vm_cautions = await check_before_vms(late.spec, memory)
             await adoption.check()
             await departures.check()
             await refuse_like_preview(late, memory, departures, expected_pki)

@@ -30,6 +30,8 @@ Check = Literal[
     "nat",
     "kvm",
     "image",
+    "plugin",
+    "domain",
 ]
 
 

@@ -42,6 +42,8 @@ EVERYBODYS = {
     "downloads",
     "errors",
     "invocation",
+    "packages",
+    "processes",
     "progress",
     "sentences",
     "state_home",
@@ -55,7 +57,7 @@ OPERATIONS = {  # folder of operations/ -> the other folders of operations/ that
     "review": {"environments", "plan", "state"},
     "stack": {"state"},
     "ssh": {"state"},
-    "observe": {"ssh", "state"},
+    "observe": {"hypervisors", "ssh", "state"},
     "snapshot": {"ssh", "state"},
     "apply": {"observe", "plan", "ssh", "state"},
     "preflight": {"ssh", "stack", "state"},
@@ -79,6 +81,7 @@ EFFECTS = {"asyncio", "os", "pathlib", "socket", "subprocess", "time"}
 WATCHED = OURS | {"pulumi", "pulumi_command", "pulumi_tls", "pulumi_libvirt"}
 CONNECTIONS = {"etcd_cluster/remote/commands.py"}
 ENGINE = "etcd_cluster/operations/stack/pulumi_run.py"  # reports to Pulumi's engine, with the SDK
+PLUGIN = "etcd_cluster/operations/hypervisors/plugin.py"  # calls the libvirt plugin, with the SDK
 RECORDS = "operations.stack.recorded"  # pure, so every folder may import it
 # The folders and modules of components/. Each imports only those of later lines.
 FLOORS = [
@@ -95,7 +98,14 @@ FLOORS = [
 ]
 # What the SDK does not document. tests/toolchain/test_assumptions.py runs each use of it.
 INSIDE_OF_SDK = re.compile(r"from pulumi\.[\w.]+ import|Output\.__module__|sys\.tracebacklimit")
-MAY_USE_INSIDE = ("components/engine/", ENGINE, "config/load.py", "components/plugin/server.py", "toolchain/language/")
+MAY_USE_INSIDE = (
+    "components/engine/",
+    ENGINE,
+    PLUGIN,
+    "config/load.py",
+    "components/plugin/server.py",
+    "toolchain/language/",
+)
 
 
 def tracked(suffix: str) -> list[Path]:
@@ -151,7 +161,7 @@ def test_a_layer_imports_only_what_it_may(layer: str) -> None:
     assert sources
     for path in sources:
         roots = {name.split(".")[0] for name in imported(path)} & WATCHED
-        may = MAY_IMPORT[layer] | ({"pulumi"} if path == PROJECT / ENGINE else set())
+        may = MAY_IMPORT[layer] | ({"pulumi"} if path in (PROJECT / ENGINE, PROJECT / PLUGIN) else set())
         assert roots <= may, f"{path.relative_to(PROJECT)} imports {roots - may}"
 
 

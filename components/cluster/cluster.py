@@ -128,6 +128,7 @@ class RunningCluster(Component):
             changes,
             rotation="" if rotation.phase == "done" else str(rotation),
             renewed_clients=renewed,
+            vm_cautions=self._departures.vm_cautions,
             restored=ids if self._recorded_id and len(set(ids)) > 1 else None,
         )
 

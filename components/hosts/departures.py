@@ -5,6 +5,7 @@ and pass the preflight. A VM, and a machine whose `machine_id` is an Output, can
 early.
 """
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 import pulumi
@@ -41,6 +42,7 @@ class Departures:
         # files leave before the rollout. Both are known before the first resource is registered.
         self.replaced: frozenset[str] = frozenset()
         self.leaving: frozenset[str] = frozenset()
+        self.vm_cautions: Sequence[str] = ()  # what is lost with the VMs that the run deletes
 
     @property
     def membership_input(self) -> str:

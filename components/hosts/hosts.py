@@ -15,6 +15,7 @@ from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.operation_input import DesiredInput, common_input
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
+from etcd_cluster.operations.stack.recorded import HYPERVISOR, of_type
 from etcd_cluster.operations.stack.renamed import token_prefix
 from etcd_cluster.remote.host import SshTarget
 
@@ -22,12 +23,21 @@ if TYPE_CHECKING:
     from etcd_cluster.components.hosts.libvirt.machines import VirtualMachines
 
 
-async def check_before_vms(spec: ClusterSpec, memory: Memory) -> None:
-    """Runs the preflight of hypervisors. Clusters without VMs do not pay for its imports."""
-    if spec.used_hypervisors:
-        from etcd_cluster.components.hosts.libvirt import preflight  # noqa: PLC0415
+async def check_before_vms(spec: ClusterSpec, memory: Memory) -> list[str]:
+    """Check the hypervisors and the VMs that this run changes, and return the cautions.
 
+    Clusters without VMs do not pay for the imports.
+    """
+    if not spec.used_hypervisors and not of_type(memory.resources, HYPERVISOR):
+        return []
+    from etcd_cluster.components.hosts.libvirt import live_domains, preflight  # noqa: PLC0415
+
+    if spec.used_hypervisors:
         await preflight.refuse_unfit_hypervisors(spec, memory)
+    cautions = await live_domains.check_live_domains(spec, memory)
+    for caution in () if pulumi.runtime.is_dry_run() else cautions:
+        pulumi.log.warn(caution)
+    return cautions
 
 
 class ClusterHosts(Component):

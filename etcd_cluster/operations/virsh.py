@@ -1,14 +1,13 @@
 """Runs virsh, for the questions that the libvirt provider cannot ask."""
 
-import asyncio
-import os
 import shlex
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from urllib.parse import parse_qs, urlsplit
 
 from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.packages import install_advice
+from etcd_cluster.operations.processes import run_detached
 
 SECONDS = 60
 # virsh does not pass these parameters of a URI to ssh. So it can fail where the provider does not.
@@ -60,36 +59,15 @@ def _without_questions(uri: str) -> str:
 
 async def virsh(uri: str, *arguments: str, seconds: int = SECONDS) -> tuple[int, str, str]:
     """The exit code, standard output and standard error, which can have warnings on success."""
+    argv = ["virsh", "--quiet", "--connect", _without_questions(uri), *arguments]
     try:
-        process = await asyncio.create_subprocess_exec(
-            "virsh",
-            "--quiet",
-            "--connect",
-            _without_questions(uri),
-            *arguments,
-            stdout=asyncio.subprocess.PIPE,
-            stderr=asyncio.subprocess.PIPE,
-            env=os.environ | {"LC_ALL": "C"},  # virsh translates its output
-        )
+        # virsh translates its output.
+        return await run_detached(*argv, seconds=seconds, variables={"LC_ALL": "C"})
     except FileNotFoundError:
-        raise HypervisorError(
-            "virsh is not on PATH: install libvirt-clients on this machine"
-        ) from None
-    try:
-        output, errors = await asyncio.wait_for(process.communicate(), seconds)
+        raise HypervisorError(f"virsh is not on PATH: {install_advice(['virsh'])}") from None
     except TimeoutError:
-        process.kill()
         verb = arguments[0].split()[0]
         raise HypervisorError(f"{uri} did not answer 'virsh {verb}' within {seconds} s") from None
-    except asyncio.CancelledError:
-        with suppress(ProcessLookupError):
-            process.kill()
-        raise
-    return (
-        process.returncode or 0,
-        output.decode(errors="replace"),
-        errors.decode(errors="replace").strip(),
-    )
 
 
 @dataclass(frozen=True)

@@ -17,5 +17,6 @@ Then run 'pulumi up' again"
   reason=$(install_package nftables) ||
     fail "$manager could not install nftables: $reason. Make the package mirror reachable: \
 the VM needs 'gateway' and 'nameservers' in its entry of 'hypervisors'. \
-If there is no mirror, $other_image. Then run 'pulumi up' again"
+If Docker or ufw runs on the hypervisor, set firewall_backend = \"iptables\" in \
+/etc/libvirt/network.conf there, and restart libvirt. If there is no mirror, $other_image. Then run 'pulumi up' again"
 }

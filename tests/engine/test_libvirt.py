@@ -316,3 +316,57 @@ def test_the_vm_of_each_release_previews_without_a_replacement(commit: str, tmp_
     assert ("old-m1-address create" in preview) == (not has_reserved_address)
     assert re.findall(r"\d+ to (?:replace|delete)", preview) == []
     assert "hypervisor lab" not in preview  # a new VM would get a warning for its name servers
+
+
+def test_the_printed_commands_create_a_pool_and_a_network_on_a_remote_hypervisor(
+    user: Workstation, remote: LabHypervisor
+) -> None:
+    user.succeed(f"etcd-cluster init {remote.uri} --members 1")
+    remote.virsh("pool-destroy default", "pool-undefine default", "net-destroy default", "net-undefine default")
+    refusal = user.fail("pulumi preview")
+    user.succeed(re.search(r"run '(virsh \S+ \S+ pool-define-as [^']*)'", refusal)[1])
+    user.succeed(re.search(r"echo '<network>.*? net-autostart default", refusal)[0])
+    assert "What to do" not in user.succeed("pulumi preview")
+
+
+def test_init_completes_the_uri_until_the_plugin_connects(user: Workstation, remote: LabHypervisor) -> None:
+    settings = f"Host rack\n HostName {remote.address}\n User root"
+    settings += "\n IdentityFile ~/.ssh/rack\n UserKnownHostsFile ~/.ssh/racks"
+    user.succeed(f"cd ~/.ssh; mv id_ed25519 rack; mv known_hosts racks; echo '{settings}' >config; chmod 600 config")
+    user.succeed("ssh-keygen -qN '' -t ed25519 -f ~/other")
+    with_agent = "ssh-agent sh -c 'ssh-add -q ~/other && {}'".format
+    user.succeed(with_agent("etcd-cluster init qemu+ssh://rack/system --members 1"))
+    uri = "qemu+ssh://root@rack/system?knownhosts=$HOME/.ssh/racks&sshauth=privkey&keyfile=~/.ssh/rack"
+    assert user.config()["hypervisors"]["rack"]["uri"] == uri
+    assert "What to do" not in user.succeed(with_agent("pulumi preview"))
+    assert "hypervisor: rack" in user.succeed(with_agent("etcd-cluster init --add qemu+ssh://rack/system"))
+
+    user.succeed("echo ' HostKeyAlgorithms +ssh-rsa' >>~/.ssh/config")
+    assert "misreads a HostKeyAlgorithms" in user.fail("pulumi preview")
+    user.succeed("sed -i s/+ssh-rsa/ssh-ed25519,rsa-sha2-512/ ~/.ssh/config")
+    remote.run("mv /run/libvirt/libvirt-sock /run/libvirt/virtqemud-sock")
+    assert "enable --now virtproxyd.socket" in user.fail("pulumi preview")
+
+
+@pytest.mark.soak
+def test_init_fits_the_root_disk_to_the_image_and_keeps_a_network_with_settings(
+    user: Workstation, tmp_path: Path
+) -> None:
+    subprocess.run(["qemu-img", "resize", "-q", tmp_path / "image", "+20G"], check=True)
+    user.publish(tmp_path / "image", tmp_path / mirror.ETCD)
+    limited = "<network><name>lan</name><forward mode='bridge'/><bridge name='br0'/><port isolated='no'/></network>"
+    user.hypervisor.run(f'echo "{limited}" >/run/lan.xml')
+    user.hypervisor.virsh("net-create /run/lan.xml")
+    subnet = "--network 10.77.0.0/24 --gateway 10.77.0.1 --nameservers 10.78.0.1 --addresses 10.77.0.221"
+    user.succeed(f"{ONE_VM} --vm-network lan {subnet}")
+    assert user.config()["hypervisors"]["local"]["network"] == "lan"
+    assert user.config()["machine"]["root_disk"] == "21GiB"
+    with user.edited() as config:
+        make_small(config)
+        config["machine"]["root_disk"] = "20GiB"
+    assert "set machine.root_disk to 21GiB or more" in user.fail("pulumi preview")
+    user.succeed("rm -r .cache/downloads")
+    assert "set machine.root_disk to 21GiB or more" in user.fail(UP)
+    with user.edited() as config:
+        config["machine"]["root_disk"] = "21GiB"
+    assert "-m1-vm is running" in user.fail(UP)

@@ -2,7 +2,7 @@
 
 import json
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -64,11 +64,17 @@ def writing(stack: Stack, **options: Any) -> AbstractContextManager[Writer]:
 
 @contextmanager
 def writing_to(
-    urls: dict[str, str], folder: Path, *, seconds: int = SECONDS, rate: int = 10, kubernetes: bool = False
+    urls: dict[str, str],
+    folder: Path,
+    *,
+    seconds: int = SECONDS,
+    rate: int = 10,
+    kubernetes: bool = False,
+    enter: Sequence[str] = (str(PROJECT / "lab/run"),),
 ) -> Iterator[Writer]:
     """Writes to every member, with `rate` writes a second for each client. Fails if an acknowledged write is lost.
 
-    With `kubernetes`, the clients connect and wait like an API server.
+    With `kubernetes`, the clients connect and wait like an API server. `enter` starts them in their network.
     """
     build = subprocess.run([str(PROJECT / "tests/writer/build")], capture_output=True, text=True)
     assert build.returncode == 0, build.stderr
@@ -76,7 +82,7 @@ def writing_to(
     options = [f"-credentials={folder}", f"-rate={rate}", f"-seconds={seconds}", f"-settle={SETTLING}"]
     options += ["-kubernetes"] * kubernetes
     process = subprocess.Popen(
-        [str(PROJECT / "lab/run"), build.stdout.strip(), *options, *members],
+        [*enter, build.stdout.strip(), *options, *members],
         cwd=PROJECT,
         stdin=subprocess.PIPE,  # the writer stops when this pipe closes, also if the tests are killed
         stdout=subprocess.PIPE,

@@ -8,12 +8,12 @@ import pulumi_libvirt as libvirt
 
 from etcd_cluster.components.component import Component
 from etcd_cluster.components.hosts.libvirt import image
-from etcd_cluster.components.hosts.libvirt.recorded_vm import SHORT
 from etcd_cluster.components.hosts.libvirt.uploads import volume_source
 from etcd_cluster.components.hosts.logins import vm_jump_login
 from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.hypervisors.images import local_path
+from etcd_cluster.operations.stack.vms import SHORT
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -84,7 +84,7 @@ class Hypervisor(Component):
                 provider=self.provider,
                 delete_before_replace=True,
                 ignore_changes=[*file.ignored, "name"],
-                hooks=image.image_hooks(self.spec.uri, source, sha256, copies),
+                hooks=image.image_hooks(self.spec.uri, source, sha256, copies, self._cluster),
             ),
         )
         self.last_stored.append(volume)

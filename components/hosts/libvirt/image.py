@@ -10,11 +10,12 @@ from typing import NamedTuple
 import pulumi
 
 from etcd_cluster.components.artifacts import artifacts
-from etcd_cluster.components.hosts.libvirt.recorded_vm import SHORT, VOLUME
 from etcd_cluster.components.hosts.libvirt.uploads import watch_upload
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.hypervisors.images import is_url, local_path
+from etcd_cluster.operations.hypervisors.image_checks import check_image
+from etcd_cluster.operations.hypervisors.images import is_url, local_path, read_image
+from etcd_cluster.operations.stack.vms import SHORT, VOLUME
 from etcd_cluster.operations.virsh import HypervisorError, virsh
 
 COPY_SECONDS = 1800
@@ -76,14 +77,25 @@ def _fetch_copy(copy: StoredCopy, sha256: str, path: Path) -> bool:
     return False
 
 
+def _refuse_unusable_image(spec: ClusterSpec) -> None:
+    """Repeat the check of the preflight, which cannot read an image before its download."""
+    if not spec.probe or "image" in spec.preflight.skip:
+        return
+    for finding in check_image(spec, read_image(spec.vm_image, searches=False)):
+        if finding.level == "error":
+            raise artifacts.ArtifactError(finding.text_with_fix)
+
+
 def image_hooks(
-    uri: str, source: str, sha256: str, copies: Sequence[StoredCopy]
+    uri: str, source: str, sha256: str, copies: Sequence[StoredCopy], spec: ClusterSpec
 ) -> pulumi.ResourceHookBinding:
     """The hooks around the upload of a file of the image to this hypervisor."""
     watches: list[asyncio.Task[None]] = []
 
     async def before(arguments: pulumi.ResourceHookArgs) -> None:
         await asyncio.to_thread(ensure_image, source, sha256, copies)
+        if source == spec.vm_image.source:
+            _refuse_unusable_image(spec)
         inputs = arguments.new_inputs or {}
         size = local_path(source, sha256).stat().st_size
         watches.append(asyncio.create_task(watch_upload(uri, inputs["pool"], inputs["name"], size)))

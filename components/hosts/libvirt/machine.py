@@ -216,6 +216,10 @@ class Machine(Component):
             opts=self.child(depends_on=after),
         )
 
+    def _keys_that_start_it(self) -> list[str]:
+        """Return the keys to ignore for a stopped VM: the provider starts it in every update."""
+        return ["running", "autostart", "networkInterfaces"] if self._vm.is_stopped else []
+
     def _create_domain(
         self, root: libvirt.Volume, data: libvirt.Volume, seed_volume: libvirt.Volume
     ) -> libvirt.Domain:
@@ -261,7 +265,7 @@ class Machine(Component):
             opts=self._options(
                 depends_on=[self._reserve_address([seed_volume])],
                 # None of these replaces a running VM. A VM that is replaced gets the new values.
-                ignore_changes=["cloudinit", "graphics", "xml"],
+                ignore_changes=["cloudinit", "graphics", "xml", *self._keys_that_start_it()],
                 hooks=conflicts.domain_hooks(network.uri, self.member, self.declared.mac_address),
                 replace_on_changes=["kernel", "initrd", "networkInterfaces[*].mac"],
             ),

@@ -4,15 +4,13 @@ With another hypervisor, Pulumi deletes the VM, and then fails: the data volume 
 With another pool, it deletes all VMs of the hypervisor at once, together with their base volume.
 """
 
-import re
-
 import pulumi
 
-from etcd_cluster.components.hosts.libvirt.recorded_vm import SHORT, VOLUME
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.stack.recorded import HYPERVISOR, of_type
+from etcd_cluster.operations.stack.recorded import HYPERVISOR
+from etcd_cluster.operations.stack.vms import VOLUME, hypervisor_of
 
 OTHER_WAY = (
     "Nothing was changed. To move a member, first set machine.protect_data to false and run "
@@ -34,7 +32,7 @@ def _problem(member: str, spec: ClusterSpec, memory: Memory) -> str:
         return ""
     name = spec.vm_members[member].hypervisor
     wanted = spec.hypervisors[name]
-    previous = _previous_hypervisor(member, memory) or name
+    previous = hypervisor_of(member, memory.resources, memory.cluster) or name
     uri = memory.recorded(HYPERVISOR, f"-{previous}").outputs.get("uri")
     if previous != name and uri != wanted.uri:
         return (
@@ -47,15 +45,3 @@ def _problem(member: str, spec: ClusterSpec, memory: Memory) -> str:
             f'Set hypervisors.{name}.pool to "{pool}".'
         )
     return ""
-
-
-def _previous_hypervisor(member: str, memory: Memory) -> str:
-    """The name that the base volume of this VM has; empty if there is none."""
-    base = memory.recorded(VOLUME, f"-{member}-root").outputs.get("baseVolumeId", "")
-    prefix = f"{memory.cluster}-"
-    names = [
-        one.name.removeprefix(prefix)
-        for one in of_type(memory.resources, HYPERVISOR)
-        if one.name.startswith(prefix) and re.search(rf"-{one.name}-\w{{{SHORT}}}$", base)
-    ]
-    return max(names, key=len, default="")

@@ -14,15 +14,14 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import KEY
 from etcd_cluster.config.spec import ClusterSpec, HypervisorSpec, LibvirtMember
 from etcd_cluster.operations.commands.members.vm_address import VmAddress
+from etcd_cluster.operations.hypervisors.domains import domain_name
 from etcd_cluster.operations.hypervisors.work import VmWork
 from etcd_cluster.operations.stack.recorded import HYPERVISOR, MEMBERSHIP, ROLLOUT
 from etcd_cluster.operations.stack.renamed import token_prefix
+from etcd_cluster.operations.stack.vms import DOMAIN, SHORT, VOLUME
 from etcd_cluster.remote.host import SshTarget
 
-DOMAIN = "libvirt:index/domain:Domain"
-VOLUME = "libvirt:index/volume:Volume"
 ADDRESS = "-address"  # the ending of the command that reserves it
-SHORT = 12  # hex digits of a checksum in a volume's name
 GIB = 1 << 30
 DATA_DEVICE = "/dev/vdb"  # the second virtio disk of the domain
 
@@ -180,7 +179,27 @@ class RecordedVm:
         }
         has_same_size = wanted.items() <= self._outputs(DOMAIN, "domain").items()
         has_same_seed = self._description.endswith(self.description_end)
-        return has_same_size and has_same_seed and self._keeps_kernel
+        return has_same_size and has_same_seed and self._keeps_kernel and not self._has_drifted
+
+    @property
+    def _has_drifted(self) -> bool:
+        """Whether `pulumi refresh` has recorded a manual change, for which Pulumi replaces it."""
+        domain = self._outputs(DOMAIN, "domain")
+        volumes = [self._outputs(VOLUME, kind).get("id") for kind in ("root", "data")]
+        name = domain_name(recorded_prefix(self.memory), self.member)
+        disks = [disk.get("volumeId") for disk in domain.get("disks", ())]
+        macs = [one.get("mac", "").lower() for one in domain.get("networkInterfaces", ())]
+        return bool(
+            domain.get("name", name) != name
+            or (disks and all(volumes) and disks != volumes)
+            or (macs and macs != [self.declared.mac_address])
+            or domain.get("filesystems")
+        )
+
+    @property
+    def is_stopped(self) -> bool:
+        """Whether `pulumi refresh` has found its domain shut off or paused."""
+        return self._outputs(DOMAIN, "domain").get("running") is False
 
     @property
     def _keeps_kernel(self) -> bool:

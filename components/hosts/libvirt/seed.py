@@ -1,6 +1,5 @@
 """The volume that a VM reads at its first boot. A CloudInitDisk could hang a refresh."""
 
-import asyncio
 import hashlib
 import shutil
 from dataclasses import dataclass
@@ -11,6 +10,8 @@ import pulumi_libvirt as libvirt
 
 from etcd_cluster.components.hosts.libvirt.uploads import volume_source
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
+from etcd_cluster.operations.packages import install_advice
+from etcd_cluster.operations.processes import run_detached
 from etcd_cluster.operations.stack.recorded import Resources
 from etcd_cluster.operations.virsh import HypervisorError
 
@@ -115,18 +116,11 @@ async def _write_image(path: Path, documents: SeedDocuments) -> None:
         (path.parent / file).write_text(text)
     arguments = ["-quiet", "-output", path.name, "-volid", "cidata", "-joliet", "-rock", *texts]
     try:
-        process = await asyncio.create_subprocess_exec(
-            "mkisofs", *arguments, cwd=path.parent, stderr=asyncio.subprocess.PIPE
-        )
+        failed, _, errors = await run_detached("mkisofs", *arguments, cwd=path.parent)
     except FileNotFoundError:
-        raise HypervisorError(
-            "mkisofs is not on PATH: install genisoimage on this machine"
-        ) from None
-    _, errors = await process.communicate()
-    if process.returncode:
-        raise HypervisorError(
-            f"mkisofs could not write {path}: {errors.decode(errors='replace').strip()}"
-        )
+        raise HypervisorError(f"mkisofs is not on PATH: {install_advice(['mkisofs'])}") from None
+    if failed:
+        raise HypervisorError(f"mkisofs could not write {path}: {errors}")
 
 
 def warn_of_refresh(members: list[str]) -> None:

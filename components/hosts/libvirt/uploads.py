@@ -6,9 +6,9 @@ from typing import NamedTuple
 
 import pulumi
 
-from etcd_cluster.components.hosts.libvirt.recorded_vm import VOLUME
 from etcd_cluster.operations.hypervisors.facts import parse_values
 from etcd_cluster.operations.stack.recorded import Resources, find_resource
+from etcd_cluster.operations.stack.vms import VOLUME
 from etcd_cluster.operations.state.units import size_text
 from etcd_cluster.operations.virsh import HypervisorError, virsh
 

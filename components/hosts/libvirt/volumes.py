@@ -1,6 +1,5 @@
 """Access to the volumes of VMs, which have all data and keys of the members."""
 
-import asyncio
 import shlex
 import shutil
 from urllib.parse import urlsplit
@@ -9,6 +8,7 @@ from xml.etree import ElementTree
 import pulumi
 import pulumi_libvirt as libvirt
 
+from etcd_cluster.operations.processes import run_detached
 from etcd_cluster.operations.virsh import virsh
 
 MODE = "600"
@@ -61,19 +61,10 @@ async def _run_as_root(uri: str, command: str) -> str:
     """Runs the command on the hypervisor. Returns why it failed; empty if it succeeded."""
     as_root = f'if [ "$(id -u)" = 0 ]; then {command}; else sudo -n {command}; fi'
     try:
-        process = await asyncio.create_subprocess_exec(
-            *_shell_of_hypervisor(uri),
-            as_root,
-            stdin=asyncio.subprocess.DEVNULL,
-            stdout=asyncio.subprocess.DEVNULL,
-            stderr=asyncio.subprocess.PIPE,
-        )
-        _, errors = await asyncio.wait_for(process.communicate(), SECONDS)
-    except (OSError, TimeoutError) as error:
+        failed, _, errors = await run_detached(*_shell_of_hypervisor(uri), as_root, seconds=SECONDS)
+    except OSError as error:
         return str(error) or f"no answer within {SECONDS} s"
-    if process.returncode == 0:
-        return ""
-    return errors.decode(errors="replace").strip() or "it failed"
+    return (errors or "it failed") if failed else ""
 
 
 def _shell_of_hypervisor(uri: str) -> list[str]:

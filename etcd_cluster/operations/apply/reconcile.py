@@ -28,6 +28,7 @@ from etcd_cluster.operations.observe.client_hosts.read import with_client_hosts
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.findings import with_inspections
 from etcd_cluster.operations.observe.links import with_links
+from etcd_cluster.operations.observe.vms import with_vm_states
 from etcd_cluster.operations.plan.accounts.order import watch_reminders
 from etcd_cluster.operations.plan.accounts.reads import begins_unrelated, next_steps
 from etcd_cluster.operations.plan.accounts.steps import AccountStep
@@ -210,6 +211,7 @@ async def _do_steps(
     peer_urls = {member.peer_url for member in desired.voters}
     for turn in count():
         seen = await with_client_hosts(seen or await observe(desired, hosts), desired, hosts)
+        seen = await with_vm_states(seen, desired)
         peer_urls.update(entry.peer_url for entry in seen.member_list)
         account_steps = {step for step in done if isinstance(step, AccountStep)}
         most_steps = (

@@ -23,6 +23,8 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.diagnostics import warn
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.hypervisors.drift import leftovers
+from etcd_cluster.operations.hypervisors.live import LiveVm, read_vms
 from etcd_cluster.operations.stack import export, version
 from etcd_cluster.operations.stack.client_directories import (
     REMOVAL,
@@ -34,6 +36,7 @@ from etcd_cluster.operations.stack.client_directories import (
 from etcd_cluster.operations.stack.clusters import RecordedCluster, recorded_clusters
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.stack.recorded import HYPERVISOR, of_type, rollout_output
+from etcd_cluster.operations.stack.vms import recorded_domains
 from etcd_cluster.operations.virsh import connection_errors, connection_problem
 
 # `vacate` imports them only when it needs them.
@@ -67,6 +70,7 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
     cluster = _read_cluster(options.name, files)
     if cluster:
         asyncio.run(_require_hypervisors(cluster))
+        asyncio.run(_warn_of_leftovers(cluster))
     try:
         for stack in files.stacks:
             remove_own_clients(Folders(stack, files.cluster), files.authorities)
@@ -124,6 +128,14 @@ async def _require_hypervisors(cluster: RecordedCluster) -> None:
     if problems:
         end = "Then run 'pulumi destroy' again. Nothing was deleted."
         raise RefusalError("\n".join([*problems, end]))
+
+
+async def _warn_of_leftovers(cluster: RecordedCluster) -> None:
+    """List the overlays and disks of VMs that Pulumi does not know, and so does not delete."""
+    domains = recorded_domains(cluster.resources, cluster.name)
+    for vm in (await read_vms(domains.values())).values():
+        if isinstance(vm, LiveVm) and (warning := leftovers(vm)):
+            warn(warning)
 
 
 def _import_later_commands() -> None:

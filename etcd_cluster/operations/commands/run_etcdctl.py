@@ -120,7 +120,9 @@ def _etcdctl_in(file: IO[bytes], release: ReleaseSpec) -> bytes:
 
 def _require_runnable(program: Path, release: ReleaseSpec) -> None:
     try:
-        subprocess.run([program, "version"], capture_output=True, check=True)
+        subprocess.run(
+            [program, "version"], capture_output=True, check=True, start_new_session=True
+        )
     except (OSError, subprocess.CalledProcessError):
         raise OperationError(f"that of {release.title} does not run on this machine") from None
 

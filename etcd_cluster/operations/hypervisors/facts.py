@@ -12,6 +12,7 @@ from etcd_cluster.operations.state.units import KIB
 
 ARCHITECTURE = "x86_64"  # the only one for which the provider writes a working domain
 CLOSED_MODES = {"nat": "NAT network", "": "isolated network"}
+PLAIN_BRIDGE = ("name", "uuid", "title", "description", "metadata", "forward", "bridge")
 LEASE = re.compile(r"^ *\S+ \S+ +(\S+) +ipv[46] +(\S+)/\d+ +(\S+)", re.MULTILINE)
 GUEST_INTERFACE = re.compile(r"^ *\S+ +(\S+) +(.+?) +\S+ +(\S{17}) *$", re.MULTILINE)
 
@@ -49,6 +50,8 @@ class VirtualNetwork:
     mode: str  # of its forwarding; empty: none
     bridge: str = ""
     has_dns: bool = True
+    isolates_ports: bool = False  # its guests cannot reach each other
+    has_port_settings: bool = False  # it adds a VLAN, limits or the like to each interface
     addresses: Sequence[NetworkAddress] = ()
     leases: Sequence[DhcpHost] = ()
 
@@ -56,6 +59,12 @@ class VirtualNetwork:
     def is_closed(self) -> bool:
         """Whether only its hypervisor and its own guests can connect to a guest."""
         return self.mode in CLOSED_MODES
+
+    @property
+    def is_direct(self) -> bool:
+        """Whether its guests use a physical interface directly, without a bridge."""
+        modes = ("bridge", "private", "vepa", "passthrough", "hostdev")
+        return self.mode in modes and not self.bridge
 
     @property
     def title(self) -> str:
@@ -134,6 +143,8 @@ def parse_network(info: str, xml: str, leases: str) -> VirtualNetwork:
         is_persistent=values["persistent"] == "yes",
         mode="" if forward is None else forward.get("mode", "nat"),
         bridge="" if bridge is None else bridge.get("name", ""),
+        isolates_ports=root.find("port[@isolated='yes']") is not None,
+        has_port_settings=any(part.tag not in PLAIN_BRIDGE for part in root),
         has_dns=root.find("dns[@enable='no']") is None,
         addresses=list(map(_parse_address, root.iterfind("ip"))),
         leases=[

@@ -5,7 +5,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from etcd_cluster.config.spec import ImageSpec
-from etcd_cluster.operations.hypervisors.machine_checks import ImageFacts
+from etcd_cluster.operations.hypervisors.image_checks import HEADER_SIZE, ImageFacts, parse_header
 
 DOWNLOADS = Path(".cache/downloads")
 DEBIAN = "https://cloud.debian.org/images/cloud/"
@@ -31,5 +31,6 @@ def read_image(image: ImageSpec, *, searches: bool) -> ImageFacts:
         mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as content,
     ):
         shows_nftables = searches and not is_from_debian and content.find(NFTABLES) >= 0
-        return ImageFacts(len(content), is_from_debian, shows_nftables)
-    return ImageFacts(0, is_from_debian)
+        facts = parse_header(content[:HEADER_SIZE], len(content))
+        return facts._replace(is_from_debian=is_from_debian, shows_nftables=shows_nftables)
+    return ImageFacts(is_from_debian=is_from_debian)

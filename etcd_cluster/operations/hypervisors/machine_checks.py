@@ -1,24 +1,17 @@
 """Checks that a hypervisor can store and run its new VMs. Pure."""
 
 from collections.abc import Iterator
-from typing import NamedTuple
 
 from etcd_cluster.operations.hypervisors.facts import ARCHITECTURE
+from etcd_cluster.operations.hypervisors.image_checks import ImageFacts
 from etcd_cluster.operations.hypervisors.work import HypervisorWork
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
 from etcd_cluster.operations.state.units import MIB, size_text
+from etcd_cluster.operations.virsh import virsh_line
 
 LEAST_SPACE = 192 * MIB  # for each VM: the programs of etcd, and two files of its write-ahead log
 USUAL_SPACE = 2048 * MIB
-
-
-class ImageFacts(NamedTuple):
-    """What this machine knows of the image."""
-
-    size: int  # bytes; 0 before its download
-    is_from_debian: bool = False  # so it has no nftables
-    shows_nftables: bool = False  # a compressed image can have it all the same
 
 
 def check_accelerator(work: HypervisorWork) -> Iterator[Finding]:
@@ -44,14 +37,25 @@ def check_pool(work: HypervisorWork, image: ImageFacts) -> Iterator[Finding]:
     name = work.spec.pool
     pool = work.facts.pools.get(name)
     if pool is None:
-        fix = f"create it as {manual_page('create')} shows"
-        fix += work.choice_advice("pool", work.facts.pools)
+        fix = _create_pool_advice(work) + work.choice_advice("pool", work.facts.pools)
         yield error("pool", f"it has no storage pool {name}", fix)
     elif not pool.is_active:
         fix = work.start_advice("pool", name)
         yield error("pool", f"the storage pool {name} is not active", fix)
     else:
         yield from _check_space(work, pool.free, image)
+
+
+def _create_pool_advice(work: HypervisorWork) -> str:
+    name, uri = work.spec.pool, work.spec.uri
+    images = "/var/lib/libvirt/images" if "/system" in uri else "/ANY/DIRECTORY"
+    target = f"{images}/{name}" if work.facts.pools else images
+    commands = [
+        ("pool-define-as", name, "dir", "--target", target),
+        ("pool-start", "--build", name),
+        ("pool-autostart", name),
+    ]
+    return f"run '{' && '.join(virsh_line(uri, command) for command in commands)}'"
 
 
 def _check_space(work: HypervisorWork, free: int, image: ImageFacts) -> Iterator[Finding]:

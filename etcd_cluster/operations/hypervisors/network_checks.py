@@ -1,6 +1,8 @@
 """Checks that new VMs get their network and their addresses, and can be reached. Pure."""
 
+import shlex
 from collections.abc import Iterator, Mapping
+from html import escape
 
 from etcd_cluster.config.spec import HypervisorSpec
 from etcd_cluster.etcd.copies import copy_with
@@ -13,6 +15,11 @@ from etcd_cluster.operations.virsh import remote_host, virsh_line
 
 SHARE_NETWORK = "put all VMs into one network of one hypervisor, or on bridges to a common network"
 HAS_ROUTE = "If you have set up a route or a tunnel, add nat to preflight.skip"
+NEEDS = {  # by the mode of forwarding
+    "vepa": "a switch that sends frames back to the same port",
+    "passthrough": "a free physical interface for each VM",
+    "hostdev": "a free virtual function for each VM, and its driver in the image",
+}
 
 
 def check_network(work: HypervisorWork) -> Iterator[Finding]:
@@ -21,7 +28,7 @@ def check_network(work: HypervisorWork) -> Iterator[Finding]:
     if work.spec.bridge:
         yield from _check_bridge(work, work.spec.bridge)
     elif network is None:
-        fix = f"create it{work.choice_advice('network', work.facts.networks)}"
+        fix = _create_advice(work) + work.choice_advice("network", work.facts.networks)
         yield error("network", f"it has no network {work.spec.network}", fix)
     else:
         if not network.is_active:
@@ -33,6 +40,16 @@ def check_network(work: HypervisorWork) -> Iterator[Finding]:
             for finding in _check_address(work, network, name):
                 is_repair = work.vms[name].is_established
                 yield copy_with(finding, level="warning") if is_repair else finding
+
+
+def _create_advice(work: HypervisorWork) -> str:
+    spec = work.spec
+    name, address = spec.network or "", spec.gateway or next(iter(spec.subnet.hosts()))
+    ip = f"<ip family='ipv{address.version}' address='{address}' prefix='{spec.subnet.prefixlen}'/>"
+    commands = [("net-define", "/dev/stdin"), ("net-start", name), ("net-autostart", name)]
+    xml = f"<network><name>{escape(name)}</name><forward/>{ip}</network>".replace("'", '"')
+    lines = " && ".join(virsh_line(spec.uri, command) for command in commands)
+    return f"create a NAT network with: echo {shlex.quote(xml)} | {lines} "
 
 
 def _check_bridge(work: HypervisorWork, bridge: str) -> Iterator[Finding]:
@@ -94,6 +111,28 @@ def check_reach(work: HypervisorWork) -> Iterator[Finding]:
     if len(work.cluster.vm_members) < len(work.cluster.members):
         found = f"members on existing hosts outside of {network.title} cannot reach its VMs"
         yield warning("nat", found, f"put the VMs on a bridge. {HAS_ROUTE}")
+
+
+def check_forwarding(work: HypervisorWork) -> Iterator[Finding]:
+    """Check that this kind of network passes traffic to the VMs, and between them."""
+    network, spec = work.network, work.spec
+    if network is None or work.is_established:
+        return
+    title, host = network.title, remote_host(spec.uri)
+    use_bridge = f"set {work.key}.bridge to a bridge of the hypervisor, and remove its `network`"
+    is_via_hypervisor = (
+        str(spec.jump.address) == host if spec.jump else not (host or spec.proxy_command)
+    )
+    if is_via_hypervisor and network.is_direct:
+        found = f"the hypervisor cannot reach its own VMs in {title}, which uses macvtap or SR-IOV"
+        yield error("network", found, f"{use_bridge}. Or connect from another machine")
+    elif is_via_hypervisor and not (network.mode or network.addresses):
+        yield error("network", f"the hypervisor has no address in {title}", use_bridge)
+    if len(work.vms) > 1 and (network.isolates_ports or network.mode == "private"):
+        yield error("network", f"VMs in {title} cannot reach each other", use_bridge)
+    elif needs := NEEDS.get(network.mode):
+        found = f"{title} has the mode {network.mode}, which needs {needs}. That was not checked"
+        yield warning("network", found, f"make sure of it, or {use_bridge}")
 
 
 def check_other_vms(work: HypervisorWork, all_vms: Mapping[str, VmWork]) -> Iterator[Finding]:

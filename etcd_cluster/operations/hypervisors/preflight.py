@@ -1,5 +1,6 @@
 """The preflight of hypervisors: all that is wrong, before anything is created."""
 
+import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
@@ -7,8 +8,10 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.hypervisors import machine_checks, network_checks, reservations
 from etcd_cluster.operations.hypervisors.facts import HypervisorFacts
+from etcd_cluster.operations.hypervisors.image_checks import ImageFacts, check_image
 from etcd_cluster.operations.hypervisors.images import read_image
-from etcd_cluster.operations.hypervisors.machine_checks import ImageFacts
+from etcd_cluster.operations.hypervisors.plugin import find_plugin, plugin_error
+from etcd_cluster.operations.hypervisors.plugin_checks import check_plugin
 from etcd_cluster.operations.hypervisors.read import Interest, Reading, read_hypervisors
 from etcd_cluster.operations.hypervisors.work import HypervisorWork, VmWork
 from etcd_cluster.operations.preflight.finding import Finding
@@ -35,13 +38,23 @@ async def check_hypervisors(
         )
         for uri in {one.uri for one in used}
     }
-    return evaluate_readings(spec, vms, await read_hypervisors(interests), prefix)
+    readings = await read_hypervisors(interests)
+    readable = [uri for uri, facts in readings.items() if isinstance(facts, HypervisorFacts)]
+    errors = {}
+    if (program := find_plugin()) and "plugin" not in spec.preflight.skip:
+        texts = await asyncio.gather(*(plugin_error(program, uri) for uri in readable))
+        errors = dict(zip(readable, texts, strict=True))
+    return evaluate_readings(spec, vms, readings, errors, prefix)
 
 
 def evaluate_readings(
-    spec: ClusterSpec, vms: Mapping[str, VmWork], readings: Mapping[str, Reading], prefix: str = ""
+    spec: ClusterSpec,
+    vms: Mapping[str, VmWork],
+    readings: Mapping[str, Reading],
+    plugin_errors: Mapping[str, str],
+    prefix: str = "",
 ) -> HypervisorReport:
-    """The report for these readings, which are by URI."""
+    """Return the report for these results of virsh and of the plugin, which are by URI."""
     works, unread = [], {}
     for name in spec.used_hypervisors:
         facts = readings[spec.hypervisors[name].uri]
@@ -56,7 +69,10 @@ def evaluate_readings(
         findings=[
             copy_with(finding, host=work.name)
             for work in works
-            for finding in _findings(work, image, vms)
+            for finding in (
+                *check_plugin(work, plugin_errors.get(work.spec.uri)),
+                *_findings(work, image, vms),
+            )
             if finding.check not in spec.preflight.skip
         ],
         unread=unread,
@@ -74,6 +90,11 @@ def _findings(
         yield from machine_checks.check_nftables(work, image)
         yield from network_checks.check_network(work)
         yield from network_checks.check_reach(work)
+        yield from network_checks.check_forwarding(work)
+    if any(vm.root_volume for vm in work.vms.values()):
+        is_proven = any(vm.is_established and not vm.image for vm in work.vms.values())
+        findings = check_image(work.cluster, image)
+        yield from (one for one in findings if one.level == "error" or not is_proven)
     yield from network_checks.check_other_vms(work, all_vms)
 
 

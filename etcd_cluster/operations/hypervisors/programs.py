@@ -3,14 +3,9 @@
 import shutil
 from collections.abc import Iterable
 
+from etcd_cluster.operations.packages import PACKAGES, install_advice
 from etcd_cluster.operations.preflight.finding import Finding, error
 
-PACKAGES = {  # of Debian
-    "virsh": "libvirt-clients",
-    "mkisofs": "genisoimage",
-    "xsltproc": "xsltproc",
-    "ssh": "openssh-client",
-}
 PULUMI = "install Pulumi (https://www.pulumi.com/docs/install/)"
 
 
@@ -20,6 +15,6 @@ def check_programs(programs: Iterable[str]) -> Finding | None:
     if not missing:
         return None
     fixes = [PULUMI] if "pulumi" in missing else []
-    if packages := [PACKAGES[name] for name in missing if name in PACKAGES]:
-        fixes.append(f"on Debian or Ubuntu, run 'sudo apt install {' '.join(packages)}'")
+    if packaged := [name for name in missing if name in PACKAGES]:
+        fixes.append(install_advice(packaged))
     return error("programs", f"this machine lacks {', '.join(missing)}", "; ".join(fixes))

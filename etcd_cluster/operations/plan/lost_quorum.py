@@ -9,6 +9,7 @@ from etcd_cluster.operations.plan.questions import (
     members_with_data,
     names_of,
     quorum_of,
+    repairable_voters,
     voting_entries,
 )
 from etcd_cluster.operations.plan.refusals import RECOVERY_PAGE, comma_list
@@ -39,7 +40,7 @@ def restore_ways(seen: Observation, desired: Desired) -> Fix:
     only that one loses nothing.
     """
     has_existed = desired.known_cluster or seen.has_member_files
-    if seen.has_quorum or not has_existed:
+    if seen.has_quorum or not has_existed or _can_vms_bring_quorum(seen, desired):
         return ()
     if not seen.hosts:
         create = ByHand(
@@ -60,6 +61,12 @@ def restore_ways(seen: Observation, desired: Desired) -> Fix:
         *restore_from_damaged(seen, desired),
         *_restore_from_removed(seen, desired),
     )
+
+
+def _can_vms_bring_quorum(seen: Observation, desired: Desired) -> bool:
+    """Return whether a majority has its data, counting the data volumes of unreachable VMs."""
+    intact = sum(bool(host.vm and host.vm.has_data) for host in seen.unreachable)
+    return intact > 0 and intact + len(repairable_voters(seen)) >= quorum_of(len(desired.members))
 
 
 def _add_before_restore(seen: Observation, desired: Desired) -> Fix:

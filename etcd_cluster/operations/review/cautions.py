@@ -19,8 +19,8 @@ def find_cautions(
 ) -> tuple[str, ...]:
     """One sentence for each. Pulumi creates the machines of the `recreated` members."""
     if changes.is_first_run:
-        return ()
-    found = [*_fewer_members(changes), *_rebuilds(changes)]
+        return tuple(changes.vm_cautions)
+    found = [*_fewer_members(changes), *_rebuilds(changes), *changes.vm_cautions]
     for edit in changes.edits:
         found += [
             *_declared_cautions(edit, changes),

@@ -46,6 +46,7 @@ class Changes:
     file_sets: Mapping[str, Mapping[str, str]] = field(default_factory=dict)  # of the last rollout
     rotation: str = ""  # the phase of this run
     renewed_clients: Sequence[str] = ()
+    vm_cautions: Sequence[str] = ()  # from the comparison with the live domains
     restored: tuple[str, str] | None = None  # the recorded ID of the cluster, and the new one
 
     def text(self, *place: str | int) -> str:

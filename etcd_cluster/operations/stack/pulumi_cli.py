@@ -10,6 +10,7 @@ from concurrent.futures import Future
 from contextlib import contextmanager
 from threading import Thread
 
+from etcd_cluster.operations.processes import is_in_background
 from etcd_cluster.operations.stack.checkpoint import read_between_writes
 
 Finished = subprocess.CompletedProcess[str]
@@ -79,7 +80,15 @@ def _run(
         environment.pop(CONFIG_FILE, None)
 
     def run() -> Finished:
-        return subprocess.run(argv, input=stdin, capture_output=True, text=True, env=environment)
+        # In the foreground, Ctrl-C must reach Pulumi, and a credential helper may ask a question.
+        return subprocess.run(
+            argv,
+            input=stdin,
+            capture_output=True,
+            text=True,
+            env=environment,
+            start_new_session=is_in_background(),
+        )
 
     try:
         return read_between_writes(run, lambda done: done.stderr if done.returncode else "")

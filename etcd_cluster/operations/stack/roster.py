@@ -60,7 +60,9 @@ def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNote
     if spec is None:
         return desired, notes
     returning = str(spec.version) if own in spec.members else ""
-    return with_configuration(desired, own, spec), replace(notes, returning=returning)
+    return with_configuration(desired, own, spec), replace(
+        notes, returning=returning, skipped_checks=spec.preflight.skip
+    )
 
 
 def with_newest_state(desired: Desired, own: str, resources: Resources) -> Desired:

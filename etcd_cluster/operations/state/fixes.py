@@ -83,6 +83,17 @@ class OnHost(Record):
         return f"run '{self.command}' on {_names_text(self.members)}"
 
 
+class Local(Record):
+    """Run a shell command on this machine, such as virsh."""
+
+    action: Literal["local"] = "local"
+    command: str
+
+    def __str__(self) -> str:
+        """Return the command on a line of its own, so that it can be copied."""
+        return f"run:\n  {self.command}\n"
+
+
 class MoveAway(Record):
     """Give these files and directories another name on the hosts, if they exist."""
 
@@ -318,6 +329,7 @@ Action = Annotated[
     | Pulumi
     | Command
     | OnHost
+    | Local
     | MoveAway
     | CopyFile
     | BringBack
@@ -340,6 +352,7 @@ Action = Annotated[
 ]
 AGAIN = Again()
 UP = Pulumi(arguments=("up",))
+REFRESH = Pulumi(arguments=("refresh",))
 # For a state in which the preview would end the run before it installs or records anything.
 UP_WITHOUT_PREVIEW = Pulumi(arguments=("up", "--skip-preview"))
 

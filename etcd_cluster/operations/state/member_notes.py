@@ -11,6 +11,7 @@ class MemberNotes:
     export_error: str = ""  # why the other members could not be read from the stack
     newcomers: tuple[str, ...] = ()  # members that the input lacks. They may join only afterwards
     returning: str = ""  # the release with which the member joins again; empty: it does not
+    skipped_checks: tuple[str, ...] = ()  # `preflight.skip` of the current configuration
 
 
 NO_NOTES = MemberNotes()

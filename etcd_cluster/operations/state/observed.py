@@ -21,6 +21,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import ObservedClientHost
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.inspection import Inspection, Probe
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord
+from etcd_cluster.operations.state.vms import VmState
 
 NOT_YET_VALID = "certificate is not yet valid"  # text of openssl
 
@@ -275,6 +276,7 @@ class Unreachable(Record):
     # The host answers with another key than the pinned one: it may be reinstalled.
     has_other_host_key: bool = Field(default=False, exclude=True)
     host_of: str = Field(default="", exclude=True)  # the other member whose host has answered
+    vm: VmState | None = Field(default=None, exclude=True)  # None: no VM, or libvirt was not read
 
     @property
     def problem(self) -> str:

@@ -6,12 +6,12 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
+    REFRESH,
     UP,
     UP_WITHOUT_PREVIEW,
     Action,
     BringBack,
     Fix,
-    Pulumi,
     ReplaceHosts,
     Way,
     WriteHostKey,
@@ -20,6 +20,7 @@ from etcd_cluster.operations.state.fixes import (
 )
 from etcd_cluster.operations.state.mixups import mixup_fix
 from etcd_cluster.operations.state.observed import Observation
+from etcd_cluster.operations.state.vms import VmState
 
 # For a cluster whose keys are arguments in a program.
 RECORD_LOGIN = way(
@@ -38,9 +39,16 @@ def unreachable_fix(
     if any(host.name in away for host in seen.mixed_up):
         return mixup_fix(host.name for host in seen.mixed_up)
     bring_back = bring_back_way(seen, desired, away, again=again)
-    if not seen.has_quorum:  # only a cluster with quorum can replace a host
-        return (bring_back,)
-    return (bring_back, *replace_lost_fix(desired, away))
+    vms = _vm_states(seen, away)
+    ways = (bring_back, *(one for vm in vms.values() for one in vm.alternatives))
+    maybe_lost = [name for name in away if name not in vms]
+    if not seen.has_quorum or not maybe_lost:  # only a cluster with quorum can replace a host
+        return ways
+    return (*ways, *replace_lost_fix(desired, maybe_lost))
+
+
+def _vm_states(seen: Observation, names: Collection[str]) -> dict[str, VmState]:
+    return {name: vm for name in names if (vm := seen.unreachable_host(name).vm)}
 
 
 def bring_back_way(
@@ -50,8 +58,12 @@ def bring_back_way(
     away = sorted(names or seen.why_unreachable)
     existing = _on_existing_hosts(desired, away)
     reinstalled = [name for name in existing if seen.has_other_host_key(name)]
-    silent = tuple(name for name in away if name not in reinstalled)
-    actions: list[Action] = []
+    vms = {name: vm for name, vm in _vm_states(seen, away).items() if not vm.alternatives}
+    silent = tuple(name for name in away if name not in {*reinstalled, *vms})
+    actions: list[Action] = [
+        *dict.fromkeys(one for vm in vms.values() for one in vm.shared_actions)
+    ]
+    actions += [one for vm in vms.values() for one in vm.actions]
     if silent:
         actions.append(BringBack(members=silent))
     if unconfigured := set(reinstalled).intersection(desired.unconfigured):
@@ -60,6 +72,9 @@ def bring_back_way(
         # Commands use the recorded keys, so a new key needs `pulumi up`.
         actions += [WriteHostKey(member=name) for name in reinstalled]
         return way(*actions, UP, when=f"you have reinstalled {', '.join(reinstalled)}")
+    if any(vm.is_undefined for vm in vms.values()):
+        note = "The refresh shows Pulumi that the domain is gone, so that it creates a new one."
+        return way(*actions, REFRESH, UP, note=note)
     if again:
         actions.append(AGAIN)
     return way(*actions)
@@ -72,7 +87,7 @@ def replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
     if existing:
         actions.append(ReplaceHosts(members=existing))
     if len(existing) < len(away):
-        actions.append(Pulumi(arguments=("refresh",)))  # only this shows Pulumi that a VM is gone
+        actions.append(REFRESH)  # only this shows Pulumi that a VM is gone
     hosts_are = "the host is" if len(away) == 1 else "the hosts are"
     return (way(*actions, UP, when=f"{hosts_are} lost for good"),)
 

@@ -15,6 +15,28 @@ def cluster(cluster: Stack, machines: Machines) -> Breakable:
     return Breakable(cluster, machines)
 
 
+def served_serials(cluster: Breakable) -> set[str]:
+    """The serial numbers of the certificates on all client and peer ports, read from another member."""
+    serials: set[str] = set()
+    for machine in cluster.machines.machines:
+        neighbour = next(name for name in cluster.names if name != machine["name"])
+        for port in (2379, 2380):
+            seen = f"timeout 20 openssl s_client -connect {machine['address']}:{port} </dev/null 2>/dev/null"
+            serials.add(cluster.machines.run(neighbour, f"{seen} | openssl x509 -noout -serial").strip())
+    return serials
+
+
+def test_all_members_serve_renewed_certificates_without_a_restart(cluster: Breakable) -> None:
+    previous, before = served_serials(cluster), cluster.starts()
+    cluster.stack.set_key("certificates.leaf.validity", "300d")
+    assert "update m1 without a restart" in cluster.stack.up()
+    renewed = served_serials(cluster)
+    assert len(renewed) == len(previous) == 2 * len(cluster.names)
+    assert not renewed & previous
+    assert cluster.starts() == before
+
+
+# Last, because its restarts leave each member running the current file set, as later files expect.
 def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(cluster: Breakable) -> None:
     before = cluster.starts()
     cluster.stack.set_key("settings.heartbeat_interval", "150ms")
@@ -35,24 +57,3 @@ def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(c
     assert not set(cluster.starts().values()) & set(before.values())
     for name in cluster.names:
         assert '"max-learners":2' in cluster.machines.run(name, LAST_START)
-
-
-def served_serials(cluster: Breakable) -> set[str]:
-    """The serial numbers of the certificates on all client and peer ports, read from another member."""
-    serials: set[str] = set()
-    for machine in cluster.machines.machines:
-        neighbour = next(name for name in cluster.names if name != machine["name"])
-        for port in (2379, 2380):
-            seen = f"timeout 20 openssl s_client -connect {machine['address']}:{port} </dev/null 2>/dev/null"
-            serials.add(cluster.machines.run(neighbour, f"{seen} | openssl x509 -noout -serial").strip())
-    return serials
-
-
-def test_all_members_serve_renewed_certificates_without_a_restart(cluster: Breakable) -> None:
-    previous, before = served_serials(cluster), cluster.starts()
-    cluster.stack.set_key("certificates.leaf.validity", "300d")
-    assert "update m1 without a restart" in cluster.stack.up()
-    renewed = served_serials(cluster)
-    assert len(renewed) == len(previous) == 2 * len(cluster.names)
-    assert not renewed & previous
-    assert cluster.starts() == before

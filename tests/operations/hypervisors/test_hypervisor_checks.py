@@ -52,7 +52,9 @@ FACTS = HypervisorFacts(
 def findings(keys: dict, facts: dict, work: VmWork = NEW, **more) -> str:
     spec = parse(VIRTUAL | {"members": virtual("m1"), "hypervisors": {"hv": HV | keys}} | more)
     readings = {one.uri: replace(FACTS, **facts) for one in spec.hypervisors.values()}
-    report = evaluate_readings(spec, dict.fromkeys(spec.vm_members, work), readings, "c-abcd1234")
+    report = evaluate_readings(
+        spec, dict.fromkeys(spec.vm_members, work), readings, dict.fromkeys(readings, ""), "c-abcd1234"
+    )
     return ", ".join(f"{one.level} {one.check}" for one in report.findings)
 
 
@@ -93,7 +95,7 @@ def test_members_outside_of_a_nat_network_are_named_unless_the_cluster_has_them(
 
 
 def test_an_image_with_nftables_needs_no_name_servers(tmp_path) -> None:
-    (tmp_path / "image").write_bytes(b"\0libnftables.so.1\0")
+    (tmp_path / "image").write_bytes(b"QFI\xfb" + bytes(100) + b"libnftables.so.1\0")
     assert findings({"nameservers": []}, {}, image=VIRTUAL["image"] | {"source": str(tmp_path / "image")}) == ""
 
 
@@ -118,3 +120,31 @@ def test_a_console_is_cut_to_its_end_and_cannot_control_the_terminal() -> None:
     text = console_text("early\n" + "line\r\n\n" * 20 + "[\x1b[0;31mFAILED\x1b[0m] sshd\x07\r\n")
     assert text == "Its console ends with:" + "\n  line" * 14 + "\n  [FAILED] sshd"
     assert "the image does not boot" in console_text("\r\n")
+
+
+def with_xml(parts: str) -> dict:
+    xml = f"<network><name>default</name>{parts}</network>"
+    return {"networks": {"default": parse_network("Active: yes\nPersistent: yes", xml, "")}}
+
+
+@pytest.mark.parametrize(
+    ("parts", "on_the_hypervisor", "from_elsewhere"),
+    [
+        ("<forward mode='route'/><ip address='192.0.2.1'/>", "", ""),
+        ("<forward mode='open'/><ip address='192.0.2.1'/>", "", ""),
+        ("<ip address='192.0.2.1'/>", "", "error nat"),
+        ("", "error network", "error nat"),
+        ("<forward mode='bridge'/><bridge name='br0'/><virtualport type='openvswitch'/>", "", ""),
+        ("<forward mode='bridge'/><bridge name='br0'/><port isolated='yes'/>", "error network", "error network"),
+        ("<forward mode='bridge' dev='eth0'/>", "error network", ""),
+        ("<forward mode='private' dev='eth0'/>", "error network, error network", "error network"),
+        ("<forward mode='vepa' dev='eth0'/>", "error network, warning network", "warning network"),
+        ("<forward mode='passthrough' dev='eth0'/>", "error network, warning network", "warning network"),
+        ("<forward mode='hostdev'><pf dev='eth0'/></forward>", "error network, warning network", "warning network"),
+    ],
+)
+def test_each_kind_of_network_works_or_is_reported(parts, on_the_hypervisor, from_elsewhere) -> None:
+    three = {"members": virtual("m1", "m2", "m3")}
+    assert findings({}, with_xml(parts), **three) == on_the_hypervisor
+    assert findings({"uri": REMOTE}, with_xml(parts), **three) == from_elsewhere
+    assert findings({}, with_xml(parts), REBUILT, **three) == ""

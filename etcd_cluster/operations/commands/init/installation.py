@@ -48,6 +48,6 @@ def has_package(environment: Path) -> bool:
     """Whether the Python of a virtual environment finds this program."""
     argv = [str(environment / "bin/python"), "-I", "-c", "import etcd_cluster.version"]
     try:
-        return subprocess.run(argv, capture_output=True).returncode == 0
+        return subprocess.run(argv, capture_output=True, start_new_session=True).returncode == 0
     except OSError:
         return False

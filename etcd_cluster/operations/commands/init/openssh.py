@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.packages import install_advice
 from etcd_cluster.operations.state.lines import values_by_word
 
 SSH_PORT = 22
@@ -217,9 +218,14 @@ def _local_path(name: str, tokens: Mapping[str, str]) -> Path:
 def _run_openssh(*argv: str) -> subprocess.CompletedProcess[str]:
     try:
         return subprocess.run(
-            argv, capture_output=True, text=True, errors="replace", stdin=subprocess.DEVNULL
+            argv,
+            capture_output=True,
+            text=True,
+            errors="replace",
+            stdin=subprocess.DEVNULL,
+            start_new_session=True,
         )
     except FileNotFoundError:
         raise OperationError(
-            f"the program {argv[0]} is not on PATH. Install the package openssh-client."
+            f"the program {argv[0]} is not on PATH: {install_advice(['ssh'])}."
         ) from None

@@ -310,7 +310,9 @@ def _version_in_archive(file: Path) -> str:
 
 def _printed_version(etcd: Path) -> str:
     with suppress(OSError, subprocess.TimeoutExpired):
-        process = subprocess.run([etcd, "--version"], capture_output=True, text=True, timeout=20)
+        process = subprocess.run(
+            [etcd, "--version"], capture_output=True, text=True, timeout=20, start_new_session=True
+        )
         return _version_in(process.stdout.partition("\n")[0])
     return ""
 

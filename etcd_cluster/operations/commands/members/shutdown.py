@@ -1,5 +1,6 @@
 """`shutdown`: stops a member before its machine is deleted."""
 
+import asyncio
 from itertools import count
 
 from etcd_cluster.etcd.copies import copy_with
@@ -27,6 +28,7 @@ from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
+from etcd_cluster.operations.state.causes import was_removed
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.health import is_down
 from etcd_cluster.operations.state.links import unlinked_members
@@ -74,6 +76,8 @@ async def _try_to_stop(name: str, desired: Desired, hosts: Hosts, notes: MemberN
     seen = await _with_links_of(healthy_urls, seen, desired, hosts)
     if refusal := refuse_stop(name, seen, desired, healthy_urls, notes):
         raise refusal.error()
+    if is_deleted_next and _keeps_data(name, seen, desired):
+        await _refuse_loss_of_writes(name, desired, notes)
     if name in seen.why_unreachable:
         print_progress(f"{not_stopped_text(name, seen)}. The cluster works without {name}")
         return
@@ -82,6 +86,27 @@ async def _try_to_stop(name: str, desired: Desired, hosts: Hosts, notes: MemberN
     await _move_leadership(seen[name], successor_urls, desired, hosts)
     print_progress(f"stop {name}")
     await hosts.run(name, Script("stop"))
+
+
+def _keeps_data(name: str, seen: Observation, desired: Desired) -> bool:
+    """Return whether the member returns on its volumes. Otherwise `leave` has removed it."""
+    if name in desired.unconfigured:
+        return False
+    if host := seen.reached.get(name):
+        return host.data and host.identity is not None and not was_removed(host, seen)
+    return listed_entry(seen, desired, name) is not None
+
+
+async def _refuse_loss_of_writes(name: str, desired: Desired, notes: MemberNotes) -> None:
+    """Guard the replacements that the program cannot foresee, such as `pulumi up --replace`."""
+    from etcd_cluster.operations.hypervisors import drift, live  # noqa: PLC0415  only for VMs
+
+    if drift.CHECK in (*desired.preflight.skip, *notes.skipped_checks):
+        return
+    domains = await asyncio.to_thread(live.read_recorded_domains, desired)
+    for vm in (await live.read_vms([domains[name]] if name in domains else [])).values():
+        if isinstance(vm, live.LiveVm) and (refusal := drift.refuse_loss(vm)):
+            raise refusal
 
 
 async def _with_links_of(

@@ -106,7 +106,11 @@ def _open_zstd(file: IO[bytes]) -> Iterator[IO[bytes]]:
     command = ["zstd", "--decompress", "--stdout", "--quiet", "--long=31"]
     try:
         process = subprocess.Popen(
-            command, stdin=file, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
+            command,
+            stdin=file,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,
         )
     except FileNotFoundError:
         raise UnsupportedPackingError(

@@ -8,6 +8,7 @@ from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.observe.roster import observe_roster
+from etcd_cluster.operations.observe.vms import with_vm_states
 from etcd_cluster.operations.ssh.client_script import client_script
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.client_hosts.hosts import (
@@ -46,7 +47,8 @@ async def observe_with_clients(
         observe_roster(desired, hosts, member_seconds),
         _observe_all(desired, hosts, seconds or desired.limits.observe),
     )
-    return await with_links(copy_with(seen, client_hosts=observed), desired, hosts)
+    seen = await with_vm_states(copy_with(seen, client_hosts=observed), desired)
+    return await with_links(seen, desired, hosts)
 
 
 async def _observe_all(

@@ -2,9 +2,10 @@
 
 import json
 
-from etcd_cluster.components.hosts.libvirt.recorded_vm import DOMAIN, GIB, VOLUME, RecordedVm
+from etcd_cluster.components.hosts.libvirt.recorded_vm import GIB, RecordedVm
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack.recorded import HYPERVISOR, LOCAL_COMMAND
+from etcd_cluster.operations.stack.vms import DOMAIN, VOLUME
 from tests.components.stacks import memory
 
 

@@ -4,8 +4,8 @@ import asyncio
 from pathlib import Path
 
 from etcd_cluster.components.hosts.libvirt import uploads
-from etcd_cluster.components.hosts.libvirt.recorded_vm import VOLUME
 from etcd_cluster.operations.stack.recorded import RecordedResource
+from etcd_cluster.operations.stack.vms import VOLUME
 
 
 def source(*others: RecordedResource, **outputs) -> uploads.VolumeSource:

@@ -18,6 +18,7 @@ from etcd_cluster.operations.commands.init.stack_file import members_text
 from etcd_cluster.operations.commands.init.terminal import tell
 from etcd_cluster.operations.commands.init.vms import addresses, hypervisors
 from etcd_cluster.operations.commands.init.vms.hypervisors import NamedHypervisor
+from etcd_cluster.operations.commands.init.vms.uris import complete_uri
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.invocation import manual_page
@@ -51,7 +52,8 @@ def _read_places(
 ) -> list[NamedHypervisor]:
     known = {spec.uri: name for name, spec in reversed(stack.hypervisors.items())}
     new_names = hypervisors.hypervisor_names(uris, stack.hypervisors)
-    names = {uri: known.get(uri, new_names[uri]) for uri in uris}
+    # `init` may have completed the URI that the user has typed.
+    names = {uri: known.get(uri) or known.get(complete_uri(uri), new_names[uri]) for uri in uris}
     is_alone = len(uris) == 1 and not stack.names
     places = []
     for uri, facts in hypervisors.read_facts(names).items():

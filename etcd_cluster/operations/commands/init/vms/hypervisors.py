@@ -12,6 +12,7 @@ from etcd_cluster.config.types import LABEL, Uri
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.commands.init.request import InitRequest
 from etcd_cluster.operations.commands.init.vms.questions import choose_one
+from etcd_cluster.operations.commands.init.vms.uris import complete_uri
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.hypervisors.facts import ARCHITECTURE, HypervisorFacts, VirtualNetwork
 from etcd_cluster.operations.hypervisors.programs import check_programs
@@ -100,7 +101,7 @@ def describe_hypervisor(
     """The hypervisor with all keys that libvirt has an answer to."""
     pools = [DEFAULT] if DEFAULT in facts.pools or not facts.pools else list(facts.pools)
     keys: Keys = {
-        "uri": uri,
+        "uri": complete_uri(uri),
         "accelerator": "kvm" if "kvm" in facts.accelerators else "qemu",
         "pool": request.pool or choose_one(f"the storage pool on {name}", "--pool", pools, request),
     }
@@ -130,7 +131,12 @@ def _network_keys(chosen: str, facts: HypervisorFacts) -> Keys:
     network = facts.networks.get(chosen) or by_bridge.get(chosen)
     if network is None:
         return {"bridge": chosen}
-    if network.mode == "bridge" and network.bridge:
+    # Such a network is only another name of the bridge, unless it adds a VLAN or the like.
+    if (
+        network.mode == "bridge"
+        and network.bridge
+        and not (network.has_port_settings and chosen == network.name)
+    ):
         return {"bridge": network.bridge}
     keys: Keys = {"network": network.name}
     if network.addresses:

@@ -12,13 +12,13 @@ from etcd_cluster.operations.commands.init import software
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.downloads import DownloadError, continue_download
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.operations.hypervisors.image_checks import HEADER_SIZE, QCOW2, parse_header
 from etcd_cluster.operations.hypervisors.images import DEBIAN, DOWNLOADS, is_url
 from etcd_cluster.operations.progress import print_progress
 
 # Debian removes its dated directories after some time, so a release cannot name one of them.
 DEFAULT_IMAGE = f"{DEBIAN}bookworm/latest/debian-12-genericcloud-amd64.qcow2"
 CHECKSUM_FILES = ("SHA512SUMS", CHECKSUMS)
-QCOW2 = b"QFI\xfb"
 
 
 class PinnedImage(NamedTuple):
@@ -112,8 +112,8 @@ def _download(url: str, name: str, published: str) -> Path:
 
 def _require_qcow2(file: Path, name: str) -> None:
     with file.open("rb") as content:
-        if content.read(len(QCOW2)) != QCOW2:
-            raise RefusalError(
-                f"{name} is no qcow2 image.\n"
-                "Name another one with --image, or convert it with 'qemu-img convert -O qcow2'."
-            )
+        kind = parse_header(content.read(HEADER_SIZE), 0).kind
+    if kind != QCOW2:
+        raise RefusalError(
+            f"{name} is {kind.words}.\nWhat to do: {kind.fix}, and use --image FILE."
+        )

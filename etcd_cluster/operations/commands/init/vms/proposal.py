@@ -22,7 +22,9 @@ from etcd_cluster.operations.commands.init.stack_file import (
 from etcd_cluster.operations.commands.init.vms import addresses, hypervisors, image
 from etcd_cluster.operations.commands.init.vms.hypervisors import NamedHypervisor
 from etcd_cluster.operations.commands.init.vms.routes import find_routes
+from etcd_cluster.operations.commands.init.vms.uris import install_plugin
 from etcd_cluster.operations.errors import InvalidInputError
+from etcd_cluster.operations.hypervisors.images import is_url, read_image
 from etcd_cluster.operations.hypervisors.preflight import check_hypervisors
 from etcd_cluster.operations.hypervisors.work import VmWork
 from etcd_cluster.operations.preflight.finding import Finding
@@ -55,6 +57,8 @@ def requested_hypervisors(request: InitRequest) -> list[str]:
 
 def propose_vm_stack(request: InitRequest, stack: str, uris: Sequence[str]) -> StackProposal:
     """Asks libvirt, and the user where it has no answer."""
+    if is_url(request.image or image.DEFAULT_IMAGE):  # otherwise there may be no internet
+        install_plugin()
     named, members = _place_vms(request, uris)
     store = backup_store(request)
     routes = find_routes(named, sftp_host(store, None), request)
@@ -80,6 +84,9 @@ def propose_vm_stack(request: InitRequest, stack: str, uris: Sequence[str]) -> S
     valid_spec(with_secrets(config, routes.secrets))
     config["image"], image_text = image.pin_image(request.image)
     spec = valid_spec(with_secrets(config, routes.secrets))
+    if (size := read_image(spec.vm_image, searches=False).root_disk) > spec.machine.root_disk:
+        config["machine"] = config.get("machine", {}) | {"root_disk": f"{size}GiB"}
+        spec = valid_spec(with_secrets(config, routes.secrets))
     return StackProposal(
         config=config,
         hosts={},

@@ -7,10 +7,11 @@ from urllib.parse import parse_qs, urlsplit
 from etcd_cluster.operations.commands.init import logins, members
 from etcd_cluster.operations.commands.init.identities import LoginKey, candidate_keys
 from etcd_cluster.operations.commands.init.members import Keys
-from etcd_cluster.operations.commands.init.openssh import Destination, resolve_destination
+from etcd_cluster.operations.commands.init.openssh import Destination
 from etcd_cluster.operations.commands.init.request import InitRequest
 from etcd_cluster.operations.commands.init.survey import Survey
 from etcd_cluster.operations.commands.init.vms.hypervisors import NamedHypervisor
+from etcd_cluster.operations.commands.init.vms.uris import ssh_destination
 from etcd_cluster.operations.virsh import remote_host
 
 
@@ -30,7 +31,7 @@ def find_routes(
 ) -> VmRoutes:
     """Logs in to each hypervisor that has to be a jump host."""
     uris = {one.name: one.keys["uri"] for one in hypervisors if _needs_jump(one)}
-    jumps = {name: _destination(uri) for name, uri in uris.items()}
+    jumps = {name: ssh_destination(uri) for name, uri in uris.items()}
     files = [file for uri in uris.values() for file in _key_files(uri)]
     identity = request.identity or next(iter(files), None)
     store_jumps = [store.jump] if store and store.jump else []
@@ -57,11 +58,6 @@ def find_routes(
 def _needs_jump(hypervisor: NamedHypervisor) -> bool:
     network = hypervisor.network
     return bool(network and network.is_closed and remote_host(hypervisor.keys["uri"]))
-
-
-def _destination(uri: str) -> Destination:
-    user, host = urlsplit(uri).username, remote_host(uri)
-    return resolve_destination(f"{user}@{host}" if user else host)
 
 
 def _key_files(uri: str) -> list[str]:

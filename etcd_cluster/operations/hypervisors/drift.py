@@ -1,0 +1,217 @@
+"""Compares a live domain with the recorded one, before Pulumi replaces or deletes it. Pure.
+
+A new domain gets the recorded volumes. So it loses every write that went to another file, such as
+the overlay of an external snapshot.
+"""
+
+import shlex
+from collections.abc import Iterator
+from xml.etree.ElementTree import Element
+
+from etcd_cluster.operations.errors import RefusalError
+from etcd_cluster.operations.hypervisors.causes import RUNNING, start_actions, vm_state
+from etcd_cluster.operations.hypervisors.live import Disk, LiveVm
+from etcd_cluster.operations.stack.vms import TARGETS, RecordedVolume
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    REFRESH,
+    Action,
+    ByHand,
+    Local,
+    Way,
+    rebuild_action,
+    way,
+)
+from etcd_cluster.operations.state.units import KIB
+from etcd_cluster.operations.virsh import HypervisorError
+
+CHECK = "domain"  # its name in preflight.skip
+SKIP = ByHand(task="skip_check", words=f"add `{CHECK}` to preflight.skip")
+ADDED_PARTS = {
+    "devices/hostdev": "a device of the hypervisor",
+    "devices/filesystem": "a shared file system",
+    "devices/tpm": "a TPM",
+    "devices/vsock": "a vsock",
+    "devices/disk/iotune": "limits for a disk",
+    "devices/interface/bandwidth": "limits for the network",
+    "devices/interface/filterref": "a network filter",
+    "cputune": "CPU tuning",
+    "numatune": "NUMA tuning",
+    "memtune": "memory tuning",
+    "blkiotune": "I/O tuning",
+    "memoryBacking": "a memory backing",
+}
+
+
+def refuse_replacement(member: str, vm: LiveVm | HypervisorError) -> RefusalError | None:
+    """Return the refusal if a new domain for the same volumes may not replace this VM."""
+    if isinstance(vm, HypervisorError):
+        return RefusalError(
+            f"the VM of {member} was not compared with the state, so it is not replaced: {vm}",
+            way(ByHand(task="repair_virsh", words="make virsh work for its hypervisor"), AGAIN),
+            way(SKIP, AGAIN, when="you are sure that the VM has no snapshot and its own disks"),
+        )
+    return refuse_loss(vm) or _refuse_unless_running(vm)
+
+
+def refuse_loss(vm: LiveVm) -> RefusalError | None:
+    """Return the refusal if writes of the member are outside of its recorded volumes."""
+    member = vm.recorded.member
+    if vm.current is None:
+        return _refuse_orphaned_overlays(vm)
+    foreign = {volume: disk for volume in vm.recorded.volumes if (disk := _stand_in(vm, volume))}
+    if not foreign:
+        return None
+    files = " and ".join(disk.chain[0] for disk in foreign.values())
+    is_snapshot = all(vm.paths.get(volume) in disk.chain for volume, disk in foreign.items())
+    cause = "has an external snapshot, and writes" if is_snapshot else "writes"
+    rebuild = way(
+        rebuild_action(member),
+        AGAIN,
+        when="all other members are healthy",
+        note=f"{member} then gets the data from them.",
+    )
+    return RefusalError(
+        f"the VM of {member} {cause} to {files}. A new VM would start from the original volumes, "
+        "and lose these writes.",
+        *_ways_to_merge(vm, foreign),
+        rebuild,
+    )
+
+
+def _stand_in(vm: LiveVm, volume: RecordedVolume) -> Disk | None:
+    """Return the disk that receives the writes for this volume, unless that is the volume."""
+    if not vm.is_pool_active:
+        return None  # no path is known. `_refuse_unless_running` reports the pool
+    path = vm.paths.get(volume)
+    overlays = [disk for disk in vm.disks if path in disk.chain[1:]]
+    in_its_place = [disk for disk in vm.disks if disk.target == TARGETS[volume.kind]]
+    others = [disk for disk in in_its_place if disk.chain[0] not in vm.paths.values()]
+    return next(iter([*overlays, *others]), None)
+
+
+def _ways_to_merge(vm: LiveVm, foreign: dict[RecordedVolume, Disk]) -> Iterator[Way]:
+    if vm.state not in RUNNING:  # only a running VM shows its backing files, and can merge them
+        yield way(*vm_state(vm).shared_actions, *start_actions(vm), AGAIN)
+        return
+    if not all(volume in vm.paths for volume in foreign):
+        return
+    actions: list[Action] = []
+    for volume, disk in foreign.items():
+        path = vm.paths[volume]
+        if path in disk.chain:
+            # CRITICAL: without --base, libvirt merges into the image that all VMs share.
+            options = ["blockcommit", vm.name, disk.target, "--base", path, "--active"]
+        else:
+            options = ["blockcopy", vm.name, disk.target, "--dest", path, "--format", "qcow2"]
+            options += ["--reuse-external", "--transient-job"]
+        actions.append(vm.virsh(*options, "--pivot", "--wait"))
+    actions += [vm.virsh("snapshot-delete", vm.name, one, "--metadata") for one in vm.snapshots]
+    merged = [file for one, disk in foreign.items() for file in _above(disk, vm.paths[one])]
+    actions += [vm.virsh("vol-delete", file) for file in merged if file in vm.pool_volumes]
+    note = "Run each command only if the one before it has succeeded. The VM keeps running."
+    yield way(*actions, AGAIN, note=note)
+
+
+def _above(disk: Disk, path: str) -> tuple[str, ...]:
+    return disk.chain[: disk.chain.index(path)] if path in disk.chain else ()
+
+
+def _refuse_orphaned_overlays(vm: LiveVm) -> RefusalError | None:
+    """Without a domain, only their default names show the overlays of external snapshots."""
+    starts = tuple(f"{path}." for path in vm.paths.values())
+    overlays = [file for file in vm.pool_volumes if file.startswith(starts)]
+    if not overlays:
+        return None
+    words = (
+        "on the hypervisor, merge each overlay with 'qemu-img commit FILE', the newest first, "
+        "unless it was merged before. Then move it out of the pool"
+    )
+    member = vm.recorded.member
+    return RefusalError(
+        f"the domain of {member} is gone, but its newest writes can be in these overlays of "
+        f"snapshots: {', '.join(overlays)}. A new VM would not use them.",
+        way(ByHand(task="merge_overlays", words=words, members=(member,)), AGAIN),
+        way(rebuild_action(member), AGAIN, when="all other members are healthy"),
+    )
+
+
+def _refuse_unless_running(vm: LiveVm) -> RefusalError | None:
+    """A new domain runs, so its creation would start a VM that somebody has stopped."""
+    state, member = vm_state(vm), vm.recorded.member
+    if not vm.recorded.uuid:
+        return None
+    problem = f"the VM of {member} is not replaced, because"
+    if not vm.is_persistent:
+        dump = vm.virsh("dumpxml", "--security-info", vm.name).command
+        define = Local(command=f"{dump} | {vm.virsh('define', '/dev/stdin').command}")
+        return RefusalError(f"{problem} its domain runs, but is not defined.", way(define, AGAIN))
+    if state.alternatives:
+        return None
+    actions = [*state.shared_actions, *state.actions, *([REFRESH] if state.is_undefined else [])]
+    ways = [way(*actions, AGAIN)]
+    if vm.current is not None and vm.state not in RUNNING:
+        ways.append(way(SKIP, AGAIN, when="it cannot run without this change"))
+    return RefusalError(f"{problem} {state.words}.", *ways)
+
+
+def discarded_changes(vm: LiveVm) -> str:
+    """Return a sentence with the manual changes that a new domain will not have, if any."""
+    changes = list(dict.fromkeys(_manual_changes(vm)))
+    if not changes:
+        return ""
+    return f"the new VM of {vm.recorded.member} does not keep these changes: {', '.join(changes)}"
+
+
+def _manual_changes(vm: LiveVm) -> Iterator[str]:
+    if vm.current is None or vm.stored is None:
+        return
+    if vm.name != vm.recorded.name:
+        yield f"the name {vm.name}"
+    yield from (f"the snapshot {name}" for name in vm.snapshots)
+    if vm.has_saved_memory:
+        yield "its saved memory"
+    used = {file for disk in vm.disks for file in disk.chain}
+    own_targets = set(TARGETS.values())
+    for disk in vm.disks:
+        if disk.target not in own_targets and set(vm.paths.values()).isdisjoint(disk.chain):
+            yield f"the disk {disk.target} ({disk.chain[0]})"
+    for volume, path in vm.paths.items():
+        if path not in used and not _stand_in(vm, volume):
+            yield f"the removal of its {volume.kind} disk"
+    for xml in (vm.current, vm.stored):
+        yield from _hardware_changes(vm, xml)
+    yield from (words for path, words in ADDED_PARTS.items() if vm.stored.find(path) is not None)
+
+
+def _hardware_changes(vm: LiveVm, xml: Element) -> Iterator[str]:
+    recorded = vm.recorded
+    if (memory := int(xml.findtext("memory", "0")) // KIB) != recorded.memory:
+        yield f"{memory} MiB of memory"
+    if (vcpus := int(xml.findtext("vcpu", "0"))) != recorded.vcpus:
+        yield f"{vcpus} CPUs"
+    interfaces = {
+        mac.get("address"): source.get("network") or source.get("bridge") or source.get("dev")
+        for one in xml.iterfind("devices/interface")
+        for mac, source in zip(one.iterfind("mac"), one.iterfind("source"), strict=False)
+    }
+    for mac, place in interfaces.items():
+        if (mac, place) != (recorded.mac, recorded.network or recorded.bridge):
+            yield f"the interface {mac} on {place}"
+    if recorded.mac not in interfaces:
+        yield "the removal of its interface"
+
+
+def leftovers(vm: LiveVm) -> str:
+    """Return a sentence with the files that stay when Pulumi deletes this VM, if there are any."""
+    files: list[str] = []
+    for disk in vm.disks:
+        own = [path for path in vm.paths.values() if path in disk.chain]
+        files += _above(disk, own[0]) if own else disk.chain[:1]
+    if not files or not vm.is_pool_active:
+        return ""
+    return (
+        f"these overlays and disks of the VM of {vm.recorded.member} stay on "
+        f"{vm.recorded.hypervisor}, and can contain keys and data of etcd: "
+        f"{shlex.join(dict.fromkeys(files))}"
+    )

@@ -1,0 +1,59 @@
+"""Explains why Pulumi's libvirt plugin cannot connect although virsh can. Pure.
+
+The messages and their causes are in libvirt/uri of terraform-provider-libvirt 0.8.
+"""
+
+from collections.abc import Iterator
+
+from etcd_cluster.operations.hypervisors.work import HypervisorWork
+from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.virsh import is_over_ssh
+
+LOGIN_ERRORS = ("unable to authenticate", "could not configure SSH authentication")
+KNOWN_HOSTS_ERRORS = ("failed to read ssh known hosts", "key is unknown")
+SOCKET = (
+    "the plugin connects only to /var/run/libvirt/libvirt-sock, and the user needs access to it. "
+    "If the hypervisor has modular daemons, as Fedora and Enterprise Linux do, "
+    "run 'sudo systemctl enable --now virtproxyd.socket' there"
+)
+SSH_FIXES = {
+    ("bastion host",): (
+        "the plugin logs in to a jump host as the user of `uri`. Set ProxyJump in ~/.ssh/config to "
+        "a single host name without a user or a port, and allow that login"
+    ),
+    LOGIN_ERRORS: (
+        "write the user into `uri`, because the plugin ignores User in ~/.ssh/config. Then add "
+        "the key to your SSH agent, or append ?sshauth=privkey&keyfile=PATH to `uri` for a key "
+        "without a passphrase"
+    ),
+    KNOWN_HOSTS_ERRORS: (
+        "the plugin reads one known_hosts file, takes UserKnownHostsFile literally, and ignores "
+        "HostKeyAlias. Add the host key to ~/.ssh/known_hosts under the real name of the host, "
+        "and append ?knownhosts=$HOME/.ssh/known_hosts to `uri`"
+    ),
+    ("key mismatch",): (
+        "the plugin asks for the ed25519 host key, or else for the RSA key. "
+        "Add that key to ~/.ssh/known_hosts, also if the file has another key of the host"
+    ),
+    ("no common algorithm",): (
+        "the plugin misreads a HostKeyAlgorithms that starts with +, - or ^. "
+        "In ~/.ssh/config, write the complete list for this host, such as ssh-ed25519,rsa-sha2-512"
+    ),
+    ("libvirt on the remote host",): f"{SOCKET}. Its sshd must allow the forwarding of sockets",
+}
+ROUTE = (
+    "the plugin ignores ProxyCommand, and all of ~/.ssh/config if that has a Match line. "
+    "Write a name or an address into `uri` that this machine reaches directly or with ProxyJump"
+)
+
+
+def check_plugin(work: HypervisorWork, plugin_error: str | None) -> Iterator[Finding]:
+    """Check that the plugin has connected. An error of None means that it is not installed."""
+    if plugin_error is None:
+        found = "the connection of Pulumi's libvirt plugin was not checked: it is not installed"
+        yield warning("plugin", found, "run 'pulumi preview', which installs and checks it")
+    elif plugin_error:
+        fixes = (fix for texts, fix in SSH_FIXES.items() if any(t in plugin_error for t in texts))
+        fix = next(fixes, ROUTE) if is_over_ssh(work.spec.uri) else SOCKET
+        found = f"virsh connects, but Pulumi's libvirt plugin does not ({plugin_error})"
+        yield error("plugin", found, fix)

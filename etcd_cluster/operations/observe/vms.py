@@ -1,0 +1,39 @@
+"""Asks libvirt about the VMs whose hosts are unreachable."""
+
+import asyncio
+
+from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.observed import Observation, Unreachable
+
+
+async def with_vm_states(seen: Observation, desired: Desired) -> Observation:
+    """Return the observation with the state of each such VM. Without one, it runs no virsh."""
+    on_vms = {member.name for member in desired.members if member.data_volume}
+    names = [
+        host.name
+        for host in seen.unreachable
+        if host.name in on_vms and not (host.refused or host.has_run_script or host.vm)
+    ]
+    if not names:
+        return seen
+    # Slow to import, and a healthy cluster needs none of it.
+    from etcd_cluster.operations.hypervisors import causes, live  # noqa: PLC0415
+
+    domains = await asyncio.to_thread(live.read_recorded_domains, desired)
+    # Without a UUID, Pulumi knows that the domain is gone, and its next run creates it.
+    asked = [domains[name] for name in names if name in domains and domains[name].uuid]
+    vms = await live.read_vms(asked)
+
+    def with_state(host: Unreachable) -> Unreachable:
+        vm = vms.get(host.name)
+        if vm is None:
+            return host
+        if not isinstance(vm, live.LiveVm):
+            problem = f"its hypervisor {domains[host.name].hypervisor} cannot be read either"
+            return copy_with(host, reason=f"{host.reason}, and {problem}")
+        state = causes.vm_state(vm)
+        reason = f"{host.reason}, although {state.words}" if state.alternatives else state.words
+        return copy_with(host, reason=reason, vm=state, slow=host.slow and bool(state.alternatives))
+
+    return copy_with(seen, unreachable=tuple(map(with_state, seen.unreachable)))

@@ -1,0 +1,55 @@
+"""Starts programs so that they cannot use the terminal.
+
+Pulumi runs us in a background process group. If a child then reads the terminal or changes its
+settings, as the polkit agent of virsh does, the kernel stops the whole group, and with it our time
+limits. A process in a new session has no controlling terminal.
+"""
+
+import asyncio
+import os
+import signal
+from collections.abc import AsyncIterator, Mapping
+from contextlib import asynccontextmanager, suppress
+from pathlib import Path
+
+
+@asynccontextmanager
+async def detached_process(
+    *argv: str, cwd: Path | None = None, variables: Mapping[str, str] | None = None
+) -> AsyncIterator[asyncio.subprocess.Process]:
+    """Start a program in a new session. If it still runs at the end, kill it and its children."""
+    process = await asyncio.create_subprocess_exec(
+        *argv,
+        stdin=asyncio.subprocess.DEVNULL,
+        stdout=asyncio.subprocess.PIPE,
+        stderr=asyncio.subprocess.PIPE,
+        cwd=cwd,
+        env={**os.environ, **(variables or {})},
+        start_new_session=True,
+    )
+    try:
+        yield process
+    finally:
+        if process.returncode is None:
+            with suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+
+
+async def run_detached(
+    *argv: str,
+    seconds: float | None = None,
+    cwd: Path | None = None,
+    variables: Mapping[str, str] | None = None,
+) -> tuple[int, str, str]:
+    """Return the exit code, standard output and standard error, or raise TimeoutError."""
+    async with detached_process(*argv, cwd=cwd, variables=variables) as process:
+        output, errors = await asyncio.wait_for(process.communicate(), seconds)
+    code = process.returncode or 0
+    return code, output.decode(errors="replace"), errors.decode(errors="replace").strip()
+
+
+def is_in_background() -> bool:
+    """Return whether this process has a terminal that another process group controls."""
+    with suppress(OSError), Path("/dev/tty").open("rb") as terminal:
+        return os.tcgetpgrp(terminal.fileno()) != os.getpgrp()
+    return False

@@ -1,0 +1,15 @@
+"""What libvirt reports about a VM whose host is unreachable. Pure."""
+
+from etcd_cluster.operations.state.desired import Record
+from etcd_cluster.operations.state.fixes import Action, Fix
+
+
+class VmState(Record):
+    """The state of one VM, and the actions that bring it back."""
+
+    words: str  # continues a sentence about the member
+    has_data: bool  # nothing shows that its data volume is gone
+    shared_actions: tuple[Action, ...] = ()  # for its pool and its network, before all others
+    actions: tuple[Action, ...] = ()
+    is_undefined: bool = False  # only Pulumi can create the domain again
+    alternatives: Fix = ()  # if libvirt shows no cause
