@@ -1,4 +1,4 @@
-"""`compare`: how the release, the settings and the VMs of two stacks differ."""
+"""`compare`: shows how the release, the settings and the VMs of two stacks differ."""
 
 import json
 from argparse import ArgumentParser
@@ -34,7 +34,7 @@ from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.current_config import read_without_secrets
 from etcd_cluster.operations.stack.default_profile import default_profile
 
-DIFFERENT = 4  # the exit code
+DIFFERENT = 4  # the exit code if the stacks differ
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -45,14 +45,14 @@ class CompareOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares --with."""
+        """Add the --with option."""
         parser.add_argument(
             "--with", dest="other", metavar="STACK", required=True, help=OTHER_STACK_HELP
         )
 
 
 def compare_stacks(options: CompareOptions, _stdin: str) -> Answer:
-    """The differences, as a table or as JSON."""
+    """Return the differences between two stacks, as a table or as JSON."""
     stack, other = in_one_organization(options.stack, options.other)
     if stack == other:
         raise InvalidInputError(f"--stack and --with name the same stack, {options.stack}")
@@ -102,7 +102,7 @@ def _differing_features(clusters: Mapping[str, RecordedCluster]) -> dict[str, tu
 
 
 def _read_values(stack: str, cluster: RecordedCluster) -> Mapping[str, str]:
-    """What the cluster runs. If that was not recorded, its configuration."""
+    """Return the values that the cluster runs, or its configured values if none are recorded."""
     last = cluster.memory
     if last.healthy_since is not None or is_outputs_file(stack) or cluster.is_in_program:
         return running_values(required_history(stack, cluster))

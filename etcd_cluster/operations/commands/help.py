@@ -1,4 +1,4 @@
-"""`help`: prints a page of the manual. It needs no stack, no Pulumi and no internet."""
+"""`help`: prints a page of the manual. It needs no stack, Pulumi or internet access."""
 
 import difflib
 import re
@@ -20,10 +20,10 @@ from etcd_cluster.operations.commands.shared.own_package import PACKAGE_FOLDER
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.invocation import PROGRAM
 
-MANUAL_FOLDERS = (PACKAGE_FOLDER / "docs", PACKAGE_FOLDER.parent / "docs")  # of a wheel, a checkout
+MANUAL_FOLDERS = (PACKAGE_FOLDER / "docs", PACKAGE_FOLDER.parent / "docs")  # in a wheel, a checkout
 PAGE_LINK = re.compile(r"\]\([\w-]+\.md[#)]")
 OPEN_LINKS = f"To open a link to NAME.md, run '{PROGRAM} help NAME'."
-SIMILAR = 0.4  # of 1: a name that is less similar to the typed one is not suggested
+SIMILAR = 0.4  # the minimum similarity (0 to 1) for a topic to be suggested
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -34,13 +34,13 @@ class HelpOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the topic."""
+        """Add the topic argument."""
         topic = "a page of the manual, or a command; if not set, the pages are listed"
         parser.add_argument("words", nargs="*", metavar="TOPIC", help=topic)
 
 
 def show_help(options: HelpOptions, _stdin: str) -> Answer:
-    """The page, the help of a command that has no page, or the list of all pages."""
+    """Return the requested page, the --help of a command without a page, or the list of pages."""
     pages = manual_pages()
     topic = topic_name(" ".join(options.words))
     if not topic:
@@ -53,7 +53,7 @@ def show_help(options: HelpOptions, _stdin: str) -> Answer:
 
 
 def manual_pages() -> dict[str, Path]:
-    """The file of each topic; OperationError if the manual is not installed."""
+    """Return the file of each topic. Raise OperationError if the manual is not installed."""
     for folder in MANUAL_FOLDERS:
         if folder.is_dir():
             pages = {path.stem: path for path in folder.glob("*.md")}
@@ -62,7 +62,7 @@ def manual_pages() -> dict[str, Path]:
 
 
 def topic_name(typed: str) -> str:
-    """The topic in what people type or paste, such as 'docs/Recovery.md#restore'."""
+    """Return the topic name for user input, such as 'recovery' for 'docs/Recovery.md#restore'."""
     path = typed.lower().partition("#")[0].strip()
     name = path.removeprefix("./").removeprefix("docs/").removesuffix(".md")
     return re.sub(r"[\s_]+", "-", name)
@@ -81,7 +81,7 @@ def _page_title(path: Path) -> str:
 
 
 def _page_text(topic: str, path: Path) -> str:
-    """The page, and below it the ways to read on."""
+    """Return the page, followed by hints on how to open its links and the command's --help."""
     page = path.read_text(encoding="utf-8").rstrip()
     hints = []
     if topic in MODULES:
@@ -89,7 +89,7 @@ def _page_text(topic: str, path: Path) -> str:
     if PAGE_LINK.search(page):
         hints.append(OPEN_LINKS)
     text = "\n".join([page, "", *hints]).rstrip()
-    # A terminal that is not set to UTF-8 lacks some characters.
+    # A terminal that does not use UTF-8 cannot display some characters.
     encoding = sys.stdout.encoding or "utf-8"
     return text.encode(encoding, errors="replace").decode(encoding)
 

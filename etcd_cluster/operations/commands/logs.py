@@ -1,4 +1,4 @@
-"""`logs`: the end of the journal of a member."""
+"""`logs`: shows the last lines of a member's journal."""
 
 import json
 from argparse import ArgumentParser
@@ -20,11 +20,11 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import way
 
 DEFAULT_LINES = 100
-DISCARDED = "discarded\n"  # from logs.sh
+DISCARDED = "discarded\n"  # printed by logs.sh
 
 
 def add_lines_option(parser: ArgumentParser) -> None:
-    """Declares --lines."""
+    """Add the --lines option to `parser`."""
     text = f"lines of each journal ({DEFAULT_LINES})"
     parser.add_argument("--lines", type=int, default=DEFAULT_LINES, help=text)
 
@@ -37,13 +37,13 @@ class LogsOptions(MemberOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the member and --lines."""
+        """Add the member argument and the --lines option."""
         super().add_arguments(parser)
         add_lines_option(parser)
 
 
 async def show_logs(options: LogsOptions, _desired: Desired, hosts: Hosts) -> Answer:
-    """The lines as text, or as a list in JSON."""
+    """Return the last lines of the member's journal, as text or as a JSON list."""
     journal = await read_journal(options.member, options.lines, hosts)
     if options.json:
         return Answer(json.dumps(journal.splitlines(), indent=2))

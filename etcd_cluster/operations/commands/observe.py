@@ -1,4 +1,4 @@
-"""`observe`: all that is read from the hosts."""
+"""`observe`: prints everything that is read from the hosts."""
 
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
@@ -13,7 +13,7 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 async def show_observation(_options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """The observation as JSON, also without --json."""
+    """Observe the hosts and return the observation as JSON, even without --json."""
     seen = await observe_with_clients(desired, hosts)
     return Answer(seen.model_dump_json(indent=2))
 

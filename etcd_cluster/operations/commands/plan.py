@@ -1,4 +1,4 @@
-"""`plan`: the steps that `converge` would do."""
+"""`plan`: shows the steps that `converge` would apply."""
 
 import asyncio
 import json
@@ -35,7 +35,7 @@ class PlanOptions(CommandOptions):
 
 
 async def show_plan(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """The steps that make the cluster match the last run, and the edits that wait since then."""
+    """Return the steps to reach the last run's desired state, and any pending edits."""
     seen, edits = await asyncio.gather(
         _observe(desired, hosts), asyncio.to_thread(read_edits, options.stack, desired)
     )
@@ -53,7 +53,7 @@ async def show_plan(options: CommandOptions, desired: Desired, hosts: Hosts) -> 
 async def show_steps(
     planner: Planner, options: CommandOptions, desired: Desired, hosts: Hosts
 ) -> Answer:
-    """The state of the cluster, and the steps or the refusal of this planner."""
+    """Return a summary of the cluster, followed by the planner's steps or its refusal."""
     seen = await _observe(desired, hosts)
     return _answer(planner(seen, desired), options, describe_cluster(seen, desired))
 

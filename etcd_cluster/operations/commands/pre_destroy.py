@@ -1,8 +1,7 @@
 """`pre-destroy`: the first step of `pulumi destroy` that deletes something.
 
-Pulumi deletes the authorities long before it uninstalls etcd. If this machine cannot run the
-commands for that, or cannot reach a hypervisor, this one fails while the stack is still
-complete.
+Pulumi deletes the CAs long before it uninstalls etcd. If this machine cannot run the uninstall
+commands or reach a hypervisor, this command fails while the stack is still complete.
 """
 
 import asyncio
@@ -39,7 +38,7 @@ from etcd_cluster.operations.stack.recorded import HYPERVISOR, of_type, rollout_
 from etcd_cluster.operations.stack.vms import recorded_domains
 from etcd_cluster.operations.virsh import connection_errors, connection_problem
 
-# `vacate` imports them only when it needs them.
+# Modules that `vacate` imports lazily.
 LATE_IMPORTS = ("ssh.library", "stack.current_config")
 AGAIN = "then run 'pulumi destroy' again"
 ALL_HYPERVISORS = "the cluster has a hypervisor that does not answer"
@@ -54,7 +53,7 @@ class PreDestroyOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the stack and the version. Every later version must keep them."""
+        """Add the stack and version arguments. Every later release must still accept them."""
         parser.add_argument("name", metavar="STACK", help="the name of the stack, for messages")
         parser.add_argument(
             "recorded_by", metavar="VERSION", help="the version that has changed the stack last"
@@ -62,7 +61,7 @@ class PreDestroyOptions(CommandOptions):
 
 
 def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
-    """Checks this installation, then removes the keys of the cluster from this machine."""
+    """Check that this machine can destroy the cluster, then delete the local client credentials."""
     if refusal := version.version_refusal(options.name, options.recorded_by):
         raise refusal
     _import_later_commands()
@@ -86,9 +85,9 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
 
 
 def _read_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
-    """The cluster that is destroyed; None, with a warning, if its recorded stack does not show it.
+    """Return the cluster being destroyed, or warn and return None if its stack does not show it.
 
-    That is no refusal: after `pulumi stack rename`, the recorded name is wrong.
+    This is not a refusal, because the recorded stack name is wrong after `pulumi stack rename`.
     """
     try:
         clusters = recorded_clusters(export.read_resources(stack))
@@ -113,7 +112,7 @@ def _warn_not_checked(question: str, reason: str) -> None:
 
 
 async def _require_hypervisors(cluster: RecordedCluster) -> None:
-    """Refuses if a hypervisor with volumes is down. After `pulumi refresh`, a lost one has none."""
+    """Refuse if a hypervisor with volumes is down. After `pulumi refresh`, a lost one has none."""
     with_volumes = {one.parent for one in cluster.resources if one.type.startswith("libvirt:")}
     hypervisors = [one for one in of_type(cluster.resources, HYPERVISOR) if one.urn in with_volumes]
     uris = {one.name: str(one.outputs["uri"]) for one in hypervisors if "uri" in one.outputs}
@@ -131,7 +130,7 @@ async def _require_hypervisors(cluster: RecordedCluster) -> None:
 
 
 async def _warn_of_leftovers(cluster: RecordedCluster) -> None:
-    """List the overlays and disks of VMs that Pulumi does not know, and so does not delete."""
+    """Warn about VM overlays and disks that Pulumi does not manage, and so will not delete."""
     domains = recorded_domains(cluster.resources, cluster.name)
     for vm in (await read_vms(domains.values())).values():
         if isinstance(vm, LiveVm) and (warning := leftovers(vm)):

@@ -1,4 +1,4 @@
-"""`preview`: the changes and the plan of `pulumi preview`, for a pull request or a program."""
+"""`preview`: prints the changes and plan of `pulumi preview`, for a pull request or a script."""
 
 import json
 import tempfile
@@ -34,28 +34,28 @@ class PreviewOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares --markdown."""
+        """Add the --markdown option."""
         parser.add_argument("--markdown", action="store_true", help="print Markdown")
 
     @property
     def conflict(self) -> str:
-        """There is one form of output."""
+        """The error message if both --json and --markdown are given, otherwise empty."""
         return "write either --json or --markdown" if self.json and self.markdown else ""
 
 
 @dataclass(frozen=True, kw_only=True)
 class StackReview:
-    """The reviews of the clusters of a stack, and what else Pulumi reports."""
+    """The reviews of a stack's clusters, with Pulumi's warnings, errors and resource counts."""
 
     stack: str
     reviews: Sequence[Review]
     warnings: Sequence[str]
     errors: Sequence[str]
-    resources: Mapping[str, int]  # their number for each operation
+    resources: Mapping[str, int]  # the number of resources per operation
 
     @property
     def text(self) -> str:
-        """For a terminal."""
+        """The review as plain text for a terminal."""
         parts = [f"warning: {warning}" for warning in self.warnings]
         parts += [review.text for review in self.reviews]
         parts += [review.caution_text for review in self.reviews if review.cautions]
@@ -64,7 +64,7 @@ class StackReview:
 
     @property
     def as_json(self) -> str:
-        """For a program."""
+        """The review as JSON."""
         values = {
             "stack": self.stack,
             "clusters": [review.as_json for review in self.reviews],
@@ -76,7 +76,7 @@ class StackReview:
 
     @property
     def markdown(self) -> str:
-        """For a pull request."""
+        """The review as Markdown for a pull request."""
         parts = [f"### Stack {markdown_text(self.stack)}"]
         if self.warnings:
             parts += ["**Warnings**", *map(markdown_block, self.warnings)]
@@ -89,7 +89,7 @@ class StackReview:
 
 
 def preview_stack(options: PreviewOptions, _stdin: str) -> Answer:
-    """Runs `pulumi preview`, and prints its result in the form of the options."""
+    """Run `pulumi preview`, and return its result as text, Markdown or JSON."""
     print_progress(f"running 'pulumi preview' for {options.stack}")
     with tempfile.TemporaryDirectory() as folder:
         variables = {FOLDER_VARIABLE: folder, "PULUMI_ENABLE_STREAMING_JSON_PREVIEW": "false"}

@@ -58,14 +58,14 @@ ENCRYPTED = re.compile(r"\b((?:secure|encryptedkey|encryptionsalt): +)[^\s,}]+")
 
 @dataclass(frozen=True, kw_only=True)
 class PromoteOptions(CommandOptions):
-    """The options of `promote`. `stack` is that of --to."""
+    """The options of `promote`. `stack` is the target, given with --to."""
 
     source: str
     image: bool
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares --from and --image."""
+        """Add the --from and --image options."""
         parser.add_argument(
             "--from", dest="source", metavar="STACK", required=True, help=OTHER_STACK_HELP
         )
@@ -73,7 +73,7 @@ class PromoteOptions(CommandOptions):
 
 
 def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
-    """Changes the file, and returns its difference."""
+    """Write the source stack's values into the target's configuration file, and return the diff."""
     stack, source = in_one_organization(options.stack, options.source)
     if stack == source:
         raise InvalidInputError(f"--from and --to name the same stack, {stack}")
@@ -131,7 +131,7 @@ def _warn_of_lower_quota(
     configuration: Mapping[str, object], changes: config_changes.ConfigChanges
 ) -> None:
     settings = parse_draft(configuration, files=LocalFiles(), secrets=frozenset()).settings
-    before = getattr(settings, "quota", 0)  # a draft lacks a value that is not valid
+    before = getattr(settings, "quota", 0)  # a draft omits invalid values
     written = changes.get("settings.quota")
     after = parse_size(written) if written else Settings().quota
     if "settings.quota" in changes and after < before:
@@ -148,7 +148,7 @@ def _read_own_cluster(stack: str, typed: str) -> RecordedCluster:
     except (InvalidInputError, RefusalError):
         raise
     except OperationError:
-        _existing_file(stack)  # this has the better error for a wrong name
+        _existing_file(stack)  # raises a clearer error for a wrong stack name
         raise
 
 
@@ -164,7 +164,7 @@ def _existing_file(stack: str) -> Path:
 def _advise_on_arguments(
     options: PromoteOptions, stack: str, own: RecordedCluster, source_history: History
 ) -> Answer:
-    """RefusalError with the arguments to change, unless the cluster runs these values already."""
+    """Raise RefusalError listing the program arguments to change, unless there are none."""
     runs = running_values(required_history(stack, own))
     actions = argument_changes(runs, running_values(source_history), image=options.image)
     if not actions:
@@ -194,13 +194,13 @@ def _parse_promotion(stack: str, configuration: Mapping[str, object]) -> Promoti
 
 
 def _next_profile(own: RecordedCluster, configuration: Mapping[str, object]) -> str | None:
-    """The profile that the next run of the stack has."""
+    """Return the profile that the stack's next run will use."""
     written = configuration.get(PROFILE)
     return str(written) if written else default_profile(own.memory)
 
 
 def _encrypted_places(written: Mapping[str, object], *, image: bool) -> dict[str, str]:
-    """The keys to promote that have an encrypted value, each with the place of this value."""
+    """Return the path of the first encrypted value under each configuration key to be promoted."""
     keys = (*PROMOTED, "image") if image else PROMOTED
     places = {key: next(_secure_places(key, written.get(f"{NAMESPACE}:{key}")), "") for key in keys}
     return {key: place for key, place in places.items() if place}
@@ -224,7 +224,7 @@ def _find_changes(
     *,
     image: bool,
 ) -> config_changes.ConfigChanges:
-    """What must change in the configuration of the stack, so that it runs what the source runs."""
+    """Return the configuration changes that make the stack run the same values as the source."""
     needs_profile = {PROFILE, *PROFILE_KEYS} & running.keys()
     profile = _next_profile(own, configuration) if needs_profile else None
     files = LocalFiles()
@@ -270,7 +270,7 @@ def _difference(name: str, text: str, new_text: str) -> str:
 def _reasons_to_wait(
     stack: str, own: RecordedCluster, promotion: Promotion, source_history: History
 ) -> list[str]:
-    """The changes that `pulumi preview` will refuse, and until when."""
+    """Return messages about the changes that `pulumi preview` will refuse, and until when."""
     history = whole_history(stack, own.name, own.memory.healthy_since or {})
     if not history:
         return []

@@ -1,4 +1,4 @@
-"""`run-etcdctl`: the output `etcdctl` of a stack starts it, if the release is an archive."""
+"""`run-etcdctl`: runs etcdctl for a stack's `etcdctl` output, if the release is an archive."""
 
 import hashlib
 import json
@@ -32,7 +32,7 @@ from etcd_cluster.operations.stack.current_config import read_without_secrets
 
 ETCDCTL = "etcdctl"
 UNPACKED = Path(".cache/etcdctl")
-UPLOADS = Path(".cache/uploads")  # `pulumi up` keeps a release here that it has downloaded
+UPLOADS = Path(".cache/uploads")  # where `pulumi up` caches downloaded releases
 PROXIES = ("https_proxy", "HTTPS_PROXY")  # the download needs them, but etcdctl must not use them
 INSTALL = (
     "Install etcdctl on this machine, in a directory on PATH. It is in every release at "
@@ -48,13 +48,13 @@ class EtcdctlOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the stack, and passes on all that follows."""
+        """Add the stack argument, and collect all remaining arguments for etcdctl."""
         parser.add_argument("stack", help="the stack whose release has etcdctl")
         parser.add_argument("arguments", nargs=REMAINDER, help="the arguments of etcdctl")
 
 
 def run_etcdctl(options: EtcdctlOptions, _stdin: str) -> Answer:
-    """Replaces this process by etcdctl; OperationError with what to install if there is none."""
+    """Replace this process with etcdctl, or raise OperationError with how to install it."""
     try:
         program = shutil.which(ETCDCTL) or str(unpacked_etcdctl(_read_release(options.stack)))
     except OperationError as error:
@@ -73,7 +73,7 @@ def _read_release(stack: str) -> ReleaseSpec:
 
 
 def unpacked_etcdctl(release: ReleaseSpec) -> Path:
-    """The etcdctl of the release, which is unpacked once; OperationError if that fails."""
+    """Return the path of the release's etcdctl, unpacked on first use, or raise OperationError."""
     target = UNPACKED / release.store
     if target.exists():
         return target

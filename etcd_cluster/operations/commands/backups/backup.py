@@ -1,4 +1,4 @@
-"""`backup`: makes a backup now, as the timers of the hosts do."""
+"""`backup`: makes a backup immediately, with the same script as the timers on the hosts."""
 
 from argparse import ArgumentParser
 from collections.abc import Sequence
@@ -40,7 +40,7 @@ class BackupOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the member."""
+        """Add the optional member argument."""
         parser.add_argument(
             "member",
             nargs="?",
@@ -49,12 +49,12 @@ class BackupOptions(CommandOptions):
         )
 
     def with_member_names(self, spelling: Spelling, /) -> Self:
-        """The same options, with the configured name of the member."""
+        """Return a copy with the member name spelled as in the configuration."""
         return self if self.member is None else replace(self, member=spelling(self.member))
 
 
 async def make_backup(options: BackupOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """The new backup, as a table or as JSON."""
+    """Make a backup on one member, and return its details as a table or as JSON."""
     seen, names = await observe_with_backups(desired, hosts)
     if is_store_read_only(seen):
         words = "set a backup.store that no other cluster uses, and remove backup.read_only"
@@ -76,7 +76,7 @@ async def make_backup(options: BackupOptions, desired: Desired, hosts: Hosts) ->
 def _choose_member(
     typed: str | None, names: Sequence[str], seen: Observation, desired: Desired
 ) -> str:
-    """The member that makes the backup; RefusalError if there is none."""
+    """Return the member that makes the backup, or raise an error if it cannot make one."""
     if typed is None:
         if is_healthy_voter(seen[names[0]]):
             return names[0]

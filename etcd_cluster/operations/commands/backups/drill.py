@@ -1,4 +1,4 @@
-"""`drill`: tests a backup now, as the timers of the hosts do."""
+"""`drill`: test-restores a backup immediately, with the same script as the timers on the hosts."""
 
 from argparse import ArgumentParser
 from dataclasses import dataclass
@@ -29,13 +29,13 @@ class DrillOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the ID of the backup."""
+        """Add the optional backup ID argument."""
         text = "the ID that `backups` prints; if not set, the newest backup"
         parser.add_argument("backup", nargs="?", default="", metavar="ID", help=text)
 
 
 async def run_drill(options: DrillOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """The result of the drill, with the exit code of the program on the host."""
+    """Test-restore a backup on one host, and return the result with the script's exit code."""
     _, names = await observe_with_backups(desired, hosts)
     name = names[0]
     print_progress(f"{name} restores a backup in a sandbox")

@@ -1,7 +1,7 @@
-"""`last-backup`: saves the data of the cluster before `pulumi destroy` deletes anything.
+"""`last-backup`: saves the cluster's data before `pulumi destroy` deletes anything.
 
-Pulumi also runs it after `backup` was removed from the configuration. Then no host makes backups
-any more.
+Pulumi also runs it when `backup` is removed from the configuration. In that case no host makes
+backups any more, and the command does nothing.
 """
 
 import os
@@ -55,20 +55,20 @@ class LastBackupOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares --required."""
+        """Add the --required option."""
         parser.add_argument("--required", action="store_true", help="fail if no member answers")
 
 
 async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """Puts a snapshot into `.recovery`, and a backup into the store.
+    """Save a snapshot in `.recovery` and a backup in the backup store.
 
-    RefusalError if data would be lost without need. It never restarts a member: without quorum, a
-    member that was restarted cannot save a snapshot.
+    Raise RefusalError if data would be lost unnecessarily. Never restart a member: without quorum,
+    a restarted member cannot save a snapshot.
     """
     seen = await observe(desired, hosts)
     names = snapshot_members(seen, desired)
-    # An unreachable host may make backups, unless a member answers whose host makes none: then the
-    # key was removed.
+    # An unreachable host may be making backups. But if a member responds and its host makes none,
+    # `backup` was removed from the configuration.
     if not members_with_backups(seen) and (names or not seen.unreachable):
         return NO_RESULT
     folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
@@ -91,7 +91,7 @@ async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: 
 
 
 def snapshot_members(seen: Observation, desired: Desired) -> list[str]:
-    """The members of this stack that can save a snapshot: newest data first, damaged data last."""
+    """Return the stack's members that can save a snapshot: newest data first, corrupt data last."""
     foreign = seen.foreign_hosts(desired.token_prefix, desired.known_cluster)
     statuses = seen.statuses
     names = statuses.keys() - set(foreign)
@@ -101,7 +101,7 @@ def snapshot_members(seen: Observation, desired: Desired) -> list[str]:
 async def _save_copies(
     path: Path, names: list[str], desired: Desired, seen: Observation, hosts: Hosts
 ) -> tuple[list[str], list[str]]:
-    """Tries both copies. Returns a line for each one that was saved, and for each problem."""
+    """Try the local snapshot and the backup. Return the success and the error messages."""
     if not names:
         return [], [f"no member answers. {seen.unreachable_text}".rstrip(". ")]
     saved = []
@@ -120,7 +120,7 @@ async def _save_copies(
 async def _save_here(
     path: Path, names: list[str], desired: Desired, seen: Observation, hosts: Hosts
 ) -> str:
-    """Saves a snapshot on this machine."""
+    """Save a snapshot on this machine from the first member that can, and return a message."""
     problems = []
     for name in names:
         print_progress(f"{name} saves the last snapshot of {desired.cluster}")
@@ -134,7 +134,7 @@ async def _save_here(
 
 
 async def _save_in_store(names: list[str], seen: Observation, hosts: Hosts) -> str:
-    """Makes a backup in the store."""
+    """Make a backup in the backup store, and return a message with its ID."""
     problem = "the backup store has no last backup"
     able = [name for name in members_with_backups(seen) if name in names and seen[name].has_quorum]
     if not able:
@@ -152,7 +152,7 @@ async def _save_in_store(names: list[str], seen: Observation, hosts: Hosts) -> s
 
 
 def _save_page(path: Path, desired: Desired) -> str:
-    """Keeps the recovery page: the stack has the password of the backups, and is deleted next."""
+    """Save the recovery page, because the backup password is about to be deleted with the stack."""
     text = desired.recovery_page.get_secret_value()
     recovery_files.save_page(path, text)
     # After `pulumi stack rename` without `pulumi up`, the page is still under the previous name.
@@ -189,7 +189,7 @@ COMMAND = Subcommand(
         save_last_backup,
         waits_for_boot=True,
         runs_on_delete=True,
-        # An interrupted run may have recorded more members, which never ran.
+        # An interrupted run may have recorded additional members that never started.
         refresh=lambda _, desired: with_only(read_roster(desired), desired.names),
     ),
 )

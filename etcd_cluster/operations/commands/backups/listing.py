@@ -1,4 +1,4 @@
-"""`backups`: lists the backups in the store."""
+"""`backups`: lists the backups in the backup store."""
 
 import json
 from collections.abc import Iterable, Sequence
@@ -33,7 +33,7 @@ DELETE_OTHERS = (
 
 
 async def list_backups(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """All backups, as a table or as JSON."""
+    """Return all backups in the backup store, as tables or as JSON."""
     seen, names = await observe_with_backups(desired, hosts)
     backups = await stored_backups(names, hosts)
     histories = split_backups(backups, seen, desired)
@@ -61,7 +61,7 @@ async def list_backups(options: CommandOptions, desired: Desired, hosts: Hosts) 
 def backup_table(
     title: str, backups: Sequence[Backup], seen: Observation, notes: Iterable[str] = ()
 ) -> str:
-    """A table with a row for each backup."""
+    """Return a table with one row per backup."""
     return draw_table(title, COLUMNS, [_backup_row(backup, seen) for backup in backups], notes)
 
 
@@ -87,7 +87,7 @@ def _backup_row(backup: Backup, seen: Observation) -> tuple[str, ...]:
 
 
 def _last_drill(backup: Backup, seen: Observation) -> Drill | None:
-    """The last drill of this backup on any host. A host reports only its last drill."""
+    """Return the latest drill of this backup on any host. Each host reports only its last drill."""
     drills = []
     for host in seen.hosts:
         drill = host.backups.drill if host.backups else None

@@ -1,4 +1,4 @@
-"""Runs a program for backups on a host. It can take hours, and ends with this command."""
+"""Runs a backup script on a host. The script can take hours, and stops when this command exits."""
 
 from dataclasses import dataclass
 
@@ -11,29 +11,29 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.backups.store_causes import cause_named_in, split_advice
 from etcd_cluster.operations.state.units import duration_text
 
-PAUSE = 1.0  # seconds between two questions for progress, at most
-FIRST = 0.1  # seconds until the second question
-QUIET = 60.0  # seconds without progress after which a line shows that the program still runs
-PROGRESS = "> "  # before each line of progress
+PAUSE = 1.0  # maximum seconds between two polls for progress
+FIRST = 0.1  # seconds until the second poll
+QUIET = 60.0  # seconds without progress before reporting that the script is still running
+PROGRESS = "> "  # the prefix of a progress line
 
 
 @dataclass(frozen=True)
 class ProgramResult:
-    """The end of the program."""
+    """The exit code and output of a finished backup script."""
 
     code: int
     output: str
-    cause: str  # the last line of its progress: the cause, if the program failed
+    cause: str  # the last progress line, which is the cause if the script failed
 
 
 async def run_program(
     name: str, program: str, hosts: Hosts, *arguments: str, login: str = ""
 ) -> ProgramResult:
-    """Runs it on the host of this member, and prints its progress.
+    """Run a backup script on the host of member `name`, print its progress, and return its result.
 
-    Raises UnreachableError or ScriptError. If this command is interrupted or the connection is
-    lost, the host interrupts the program. With `login`, the program reads this text in place of
-    the file `credentials` of the host.
+    Raise UnreachableError or ScriptError if it cannot run. The host interrupts the script if this
+    command is interrupted or the connection is lost. If `login` is set, the script uses these
+    backup store credentials instead of the host's `credentials` file.
     """
     values = {
         "PROGRAM": program,
@@ -50,7 +50,7 @@ async def run_program(
 
 
 async def _follow_program(session: Session, name: str, program: str, hosts: Hosts) -> ProgramResult:
-    """Prints the progress of the program until it ends."""
+    """Print the script's progress until it exits, and return its result."""
     started_at = reported_at = hosts.clock()
     pause = FIRST
     last_line = ""
@@ -62,7 +62,7 @@ async def _follow_program(session: Session, name: str, program: str, hosts: Host
         if progress:
             last_line = progress[-1]
             unprinted += progress
-        # The error has the last line. A program can print its cause some time before it ends.
+        # Hold back the last line for the error. A script can print it some time before exiting.
         may_have_failed = code != "0" and (code or cause_named_in(last_line))
         lines_to_keep = 1 if may_have_failed else 0
         while len(unprinted) > lines_to_keep:
@@ -91,6 +91,6 @@ async def _read_new_lines(session: Session, name: str, program: str) -> list[str
 
 
 def program_error(heading: str, result: ProgramResult) -> OperationError:
-    """The error for a program that has failed, with its advice as the fix."""
+    """Return the error for a failed backup script, with the script's advice as the fix."""
     problem, fix = split_advice(result.cause)
     return OperationError(f"{heading}: {problem}", *fix)

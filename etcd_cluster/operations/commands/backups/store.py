@@ -1,4 +1,4 @@
-"""The backup store: which members reach it, and which backups it has."""
+"""Finds the members that can access the backup store, and lists the backups in it."""
 
 from collections.abc import Mapping, Sequence
 
@@ -23,7 +23,7 @@ from etcd_cluster.operations.state.unreachable import bring_back_way
 
 
 def members_with_backups(seen: Observation) -> list[str]:
-    """The reachable members whose hosts make backups: healthy followers, the leader, the others."""
+    """Return the reachable members that make backups: healthy followers, the leader, the rest."""
 
     def rank(host: ObservedHost) -> tuple[bool, bool, bool, str]:
         return not is_healthy_voter(host), is_corrupt(host), host.is_leader, host.name
@@ -32,7 +32,7 @@ def members_with_backups(seen: Observation) -> list[str]:
 
 
 async def observe_with_backups(desired: Desired, hosts: Hosts) -> tuple[Observation, list[str]]:
-    """An observation, and its members with backups; OperationError if it has none."""
+    """Return an observation and the members that make backups. Raise OperationError if none do."""
     seen = await observe(desired, hosts)
     names = members_with_backups(seen)
     if not names:
@@ -41,12 +41,12 @@ async def observe_with_backups(desired: Desired, hosts: Hosts) -> tuple[Observat
 
 
 def is_store_read_only(seen: Observation) -> bool:
-    """Whether a host has `backup.read_only`."""
+    """Return whether `backup.read_only` is set on any host."""
     return any(host.backups and host.backups.read_only for host in seen.hosts)
 
 
 def is_corrupt(host: ObservedHost) -> bool:
-    """Whether etcd reports the alarm CORRUPT for this member. The alarm has the ID in decimal."""
+    """Return whether etcd reports a CORRUPT alarm for this member. Alarms use the decimal ID."""
     if host.status is None:
         return False
     alarm = [f"memberID:{int(host.status.member_id, 16)}", "alarm:CORRUPT"]
@@ -54,7 +54,7 @@ def is_corrupt(host: ObservedHost) -> bool:
 
 
 def is_healthy_voter(host: ObservedHost) -> bool:
-    """Whether the member has the newest writes."""
+    """Return whether the member is a voter with quorum, and therefore has the latest writes."""
     return host.status is not None and host.has_quorum and not host.status.learner
 
 
@@ -76,7 +76,7 @@ def _no_backups_error(desired: Desired, seen: Observation) -> OperationError:
 
 
 async def stored_backups(names: Sequence[str], hosts: Hosts, login: str = "") -> list[Backup]:
-    """All backups in the store, the one made last first, from the first host that can read it."""
+    """Return all backups, most recent first, from the first host that can read the backup store."""
     problems: dict[str, str] = {}
     for name in names:
         try:
@@ -105,7 +105,7 @@ def _unreadable_store_error(problems: Mapping[str, str]) -> OperationError:
 
 
 def _last_made_first(backups: list[Backup]) -> list[Backup]:
-    """Hosts with the scripts of version 0.2.0 print no order, and list the backups by revision."""
+    """Sort backups most recent first. The scripts of 0.2.0 omit `order` and sort by revision."""
     if all(backup.order for backup in backups):
         return backups
     return sorted(backups, key=lambda backup: backup.rank, reverse=True)

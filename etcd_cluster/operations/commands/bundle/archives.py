@@ -1,4 +1,4 @@
-"""The archives of a bundle: where each one is, and how it gets into the folder."""
+"""Locates the archives of a bundle, and downloads or copies them into its folder."""
 
 import gzip
 import re
@@ -29,16 +29,16 @@ PULUMI_OPTION = "--pulumi"
 
 @dataclass(frozen=True, kw_only=True)
 class BundleArchive:
-    """One file."""
+    """An archive that belongs in the bundle, with its source and checksum."""
 
     name: str  # its path in the bundle
-    source: str  # a URL, or a path of this machine
-    option: str  # which names another source
-    sha256: str = ""  # as it is published. Pulumi checks none for its plugins
+    source: str  # a URL or a local path
+    option: str  # the command-line option that selects another source
+    sha256: str = ""  # the published checksum. Pulumi does not verify one for its plugins
 
 
 def pulumi_archive(mirror: str | None, platform: str) -> BundleArchive:
-    """Pulumi has the version of its Python package."""
+    """Return the archive of the Pulumi CLI that matches the installed SDK."""
     version = metadata.version("pulumi")
     place = mirror or GITHUB.format(project="pulumi", version=version)
     name = f"pulumi-v{version}-{platform.replace('amd64', 'x64')}.tar.gz"
@@ -52,7 +52,7 @@ def pulumi_archive(mirror: str | None, platform: str) -> BundleArchive:
 
 
 def plugin_archive(mirror: str | None, platform: str, plugin: str, version: str) -> BundleArchive:
-    """A mirror has the plugins beside Pulumi."""
+    """Return the archive of a Pulumi plugin. A mirror keeps plugins next to the Pulumi CLI."""
     place = mirror or GITHUB.format(project=f"pulumi-{plugin}", version=version)
     name = f"pulumi-resource-{plugin}-v{version}-{platform}.tar.gz"
     return BundleArchive(name=f"pulumi/{name}", source=_below(place, name), option=PULUMI_OPTION)
@@ -61,7 +61,10 @@ def plugin_archive(mirror: str | None, platform: str, plugin: str, version: str)
 def release_archive(
     publisher: software.Publisher, typed: str | None, architecture: str
 ) -> BundleArchive:
-    """It must have the name of its publisher, by which `init` finds it."""
+    """Return the archive of an etcd or restic release.
+
+    The file must keep its published name, because `init` finds it by that name.
+    """
     software.require_source(publisher, typed)
     keys: Keys = software.find_file(publisher, typed, architecture)
     name = Path(keys.get("archive") or urlsplit(keys["url"]).path).name
@@ -106,7 +109,7 @@ def _source_error(error: DownloadError | FileNotFoundError, option: str) -> Oper
 
 
 def fetch_archive(archive: BundleArchive, folder: Path) -> None:
-    """Only a file that is whole gets its name."""
+    """Download or copy the archive to a temporary file, verify it, then rename it."""
     file = folder / archive.name
     if file.exists() and _is_whole(file, archive.sha256):
         print_progress(f"{file.name} is there already")
@@ -134,7 +137,7 @@ def _is_whole(file: Path, sha256: str) -> bool:
     if sha256:
         return file_checksum(file) == sha256
     try:
-        with gzip.open(file) as content:  # its checksum is at its end
+        with gzip.open(file) as content:  # gzip verifies its checksum at the end of the file
             while content.read(PART):
                 pass
             return content.tell() > 0

@@ -1,4 +1,4 @@
-"""`bundle`: collects all that a site without internet needs in one folder."""
+"""`bundle`: collects everything that a site without internet access needs in one folder."""
 
 import json
 import re
@@ -16,7 +16,7 @@ from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.state.units import size_text
 
 PLATFORMS = ("linux-amd64", "linux-arm64", "darwin-amd64", "darwin-arm64")
-OLDEST_PYTHON = 11  # of Python 3
+OLDEST_PYTHON = 11  # the minor version of Python 3
 RELEASE = "VERSION|FILE|DIRECTORY|URL"
 MIRROR = "DIRECTORY|URL"
 DEFAULT_FOLDER = "etcd-cluster-bundle"
@@ -28,8 +28,8 @@ class BundleOptions(BundleRequest):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the folder, the machines and the sources."""
-        # Not %(default)s: Python 3.11 hides this default while it reads options, such as --help.
+        """Add the folder argument, and the options for target machines and download sources."""
+        # Avoid %(default)s: Python 3.11 hides this default while it parses options such as --help.
         folder = f"a new folder, or that of a run to continue (default: {DEFAULT_FOLDER})"
         parser.add_argument(
             "folder",
@@ -68,7 +68,7 @@ def _architecture(text: str) -> str:
 
 
 def _parse_platform(text: str) -> str:
-    """Also as `uname -sm` and Docker write it."""
+    """Return the platform as in PLATFORMS. Also accept the spellings of `uname -sm` and Docker."""
     system, *rest = re.split(r"[-_/\s]+", text.strip().lower(), maxsplit=1)
     platform = f"{system.replace('macos', 'darwin')}-{_architecture(''.join(rest))}"
     if platform not in PLATFORMS:
@@ -93,7 +93,7 @@ def _parse_mirror(text: str) -> str:
 
 
 def make_bundle(options: BundleOptions, _stdin: str) -> Answer:
-    """What the folder has, and how to install it."""
+    """Write the bundle, and return a summary with the command that installs it."""
     folder = options.folder
     try:
         checksums = write_bundle(options)

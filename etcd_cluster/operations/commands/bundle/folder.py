@@ -1,4 +1,4 @@
-"""Writes the folder of a bundle. SHA256SUMS comes last, so only a whole bundle has it."""
+"""Writes the bundle folder. SHA256SUMS is written last, so it marks a complete bundle."""
 
 import json
 import shutil
@@ -20,12 +20,12 @@ INSTALLER = "install.py"
 
 @dataclass(frozen=True, kw_only=True)
 class BundleRequest(CommandOptions):
-    """For which machines the bundle is, and where its files come from."""
+    """The target machines of a bundle, and the sources of its files."""
 
     folder: Path
     platform: str
     python: str
-    hosts: str  # their architecture
+    hosts: str  # the architecture of the members' hosts
     release: str | None
     restic: str | None
     pulumi: str | None
@@ -33,7 +33,7 @@ class BundleRequest(CommandOptions):
 
 
 def write_bundle(request: BundleRequest) -> dict[str, str]:
-    """The checksum of each file. What an earlier run has fetched is checked, and stays."""
+    """Write the bundle and return each file's checksum. Reuse valid archives of an earlier run."""
     folder = request.folder
     wheels.require_pip()
     wheels.require_other_source(folder, request.wheels)
@@ -74,7 +74,7 @@ def write_bundle(request: BundleRequest) -> dict[str, str]:
 
 
 def _begin(folder: Path, manifest: bytes) -> None:
-    """RefusalError unless the folder is empty, or has the same bundle."""
+    """Create the folder and its manifest. Raise RefusalError if the folder has other content."""
     file = folder / MANIFEST
     is_same = file.is_file() and file.read_bytes() == manifest
     if not is_same and folder.exists() and any(folder.iterdir()):

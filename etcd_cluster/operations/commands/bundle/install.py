@@ -1,7 +1,7 @@
 """Installs etcd-cluster, Pulumi and its plugins from this folder, without internet or root."""
 
-# CRITICAL: a bundle has a copy of this file, which runs alone. Python 3.6 must be able to read it,
-# to say which Python is needed. So it has no newer syntax, and its annotations are in quotes.
+# CRITICAL: each bundle contains a standalone copy of this file. Python 3.6 must be able to parse it
+# to report which Python is required. Use no newer syntax, and quote the annotations.
 
 import argparse
 import hashlib
@@ -34,34 +34,34 @@ exec {folder}/pulumi/pulumi "$@"
 
 
 def own_platform() -> str:
-    """Such as linux-amd64."""
+    """Return the platform of this machine, such as linux-amd64."""
     machine = platform.machine().lower()
     return f"{platform.system().lower()}-{ARCHITECTURES.get(machine, machine)}"
 
 
 def own_python() -> str:
-    """Such as 3.11."""
+    """Return the version of the running Python, such as 3.11."""
     return f"{sys.version_info.major}.{sys.version_info.minor}"
 
 
 def file_checksum(file: Path) -> str:
-    """Its SHA-256."""
+    """Return the SHA-256 of the file in hexadecimal."""
     return hashlib.sha256(file.read_bytes()).hexdigest()
 
 
 def listed_files(bundle: Path) -> "dict[str, str]":
-    """The checksum of each file of the bundle."""
+    """Return the checksums in the bundle's SHA256SUMS, by file name."""
     lines = (bundle / CHECKSUMS).read_text(errors="replace").splitlines()
     parts = [line.partition("  ") for line in lines if line]
     return {name: checksum for checksum, _, name in parts}
 
 
 def damaged_files(bundle: Path) -> "dict[str, str]":
-    """What is wrong, by the name of the file."""
+    """Return the problem of each missing or modified file in the bundle, by file name."""
     if not (bundle / CHECKSUMS).is_file():
         return {CHECKSUMS: "is missing"}
     listed = listed_files(bundle)
-    if MANIFEST not in listed:  # its line is the last one
+    if MANIFEST not in listed:  # the manifest is listed last
         return {CHECKSUMS: "is not complete"}
     damaged = {}
     for name, checksum in listed.items():
@@ -73,7 +73,7 @@ def damaged_files(bundle: Path) -> "dict[str, str]":
 
 
 def obstacles(bundle: Path, folder: Path) -> "list[str]":
-    """Why this bundle cannot be installed into this folder, and what to do."""
+    """Return the reasons why the bundle cannot be installed into `folder`, with their fixes."""
     damaged = damaged_files(bundle)
     problems = [f"{name} {problem}." for name, problem in damaged.items()]
     if damaged:
@@ -134,7 +134,7 @@ def _is_environment(folder: Path) -> bool:
 
 
 def install(bundle: Path, folder: Path) -> None:
-    """A second run finishes the first. The wheels and plugins of older bundles stay."""
+    """Install the bundle into `folder`, keeping older wheels and plugins. Safe to run again."""
     manifest = _manifest(bundle)
     _say(f"installing etcd-cluster {manifest['version']}")
     _run(sys.executable, "-m", "venv", folder)
@@ -162,7 +162,7 @@ def _install_pulumi(archive: Path, folder: Path) -> Path:
     shutil.rmtree(folder / "pulumi", ignore_errors=True)
     shutil.unpack_archive(archive, folder)  # all its files are in pulumi/
     launcher = folder / "bin/pulumi"
-    wheels = (folder / "wheels").as_uri()  # pip splits its variable at blanks
+    wheels = (folder / "wheels").as_uri()  # pip splits PIP_FIND_LINKS at spaces
     launcher.write_text(LAUNCHER.format(folder=shlex.quote(str(folder)), wheels=wheels))
     launcher.chmod(0o755)
     return launcher
@@ -177,7 +177,7 @@ def _say(*lines: str) -> None:
 
 
 def main() -> int:
-    """The exit code."""
+    """Verify and install the bundle that contains this file, and return the exit code."""
     parser = argparse.ArgumentParser(description=__doc__)
     place = f"where to install (default: {DEFAULT_FOLDER})"
     parser.add_argument("folder", nargs="?", default=DEFAULT_FOLDER, help=place)

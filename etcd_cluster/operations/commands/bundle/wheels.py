@@ -1,4 +1,4 @@
-"""Lets pip download the Python packages of a bundle."""
+"""Downloads the Python packages of a bundle with pip."""
 
 import importlib.util
 import os
@@ -24,7 +24,7 @@ FIRST_MANYLINUX = 5  # the minor version of glibc
 
 
 def platform_tags(platform: str) -> list[str]:
-    """The best comes first. pip adds the tags of older systems for macOS, but not for glibc."""
+    """Return the wheel tags for a platform, best first. pip adds older tags only for macOS."""
     system, _, architecture = platform.partition("-")
     if system == "darwin":
         machine = "x86_64" if architecture == "amd64" else "arm64"
@@ -35,7 +35,7 @@ def platform_tags(platform: str) -> list[str]:
 
 
 def require_pip() -> None:
-    """OperationError if this program was installed without pip, as uv does it."""
+    """Raise OperationError if pip is missing, as in an environment that uv created."""
     if importlib.util.find_spec("pip") is None:
         raise OperationError(
             "a bundle needs pip, and this Python has none.\n"
@@ -44,7 +44,7 @@ def require_pip() -> None:
 
 
 def require_other_source(folder: Path, source: str | None) -> None:
-    """RefusalError if the packages should come from the bundle itself."""
+    """Raise RefusalError if `source` is in the bundle's wheels directory, which gets emptied."""
     wheels = (folder / own_package.WHEEL).parent
     if source and Path(source).expanduser().resolve().is_relative_to(wheels.resolve()):
         raise RefusalError(
@@ -54,9 +54,10 @@ def require_other_source(folder: Path, source: str | None) -> None:
 
 
 def fetch_wheels(folder: Path, platform: str, python: str, source: str | None) -> list[str]:
-    """Writes requirements.txt and its wheels, and returns their names.
+    """Write requirements.txt, download its wheels, and return the paths within the bundle.
 
-    pip would trust a damaged wheel of an earlier run. Its own cache spares the second download.
+    Earlier wheels are deleted, because pip would trust a damaged one. pip's cache avoids a second
+    download.
     """
     print_progress("fetching the Python packages")
     own_wheel = folder / own_package.WHEEL
@@ -86,7 +87,7 @@ def fetch_wheels(folder: Path, platform: str, python: str, source: str | None) -
 
 
 def _installed_versions() -> str:
-    """Constraints for pip, so that a bundle has the versions with which this program runs."""
+    """Return pip constraints that pin each package to the version installed here."""
     names = {one.name for one in metadata.distributions() if one.name}
     pinned = sorted(names - {*TOOLS, PROGRAM})
     return "".join(f"{name}=={metadata.version(name)}\n" for name in pinned)
@@ -102,7 +103,10 @@ def _source_options(source: str | None) -> list[str]:
 
 @contextmanager
 def _trust_options() -> Iterator[list[str]]:
-    """Before 24.2, pip reads neither the store of the system nor SSL_CERT_FILE."""
+    """Yield pip options to trust this machine's CAs. Before 24.2, pip ignores them by default.
+
+    Those versions read neither the system trust store nor SSL_CERT_FILE.
+    """
     files = authority_files()
     if not files or _has_own_authorities():
         yield []
@@ -114,7 +118,7 @@ def _trust_options() -> Iterator[list[str]]:
 
 
 def _has_own_authorities() -> bool:
-    """Whether the user has told pip which CAs to trust."""
+    """Return whether the user has told pip which CAs to trust."""
     if os.environ.get("REQUESTS_CA_BUNDLE") or os.environ.get("CURL_CA_BUNDLE"):
         return True
     settings = subprocess.run([*PIP, "config", "list"], capture_output=True, text=True).stdout
@@ -122,7 +126,7 @@ def _has_own_authorities() -> bool:
 
 
 def _run_with_progress(argv: list[str], folder: Path, errors: int | None = None) -> int:
-    """Prints one line for each package, also if pip tries several of its versions."""
+    """Run pip and return its exit code. Print each package once, even if pip retries it."""
     printed = set()
     with subprocess.Popen(
         argv, cwd=folder, stdout=subprocess.PIPE, stderr=errors, text=True

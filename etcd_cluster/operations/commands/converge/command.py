@@ -39,13 +39,13 @@ class ConvergeOptions(InterruptionOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Also declares an option that only `pulumi up` uses."""
+        """Add the inherited options, and the hidden --bootstrap that only `pulumi up` uses."""
         super().add_arguments(parser)
         parser.add_argument("--bootstrap", action="store_true", help=SUPPRESS)
 
 
 async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """Does all steps, and returns the result as JSON."""
+    """Apply all planned steps, and return the result as JSON."""
     forget_no_cluster(lock_name(desired))
     if options.bootstrap:
         seen = await follow_plan(plan_until_recorded, without_client_hosts(desired), hosts)
@@ -53,7 +53,7 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
     if options.stack:
         await _check_unchanged(options.stack, desired, hosts)
     await warn_of_rejections(desired, hosts)
-    # To a script, a typed `converge` reports an unreachable host with its exit code.
+    # When run by hand or by a script, `converge` reports an unreachable host in its exit code.
     planner = plan if options.stack and not options.allow_interruption else plan_reachable
     is_new = not (
         options.stack or desired.adopt or RolloutOutput.parse(previous_output()).cluster_id
@@ -61,7 +61,7 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
     result = await converge(options.with_consent(desired), hosts, warn, planner, is_new=is_new)
     if options.stack:
         return Answer(result.as_json(), code_after_change(result.problems or ()))
-    # Only `pulumi up` can go on to the next phase of a rotation.
+    # Only `pulumi up` can advance a CA rotation to its next phase.
     result = await with_previous_clients(result, desired, hosts)
     return Answer(result.as_json())
 
@@ -77,9 +77,9 @@ async def _check_unchanged(stack: str, desired: Desired, hosts: Hosts) -> None:
 
 
 def with_departed(desired: Desired) -> Desired:
-    """The desired state with the hosts on which etcd stops before their members are removed.
+    """Return `desired` plus the departed members, which are stopped before they are removed.
 
-    Reads the stack only if a member may have left since the last run.
+    Read the stack only if a member may have left since the last run.
     """
     previous_names = RolloutOutput.parse(previous_output()).members
     has_all = previous_names is not None and set(previous_names).issubset(desired.names)

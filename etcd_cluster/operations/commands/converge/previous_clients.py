@@ -1,8 +1,8 @@
-"""Finds clients that still need the previous certificate authority, before all members drop it.
+"""Finds clients that still need the previous CA, before all members stop trusting it.
 
-One member after the other runs without it for some time. Its journal names the clients that it
-refuses, and its connections those that it accepts. After that, the plan finds that the file set of
-this member is not the desired one, and brings it back. So the next run repairs one that was killed.
+Each member in turn runs without that CA for a while (a trial). Its journal shows the clients that
+it rejects, and its connections show those that it accepts. The planner then sees that the member's
+file set is not the desired one, and restores it. So if a run is killed, the next one repairs this.
 """
 
 import asyncio
@@ -53,19 +53,19 @@ from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.rejections import Rejection, client_name, parse_rejections
 
 WHOLE_JOURNAL = Script("rejected", {"WHOLE": "yes"})
-# All in seconds. A client that knows only the member on trial has no etcd while it is refused, so
-# MORE and CHAIN are short. A client of gRPC waits up to 144 s for its next attempt.
-FURTHER = 150.0  # the most for each member after the first
-MORE = 5.0  # after the first refused client, in which others may come
-CHAIN = 30.0  # in which a client that has rejected the member can show its own certificate
-JOURNAL = 10.0  # until the journal must have a line
+# All in seconds. A client whose only endpoint is the tested member has an outage while refused, so
+# MORE and CHAIN are short. A gRPC client waits up to 144 s before it reconnects.
+FURTHER = 150.0  # the maximum wait for each member after the first
+MORE = 5.0  # the wait for additional refused clients after the first one
+CHAIN = 30.0  # the wait for a client that rejected the member to present its own certificate
+JOURNAL = 10.0  # the wait for the test rejection to appear in the journal
 EVERY = 60.0  # between two progress lines
 
 
 async def with_previous_clients(
     result: RolloutOutput, desired: Desired, hosts: Hosts
 ) -> RolloutOutput:
-    """The result of `converge`; in the phase `check` with the lists `refused` and `accepted`."""
+    """Return `result`, adding the refused and accepted clients in a rotation's `check` phase."""
     rotation = desired.renewal
     if rotation is None or rotation.phase != "check" or result.waiting or result.left_out:
         return result
@@ -89,9 +89,9 @@ async def with_previous_clients(
 async def _try_members(
     seen: Observation, desired: Desired, quiet: float, hosts: Hosts
 ) -> list[Trial]:
-    """Runs one member after the other without the previous authority, the leader last."""
+    """Run each member in turn without the previous CA, the leader last, and return the trials."""
     names = sorted(seen.reached, key=lambda name: (seen[name].is_leader, name))
-    names += sorted(seen.why_unreachable)  # their trial fails: a check without them must not pass
+    names += sorted(seen.why_unreachable)  # their trial fails, so the check cannot pass
     interrupts = Interrupts(hosts, desired.limits.whole + quiet + FURTHER * len(names))
     refused_before = await _read_refused_clients(names, desired, hosts)
     trials: list[Trial] = []
@@ -126,7 +126,7 @@ async def _read_refused_clients(
 async def _try_member(
     trial: Trial, seconds: float, desired: Desired, hosts: Hosts, interrupts: Interrupts
 ) -> None:
-    """Restarts the member without the previous authority, and writes its reports into `trial`."""
+    """Restart the member without the previous CA, and record its clients in `trial`."""
     name = trial.member
     await _move_leadership(name, desired, hosts)
     print_progress(
@@ -148,7 +148,7 @@ async def _try_member(
 
 
 def _undecided_clients(trial: Trial) -> set[str]:
-    """The clients that have rejected the member, and have not shown their own certificate."""
+    """Return the clients that rejected the member's certificate without presenting their own."""
     distrusting = set()
     for client, rejections in trial.rejections_by_client().items():
         if all(rejection.is_distrust for rejection in rejections):
@@ -157,7 +157,7 @@ def _undecided_clients(trial: Trial) -> set[str]:
 
 
 async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
-    """Waits until all members are healthy, and makes sure that this one is not the leader."""
+    """Wait until all members are healthy, then move leadership away from this member."""
     seen = await wait_healthy(desired, hosts, "step", stable_seconds=0)
     seen = await with_links(seen, desired, hosts)
     if refusal := refuse_interruption(name, seen):
@@ -170,9 +170,9 @@ async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
 
 
 async def _test_journal(trial: Trial, desired: Desired, hosts: Hosts) -> None:
-    """Makes the member reject a connection, and reads its journal until that line is there.
+    """Check that rejections reach the journal, by causing one and waiting for its log line.
 
-    No read may fail.
+    Set `trial.has_journal` to the result. Errors while reading the journal are not suppressed.
     """
     earlier = set(trial.rejections)
     handshake = Script("fail_handshake", {"PORT": str(desired.client_port)})
@@ -190,7 +190,7 @@ async def _test_journal(trial: Trial, desired: Desired, hosts: Hosts) -> None:
 async def _watch_clients(
     trial: Trial, seconds: float, desired: Desired, hosts: Hosts, interrupts: Interrupts
 ) -> None:
-    """Collects accepted and refused clients for this time, or until shortly after a refusal."""
+    """Record accepted and refused clients for `seconds`, or until shortly after a refusal."""
     reported_at = hosts.clock()
     end = reported_at + seconds
     async for lasting in _lasting_connections(trial, desired, hosts, interrupts):
@@ -210,10 +210,10 @@ async def _watch_clients(
 async def _find_new_certificates(
     trial: Trial, desired: Desired, hosts: Hosts, interrupts: Interrupts
 ) -> None:
-    """Finds the clients that lack only a restart.
+    """Record in `trial` the clients that have a new certificate and only need a restart.
 
-    API servers read a new certificate at once, but not a new ca.crt. Such a client rejects the
-    member before it shows its own certificate. With the chain it gets that far.
+    API servers reload a new certificate immediately, but not a new ca.crt. Such a client rejects
+    the member before it presents its own certificate, unless the member serves the chain.
     """
     name = trial.member
     if not _undecided_clients(trial):
@@ -230,14 +230,14 @@ async def _find_new_certificates(
 async def _lasting_connections(
     trial: Trial, desired: Desired, hosts: Hosts, interrupts: Interrupts
 ) -> AsyncIterator[set[str]]:
-    """Yields the connections that two looks in a row have found, until an interrupt.
+    """Yield the connections that two consecutive polls found, until the run is interrupted.
 
-    Each look also reads the journal into `trial`.
+    Each poll also reads the journal into `trial`.
     """
     previous: set[str] | None = None
     while not interrupts.requested:
         current: set[str] = set()
-        # The journal keeps its lines for the next look.
+        # After an error, the next poll reads the same journal lines.
         with suppress(UnreachableError, ScriptError):
             trial.rejections |= await _read_journal(trial.member, desired, hosts)
             current = await read_connections(trial.member, desired, hosts)
@@ -252,7 +252,7 @@ async def _read_journal(name: str, desired: Desired, hosts: Hosts) -> set[Reject
 
 
 def _trial_script(name: str, file_set: FileSet) -> Script:
-    """A script for the copy of this file set that only this phase uses."""
+    """Return the script `name` with the variables of the trial's temporary copy of the file set."""
     trial = copy_with(
         file_set, credentials=f"{file_set.credentials}-new", restart=f"{file_set.restart}-new"
     )

@@ -1,4 +1,4 @@
-"""Reads from the cluster what decides whether keys can come back."""
+"""Checks against the live cluster whether etcd keys can be restored safely."""
 
 from collections.abc import Sequence
 
@@ -13,13 +13,13 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.keys import KeyRange, KeyValue
 from etcd_cluster.operations.state.observed import Observation
 
-OWNERS_AT_ONCE = 32  # their sizes are not known
+OWNERS_AT_ONCE = 32  # a small batch, because their sizes are unknown
 
 
 async def check_writes(
     writes: Sequence[Difference], source: OpenSource, seen: Observation, desired: Desired
 ) -> None:
-    """RefusalError if these writes can do harm."""
+    """Raise RefusalError if the writes do not fit in the database or could harm Kubernetes."""
     if refusal := refusals.refuse_full_cluster(writes, seen, desired):
         raise refusal.error()
     containers = sorted(refusals.needed_containers(writes))
@@ -41,7 +41,10 @@ async def check_writes(
 async def _containers_after(
     keys: Sequence[bytes], restored: Sequence[bytes], source: OpenSource
 ) -> dict[bytes, KeyValue]:
-    """A live namespace that terminates counts, also if --overwrite would replace it."""
+    """Return the namespaces and CRDs at `keys` as they will be after the restore.
+
+    A live one that is terminating takes precedence, even if --overwrite would replace it.
+    """
     live = await source.live.read_keys(keys)
     terminating = {key: entry for key, entry in live.items() if kubernetes.is_terminating(entry)}
     return live | await source.keys.read_keys(restored) | terminating
@@ -57,7 +60,7 @@ async def _live_encryptions(resource: bytes, wanted: set[bytes], live: KeyStore)
 
 
 async def find_doomed(writes: Sequence[Difference], live: KeyStore) -> list[bytes]:
-    """The objects that Kubernetes will delete again, whatever the order is."""
+    """Return the keys of objects that Kubernetes will delete again because they have no owner."""
     objects = objects_of(writes)
     restored = {stored.metadata.uid for stored in objects.values()}
     samples: dict[bytes, list[kubernetes.ObjectKey]] = {}
@@ -71,7 +74,7 @@ async def find_doomed(writes: Sequence[Difference], live: KeyStore) -> list[byte
                 samples[root] = await sample_objects(Roots(live), root)
             for key in kubernetes.possible_owner_keys(owner, stored.parts, samples[root]):
                 wanted.setdefault(key, set()).add(owner.uid)
-    # An encrypted object with the name of an owner counts as this owner.
+    # The UID of an encrypted object is unreadable, so a matching name counts as the owner.
     existing: set[str] = set()
     keys = sorted(wanted)
     for first in range(0, len(keys), OWNERS_AT_ONCE):

@@ -1,4 +1,4 @@
-"""Compares the chosen keys of a source with the live ones, a page at a time."""
+"""Compares the selected etcd keys of a source with the live keys, one page at a time."""
 
 import os
 import shlex
@@ -19,7 +19,7 @@ from etcd_cluster.operations.state.keys import KeyRange, KeyValue, merged_ranges
 
 
 async def compare_keys(options: KeyOptions, source: OpenSource, desired: Desired) -> KeyComparison:
-    """RefusalError if a prefix or a namespace has no key in the source."""
+    """Compare source and live keys. Raise RefusalError if a prefix or namespace matches no key."""
     comparison = KeyComparison(lists_keys=not options.is_whole)
     roots = Roots(source.keys)
     progress = KeyProgress(source.live.hosts, "compared")
@@ -38,7 +38,7 @@ async def compare_keys(options: KeyOptions, source: OpenSource, desired: Desired
 async def _pairs(
     keys: KeyRange, source: OpenSource
 ) -> AsyncIterator[tuple[KeyValue | None, KeyValue | None]]:
-    """Each key in the source and in the cluster, up to the last one of the source."""
+    """Yield (source entry, live entry) for each key, up to the last key of the source."""
     live_entries = source.live.read_range(keys)
     live = await anext(live_entries, None)
     async for entry in source.keys.read_range(keys):
@@ -81,7 +81,7 @@ async def _chosen_ranges(
 
 
 async def _find_resources(options: KeyOptions, roots: Roots) -> tuple[bytes, list[bytes]]:
-    """The root of Kubernetes, and the prefixes of the kinds that are part of a namespace."""
+    """Return the Kubernetes root prefix, and the prefixes of the namespaced kinds to restore."""
     samples = await sample_objects(roots, options.root)
     in_use = sorted({parts.root for parts in samples if parts.kind == kubernetes.NAMESPACES})
     if len(in_use) > 1:
@@ -101,7 +101,7 @@ async def _find_resources(options: KeyOptions, roots: Roots) -> tuple[bytes, lis
 
 
 def summary_table(title: str, comparison: KeyComparison) -> str:
-    """A row for each prefix with differences. For Kubernetes, one for each namespace and kind."""
+    """Return a table of differences per prefix or, for Kubernetes, per namespace and kind."""
     groups = comparison.differing_groups
     rows = [
         (

@@ -1,6 +1,6 @@
-"""Finds out whether kube-controller-manager runs: it renews its Lease every few seconds.
+"""Detects whether kube-controller-manager is running: it renews its Lease every few seconds.
 
-The time in the Lease is that of another machine's clock, so only a new revision counts.
+The time in the Lease comes from another machine's clock, so only a new revision counts.
 """
 
 from collections.abc import Mapping
@@ -14,14 +14,14 @@ from etcd_cluster.operations.state.keys import KeyValue
 
 @dataclass
 class ControllerWatch:
-    """Watches the controllers that could win a race against the writes."""
+    """A check that the controllers which could race with the writes are stopped."""
 
     live: KeyStore
-    reasons: Mapping[bytes, str]  # a race, by the key of the Lease
+    reasons: Mapping[bytes, str]  # the description of each race, by the etcd key of its Lease
     leases: Mapping[bytes, KeyValue] = field(default_factory=dict)
 
     async def require_stopped(self) -> None:
-        """RefusalError if a Lease is renewed, or if another node takes it over."""
+        """Watch the Leases, and raise RefusalError if one is renewed or taken over."""
         self.leases = await self.live.read_keys(list(self.reasons))
         if not self.leases:
             return
@@ -34,14 +34,14 @@ class ControllerWatch:
             await self.require_still_stopped()
 
     async def require_still_stopped(self) -> None:
-        """RefusalError if a Lease was written since the first look."""
+        """Raise RefusalError if a Lease has changed since `require_stopped` read it."""
         for key, lease in (await self.live.read_keys(list(self.reasons))).items():
             if lease != self.leases.get(key):
                 raise races.refuse_running_controllers(self.reasons[key]).error()
 
     @property
     def warnings(self) -> list[str]:
-        """A sentence for each race whose controllers have no Lease."""
+        """A warning for each race that could not be checked because there is no Lease."""
         return [
             "Warning: kube-controller-manager has no Lease, so it was not checked. "
             f"Stop it before you continue, because {reason}."

@@ -1,4 +1,4 @@
-"""`keys`: which keys of a backup, a file or a revision are missing or changed in the cluster."""
+"""`keys`: lists the keys of a backup, file or revision that the cluster lacks or has changed."""
 
 import json
 
@@ -16,7 +16,7 @@ from etcd_cluster.operations.state.keys import printable_key
 
 
 async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """The differences, without any value."""
+    """Return the differences between the source and the cluster, without printing any values."""
     async with open_source(options, desired, hosts) as source:
         comparison = await compare_keys(options, source, desired)
     if options.json:

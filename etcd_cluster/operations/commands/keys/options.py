@@ -1,4 +1,4 @@
-"""The options that choose a source and its keys."""
+"""The command-line options that select a source and the etcd keys in it."""
 
 import os
 import posixpath
@@ -21,7 +21,7 @@ NAMESPACE_NAME = re.compile(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?")
 
 @dataclass(frozen=True, kw_only=True)
 class KeyOptions(CommandOptions):
-    """The options of `keys`, which `restore-keys` has too."""
+    """The options of `keys`, which `restore-keys` shares."""
 
     source: str
     prefixes: Sequence[str]
@@ -32,7 +32,7 @@ class KeyOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the source and the choice of keys."""
+        """Add the arguments that select the source and the keys."""
         parser.add_argument(
             "prefixes", nargs="*", metavar="PREFIX", help="the keys that begin with this text"
         )
@@ -70,7 +70,7 @@ class KeyOptions(CommandOptions):
 
     @property
     def conflict(self) -> str:
-        """Why these options do not go together; empty if they do."""
+        """The error message if the options are invalid or conflict, otherwise empty."""
         for name in self.namespaces:
             if not NAMESPACE_NAME.fullmatch(name):
                 return f"--namespace: {name!r} is not the name of a namespace"
@@ -84,7 +84,7 @@ class KeyOptions(CommandOptions):
 
     @property
     def revision(self) -> int | None:
-        """None if the source is a snapshot. Eight digits alone are the ID of a backup."""
+        """The revision in --from, or None for a snapshot. Eight bare digits are a backup ID."""
         typed = REVISION.fullmatch(self.source.strip().lower())
         if typed is None or (not typed[1] and len(typed[2]) == SHORT_ID_LENGTH):
             return None
@@ -97,7 +97,7 @@ class KeyOptions(CommandOptions):
 
     @property
     def time(self) -> datetime | None:
-        """The time that --from names, in UTC; None if it names none."""
+        """The time in --from, in UTC, or None if --from is not a time."""
         try:
             time = datetime.fromisoformat(self._typed_time)
             return time.replace(tzinfo=time.tzinfo or UTC).astimezone(UTC)
@@ -106,14 +106,14 @@ class KeyOptions(CommandOptions):
 
     @property
     def root(self) -> bytes | None:
-        """The folder of --etcd-prefix, as an API server completes it."""
+        """The value of --etcd-prefix with leading and trailing slashes, as API servers use it."""
         if self.etcd_prefix is None:
             return None
         return os.fsencode(posixpath.join("/", self.etcd_prefix.strip("/"), ""))
 
     @property
     def choice(self) -> tuple[str, ...]:
-        """The arguments that choose the same keys, for a shell."""
+        """The shell-quoted arguments that select the same keys."""
         words = list(self.prefixes)
         for name in self.namespaces:
             words += ["--namespace", name]
@@ -125,10 +125,10 @@ class KeyOptions(CommandOptions):
 
     @property
     def is_whole(self) -> bool:
-        """Whether no keys are chosen, so that all are compared."""
+        """Whether all keys are compared, because no prefix or namespace was given."""
         return not (self.prefixes or self.namespaces)
 
     @property
     def left_out(self) -> tuple[bytes, ...]:
-        """The prefixes of --without."""
+        """The prefixes that --without excludes."""
         return tuple(map(os.fsencode, self.without))

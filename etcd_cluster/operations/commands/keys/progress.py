@@ -1,4 +1,4 @@
-"""A line of progress from time to time, during work on many keys."""
+"""Prints occasional progress lines during work on many etcd keys."""
 
 from etcd_cluster.operations.commands.shared.transfer import QUIET
 from etcd_cluster.operations.progress import print_progress
@@ -7,7 +7,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 
 
 class KeyProgress:
-    """Counts the keys of one task."""
+    """A counter of the keys that one task has processed."""
 
     def __init__(self, hosts: Hosts, verb: str, total: int = 0) -> None:
         self._clock = hosts.clock
@@ -17,7 +17,7 @@ class KeyProgress:
         self._reported_at = hosts.clock()
 
     def advance(self, count: int) -> None:
-        """Adds keys that are done."""
+        """Add `count` processed keys, and print a progress line if one is due."""
         self._done += count
         if self._clock() - self._reported_at > QUIET:
             self._reported_at = self._clock()

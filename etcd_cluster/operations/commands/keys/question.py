@@ -1,4 +1,4 @@
-"""Asks a person before keys are written. The host keeps the sandbox meanwhile."""
+"""Asks for confirmation before etcd keys are written, keeping the host's sandbox open."""
 
 import asyncio
 import sys
@@ -11,7 +11,7 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 async def confirm(proposal: str, desired: Desired, session: Session, *, yes: bool) -> None:
-    """Prints the proposal; StoppedError unless the person agrees."""
+    """Print the proposal and, unless `yes` is set, ask. Raise StoppedError if the user declines."""
     sys.stderr.write(f"\n{proposal}\n\n")
     if yes:
         return
@@ -26,7 +26,7 @@ async def confirm(proposal: str, desired: Desired, session: Session, *, yes: boo
 async def _wait_for_input() -> None:
     loop = asyncio.get_running_loop()
     has_input = asyncio.Event()
-    with suppress(PermissionError):  # a file, which needs no waiting
+    with suppress(PermissionError):  # stdin is a regular file, which is always ready
         loop.add_reader(sys.stdin, has_input.set)
         try:
             await has_input.wait()

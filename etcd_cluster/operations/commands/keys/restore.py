@@ -1,4 +1,4 @@
-"""`restore-keys`: puts missing keys back from a backup, a file or a revision."""
+"""`restore-keys`: restores missing etcd keys from a backup, a file or a revision."""
 
 import json
 import os
@@ -46,9 +46,9 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.keys import printable_key
 from etcd_cluster.operations.state.units import size_text
 
-SHOWN_KEYS = 20  # before the question
+SHOWN_KEYS = 20  # the number of keys listed before the confirmation prompt
 WIDTH = 100
-REACTION = 5  # seconds for controllers and operators, before the last comparison
+REACTION = 5  # seconds for controllers and operators to react before the final comparison
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -61,7 +61,7 @@ class RestoreKeysOptions(KeyOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Also declares --overwrite, --yes and --undo."""
+        """Add the options of `keys`, plus --overwrite, --yes and --undo."""
         super().add_arguments(parser)
         overwrite = "also write the keys that have another value now; these values are saved first"
         parser.add_argument("--overwrite", action="store_true", help=overwrite)
@@ -71,7 +71,7 @@ class RestoreKeysOptions(KeyOptions):
 
     @property
     def conflict(self) -> str:
-        """Why these options do not go together; empty if they do."""
+        """The error message if the options are invalid or conflict, otherwise empty."""
         if self.undo is not None:
             is_other = self.namespaces or self.etcd_prefix or self.without or self.overwrite
             if is_other or "" in self.prefixes:
@@ -87,7 +87,7 @@ class RestoreKeysOptions(KeyOptions):
 
 
 async def restore_keys(options: RestoreKeysOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """How many keys were written, and how to undo that."""
+    """Restore the selected keys, or undo an earlier run, and return a summary."""
     if not options.yes and is_unattended():
         raise no_terminal_refusal()
     if options.undo is not None:
@@ -126,7 +126,7 @@ async def _put_back(
     undo: UndoFile,
     desired: Desired,
 ) -> KeyOutcome:
-    """Checks, asks, writes, and compares again."""
+    """Check the writes, ask for confirmation, write the keys, then verify them."""
     hosts = source.live.hosts
     transactions = plan_transactions(comparison.to_write(overwrites=options.overwrite))
     writes = writes_of(transactions)
@@ -140,7 +140,7 @@ async def _put_back(
     proposal = list(_proposal_lines(options, source, comparison, writes, desired))
     proposal += [wrap_text(note, WIDTH) for note in notes]
     await confirm("\n".join(proposal), desired, source.live.session, yes=options.yes)
-    if not options.yes:  # a person can take a long time
+    if not options.yes:  # the cluster may have changed during the prompt
         await check_writes(writes, source, await observe_serving(desired, hosts), desired)
         await controllers.require_still_stopped()
 

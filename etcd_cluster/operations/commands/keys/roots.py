@@ -1,4 +1,4 @@
-"""Finds the folders in which API servers keep their objects, whatever their --etcd-prefix is."""
+"""Finds the root prefixes under which API servers store objects, for any --etcd-prefix."""
 
 from collections.abc import Iterable
 from itertools import chain
@@ -11,7 +11,7 @@ from etcd_cluster.operations.state.keys import KeyRange, KeyValue
 
 
 class Roots:
-    """The roots that were found in a store so far. A folder is a root if it has a namespace."""
+    """The Kubernetes root prefixes found so far. A prefix is a root if it contains a namespace."""
 
     def __init__(self, store: KeyStore) -> None:
         self.store = store
@@ -19,17 +19,17 @@ class Roots:
         self._tried = set(self._roots)
 
     def parse_key(self, key: bytes) -> ObjectKey | None:
-        """The parts of a key below a root that was found."""
+        """Parse an object key, or return None if it is not an object under a known root."""
         return kubernetes.parse_object_key(key, self._roots)
 
     async def parse(self, entry: KeyValue) -> ObjectKey | None:
-        """The parts of the key; None if it is no object of Kubernetes."""
+        """Discover the entry's root and parse its key. Return None for a non-Kubernetes key."""
         if kubernetes.is_like_object(entry.value):
             await self.find_above([entry.key])
         return self.parse_key(entry.key)
 
     async def find_above(self, keys: Iterable[bytes]) -> None:
-        """Looks for the roots of these keys."""
+        """Discover and remember the roots that contain these keys."""
         folders = set(chain.from_iterable(map(kubernetes.possible_roots, keys))) - self._tried
         self._tried |= folders
         ranges = [KeyRange.below(kubernetes.namespace_key(folder, b"")) for folder in folders]
@@ -40,7 +40,7 @@ class Roots:
                 self._roots.add(folder + b"/")
 
     async def _is_namespace(self, entry: KeyValue) -> bool:
-        """Whether this is a namespace, and no object in a namespace with the name `namespaces`."""
+        """Return whether this is a Namespace, not an object in a namespace called `namespaces`."""
         parts = self.parse_key(entry.key)
         if parts and parts.definition:
             return False
@@ -51,13 +51,13 @@ class Roots:
 
 
 async def sample_objects(roots: Roots, root: bytes | None) -> list[ObjectKey]:
-    """One object of each kind, below this root or below all. It skips most keys of each kind."""
+    """Return one object of each kind under `root`, or under all roots, skipping most keys."""
     start, end = KeyRange.below(root or b"/")
     progress = KeyProgress(roots.store.hosts, "looked for Kubernetes in")
     samples: dict[bytes, ObjectKey] = {}
     limit = FIRST_PAGE
     while keys := await roots.store.first_keys(KeyRange(start, end), limit):
-        # A root has its namespaces in this page, or it goes on to the last key.
+        # Each root either has its namespaces in this page, or extends to the page's last key.
         await roots.find_above([keys[-1], *(key for key in keys if b"/namespaces/" in key)])
         objects = list(map(roots.parse_key, keys))
         samples |= {parts.resource: parts for parts in objects if parts}

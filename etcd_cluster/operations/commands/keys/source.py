@@ -1,4 +1,4 @@
-"""Opens the live keys, and those of a backup, a file or an earlier revision."""
+"""Opens the live etcd keys, and those of a backup, a file or an earlier revision."""
 
 import asyncio
 from collections.abc import AsyncIterator
@@ -39,23 +39,23 @@ from etcd_cluster.operations.state.observed import Observation
 SNAPSHOT = str(paths.ROOT / "key-source/etcd.db")
 SILENCE = 120  # seconds without a request, after which the host removes the sandbox
 HEARTBEAT = 20.0
-LONGEST = 24 * 3600  # seconds of a sandbox
+LONGEST = 24 * 3600  # the maximum lifetime of a sandbox, in seconds
 
 
 @dataclass(frozen=True, kw_only=True)
 class OpenSource:
-    """Both sides of a comparison."""
+    """The two sides of a comparison: the keys of the source and the live keys."""
 
     words: str
     keys: KeyStore
     live: KeyStore
     seen: Observation
     is_of_other_cluster: bool = False
-    earlier: tuple[Backup, ...] = ()  # the backups before this one, the newest first
+    earlier: tuple[Backup, ...] = ()  # the backups older than this one, newest first
 
 
 async def observe_serving(desired: Desired, hosts: Hosts) -> Observation:
-    """An observation; RefusalError unless this is the stack's cluster, and it serves."""
+    """Return an observation. Raise RefusalError unless the stack's own cluster is serving."""
     seen = await observe(desired, hosts)
     refusal = (
         refuse_foreign(seen, desired)
@@ -71,7 +71,7 @@ async def observe_serving(desired: Desired, hosts: Hosts) -> Observation:
 async def open_live(
     seen: Observation, desired: Desired, hosts: Hosts, snapshot: str = ""
 ) -> AsyncIterator[KeyStore]:
-    """The keys of a healthy follower, or else of the leader."""
+    """Yield the live keys, accessed through a healthy follower or else the leader."""
     host = min(
         seen.hosts_with_quorum,
         key=lambda one: (
@@ -96,7 +96,7 @@ async def open_live(
 
 @asynccontextmanager
 async def kept_open(session: Session) -> AsyncIterator[None]:
-    """The host waits for the next request, however long this work takes."""
+    """Send heartbeats during this context, so that the host does not close the idle session."""
 
     async def send_heartbeats() -> None:
         while True:
@@ -114,7 +114,7 @@ async def kept_open(session: Session) -> AsyncIterator[None]:
 async def open_source(
     options: KeyOptions, desired: Desired, hosts: Hosts
 ) -> AsyncIterator[OpenSource]:
-    """The source that --from names; OperationError if there is none."""
+    """Yield the opened source that --from selects. Raise OperationError if it does not exist."""
     seen = await observe_serving(desired, hosts)
     if options.revision is not None:
         async with open_live(seen, desired, hosts) as live:
@@ -151,7 +151,7 @@ async def _start_sandbox(
         contents = await read_on_host(live.name, SNAPSHOT, hosts)
     print_progress(f"{live.name} opens the snapshot in a sandbox")
     await live.session.ask(f"start\n{contents.auth_switch}", desired.limits.whole)
-    # At a later revision, the keys whose leases have ended in the sandbox are missing.
+    # Pin the revision: later ones lack the keys whose leases expire in the sandbox.
     keys = await replace(live, place="sandbox").at_current_revision()
     return OpenSource(
         words=source.words,

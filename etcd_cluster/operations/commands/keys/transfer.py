@@ -1,6 +1,6 @@
-"""Copies keys from the source into the cluster, and compares them again.
+"""Copies etcd keys from the source into the cluster, and verifies them afterwards.
 
-Each request starts etcdctl on the host. So one request reads the values of many transactions.
+Each request starts etcdctl on the host, so one request reads the values for many transactions.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -26,7 +26,7 @@ from etcd_cluster.operations.state.keys import KeyValue, KeyWrite
 async def write_keys(
     transactions: Sequence[Transaction], source: KeyStore, writer: KeyWriter, *, overwrites: bool
 ) -> None:
-    """Does the transactions in their order."""
+    """Apply the transactions in order, with the values from `source`."""
     progress = KeyProgress(source.hosts, "wrote", len(writes_of(transactions)))
     for page in _pages(transactions):
         values = await source.read_ranges(ranges_of(writes_of(page)))
@@ -40,7 +40,7 @@ async def write_keys(
 async def find_losses(
     transactions: Sequence[Transaction], source: KeyStore, writer: KeyWriter
 ) -> dict[bytes, Loss]:
-    """The keys that are not back after the writes. A client may change a key that is back."""
+    """Return why each unrestored key was lost. A client's update of a restored key is no loss."""
     progress = KeyProgress(source.hosts, "read back", len(writes_of(transactions)))
     losses: dict[bytes, Loss] = {}
     for page in _pages(transactions):

@@ -1,4 +1,4 @@
-"""`restore-keys --undo`: takes back the writes of a run that no client has changed since."""
+"""`restore-keys --undo`: reverts the writes of a run, except for keys that changed since then."""
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -23,7 +23,7 @@ from etcd_cluster.operations.state.keys import KeyValue, KeyWrite, printable_key
 async def undo_keys(
     path: Path, prefixes: tuple[bytes, ...], desired: Desired, hosts: Hosts, *, yes: bool
 ) -> tuple[int, int]:
-    """How many keys were taken back, and how many stay. No prefix means all keys of the file."""
+    """Revert the file's keys under `prefixes` (default: all). Return counts (reverted, kept)."""
     cluster_id, entries = read_undo_file(path)
     for prefix in prefixes:
         if not any(entry.key.startswith(prefix) for entry in entries):
@@ -51,7 +51,7 @@ async def undo_keys(
     async with open_live(seen, desired, hosts) as live:
         await _check_objects(entries, live, is_chosen=bool(prefixes))
         await confirm(proposal, desired, live.session, yes=yes)
-        if not yes:  # a person can take a long time
+        if not yes:  # the cluster may have changed during the prompt
             await _check_objects(entries, live, is_chosen=bool(prefixes))
         writer = KeyWriter(live=live)
         progress = KeyProgress(hosts, "took back", len(entries))
@@ -63,7 +63,7 @@ async def undo_keys(
 
 
 async def _check_objects(entries: Sequence[UndoEntry], live: KeyStore, *, is_chosen: bool) -> None:
-    """RefusalError if only Kubernetes can delete the objects that the run has created."""
+    """Raise RefusalError if the run created objects that must be deleted through Kubernetes."""
     created = {entry.key: entry for entry in entries if entry.previous is None}
     roots = Roots(live)
     await roots.find_above(created)

@@ -1,7 +1,7 @@
-"""The file with which `restore-keys --undo` takes back what a run has written.
+"""The undo file, which records the writes of `restore-keys` so that --undo can revert them.
 
-It has the values that were overwritten, so only its owner can read it. Each line is on the disk
-before its write begins.
+It contains the overwritten values, so only its owner can read it. Each line is synced to disk
+before the corresponding write starts.
 """
 
 import base64
@@ -16,11 +16,11 @@ from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.state.keys import KeyWrite
 
-UNKNOWN_SIZE = 32 << 10  # the files of version 0.5.0 have no sizes
+UNKNOWN_SIZE = 32 << 10  # undo files of version 0.5.0 record no sizes
 
 
 class UndoEntry(NamedTuple):
-    """One key that was written."""
+    """The record of one written etcd key."""
 
     key: bytes
     written: str  # the digest of the value
@@ -29,24 +29,24 @@ class UndoEntry(NamedTuple):
 
     @property
     def request_size(self) -> int:
-        """The bytes that it adds to a request or to its answer."""
+        """The number of bytes that this entry adds to a request or its response."""
         return 2 * len(self.key) + self.size + len(self.previous or b"")
 
 
 def value_digest(value: bytes) -> str:
-    """Shows whether a key still has the value that was written."""
+    """Return the SHA-256 of a value, used to detect whether a key changed after it was written."""
     return hashlib.sha256(value).hexdigest()
 
 
 class UndoFile:
-    """It is created with the first write."""
+    """An append-only undo file, which is created on the first write."""
 
     def __init__(self, folder: Path, cluster_id: str) -> None:
         self.path = recovery_files.dated_path(folder, "keys.jsonl")
         self._cluster_id = cluster_id
 
     def add(self, writes: Iterable[KeyWrite]) -> None:
-        """Before these writes."""
+        """Record these writes. Call this before sending them to etcd."""
         self._append(
             {
                 "key": _text(write.key),
@@ -58,7 +58,7 @@ class UndoFile:
         )
 
     def withdraw(self, writes: Iterable[KeyWrite]) -> None:
-        """After etcd has not done them: a client may have written the same value."""
+        """Cancel the records of writes that failed: a client may have written the same value."""
         self._append({"key": _text(write.key), "written": None} for write in writes)
 
     def _append(self, lines: Iterable[dict[str, Any]]) -> None:
@@ -77,7 +77,7 @@ class UndoFile:
 
 
 def read_undo_file(path: Path) -> tuple[str, list[UndoEntry]]:
-    """The ID of the cluster, and the keys, the last written one first."""
+    """Return the cluster ID and the entries of an undo file, most recent write first."""
     entries: dict[bytes, UndoEntry] = {}
     try:
         head, *lines = _whole_lines(path)
@@ -96,7 +96,7 @@ def read_undo_file(path: Path) -> tuple[str, list[UndoEntry]]:
 
 
 def _whole_lines(path: Path) -> Iterator[Any]:
-    """A kill can cut the last line. Its write has not begun."""
+    """Yield each complete line as parsed JSON. If a kill truncated one, its write never started."""
     with path.open() as file:
         yield from (json.loads(line) for line in file if line.endswith("\n"))
 

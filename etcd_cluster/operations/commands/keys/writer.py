@@ -1,4 +1,4 @@
-"""Writes keys while clients go on. No write of a client is lost without a record."""
+"""Writes etcd keys while clients keep running. No client write is overwritten without a record."""
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -12,9 +12,9 @@ from etcd_cluster.operations.ssh.key_store import KeyStore, NoRevisionError, Too
 from etcd_cluster.operations.state.fixes import AGAIN, UP, RaiseKey, way
 from etcd_cluster.operations.state.keys import KeyValue, KeyWrite, printable_key
 
-ATTEMPTS = 5  # for a key that clients change all the time
+ATTEMPTS = 5  # for a key that clients keep changing
 
-# The write for a key that has this live value; None: the key stays.
+# Returns the write for a key, given its live value, or None to leave the key unchanged.
 Decide = Callable[[bytes, KeyValue | None], KeyWrite | None]
 
 
@@ -27,19 +27,19 @@ class DoneWrite(NamedTuple):
 
 @dataclass(kw_only=True)
 class KeyWriter:
-    """Each transaction is done only if all its keys are still as they were read."""
+    """A writer whose transactions commit only if their keys are unchanged since they were read."""
 
     live: KeyStore
     undo: UndoFile | None = None
     written: dict[bytes, DoneWrite] = field(default_factory=dict)
-    busy: set[bytes] = field(default_factory=set)  # not written: clients were always faster
+    busy: set[bytes] = field(default_factory=set)  # keys that changed before every attempt
 
     async def write(
         self, groups: Sequence[Sequence[bytes]], decide: Decide, *, are_missing: bool = False
     ) -> None:
-        """Writes what `decide` returns, in the order of the keys.
+        """Apply the write that `decide` returns for each key, in order.
 
-        A group is divided only if etcd does not take it in a transaction of its own.
+        A group is split only if it still fails in a transaction of its own.
         """
         keys = list(chain.from_iterable(groups))
         for attempt in range(ATTEMPTS):
@@ -77,9 +77,9 @@ class KeyWriter:
         return True
 
     async def read_back(self, keys: Iterable[bytes], current: Mapping[bytes, KeyValue]) -> None:
-        """OperationError unless etcd has stored what was written to these keys.
+        """Raise OperationError unless etcd has stored the values that were written to these keys.
 
-        If a key has another value in `current`, it is read at the revision of its write.
+        If a key has a different value in `current`, read it at the revision of its write.
         """
         differing = defaultdict(list)
         for key in keys:
@@ -88,7 +88,7 @@ class KeyWriter:
         for revision, own_keys in differing.items():
             try:
                 stored = await replace(self.live, revision=revision).read_keys(own_keys)
-            except NoRevisionError:  # compacted, so only the writes that still stand are left
+            except NoRevisionError:  # compacted: only keys unchanged since then can be checked
                 stored = {key: one for key, one in current.items() if one.mod_revision == revision}
                 self._check_values(stored.keys() & own_keys, stored)
             else:

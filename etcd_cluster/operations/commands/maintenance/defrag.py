@@ -18,7 +18,7 @@ from etcd_cluster.operations.state.desired import Desired
 async def defragment_members(
     options: ChosenMembersOptions, desired: Desired, hosts: Hosts
 ) -> Answer:
-    """The sizes of the databases before and after."""
+    """Defragment the selected members, and return their database sizes before and after."""
     names = options.members or desired.names
     done: list[Step] = []
     planner = partial(plan_defrag, names=names, done=done)

@@ -23,7 +23,7 @@ from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.space import NEAR_QUOTA, database_sizes
 from etcd_cluster.operations.state.units import size_text
 
-ROWS = 10  # prefixes in the table. The JSON has all
+ROWS = 10  # the number of prefixes in the table. The JSON lists all of them
 MORE_ROOM = (
     "Raise settings.quota and run 'pulumi up'. "
     "Or delete keys that you do not need, and run this command again."
@@ -36,7 +36,7 @@ class FreeSpaceOptions(InterruptionOptions, MaintenanceOptions):
 
 
 async def free_space(options: FreeSpaceOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """The sizes and the keys. It is a refusal if the cluster still accepts no writes."""
+    """Free database space, and return sizes and key usage. Exit with code 3 if an alarm remains."""
     desired = options.with_consent(desired)
     done: list[Step] = []
     planner = partial(plan_free_space, names=desired.names, done=done)
@@ -54,7 +54,7 @@ async def free_space(options: FreeSpaceOptions, desired: Desired, hosts: Hosts) 
 
 
 async def _try_read_usage(seen: Observation, desired: Desired, hosts: Hosts) -> Usage | None:
-    """The keys, read from a follower. None after an error, which must not hide the result."""
+    """Read the key usage from a follower. Return None on error, so the result is still printed."""
     name = min(seen.hosts, key=lambda host: host.is_leader).name
     print_progress(f"reading which keys fill the database of {name}")
     try:

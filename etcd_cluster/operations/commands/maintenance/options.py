@@ -10,29 +10,29 @@ from etcd_cluster.operations.commands.shared.declaration import CommandOptions, 
 
 @dataclass(frozen=True, kw_only=True)
 class MaintenanceOptions(CommandOptions):
-    """The options of a command that can print its steps in place of doing them."""
+    """The options of a command that can print its steps instead of applying them."""
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares --dry-run."""
+        """Add the --dry-run option."""
         parser.add_argument("--dry-run", action="store_true", help="only print the steps")
 
 
 @dataclass(frozen=True, kw_only=True)
 class ChosenMembersOptions(MaintenanceOptions):
-    """The same for a command that can be limited to some members."""
+    """The options of a maintenance command that can be limited to some members."""
 
-    members: Sequence[str]  # none: all
+    members: Sequence[str]  # empty means all members
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares --dry-run and the members."""
+        """Add the --dry-run option and the member arguments."""
         super().add_arguments(parser)
         text = "names of members; if not set, all"
         parser.add_argument("members", nargs="*", metavar="MEMBER", help=text)
 
     def with_member_names(self, spelling: Spelling, /) -> Self:
-        """The same options with each configured name once. People also type commas."""
+        """Return a copy with unique member names, spelled as configured. Accept commas too."""
         names: set[str] = set()
         for argument in self.members:
             names.update(map(spelling, argument.strip(",").split(",")))

@@ -32,14 +32,14 @@ class RebootOptions(ChosenMembersOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares --dry-run, the members and --yes."""
+        """Add the member arguments, --dry-run and --yes."""
         super().add_arguments(parser)
         text = "also with one or two members, which have no quorum during a reboot"
         parser.add_argument("--yes", action="store_true", help=text)
 
 
 async def reboot_hosts(options: RebootOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """The members whose hosts were rebooted."""
+    """Reboot the selected members' hosts one at a time, and report which were rebooted."""
     if _loses_quorum(desired) and not options.yes:
         raise RefusalError(
             f"{desired.cluster} has fewer than three members, "
@@ -71,7 +71,7 @@ def _loses_quorum(desired: Desired) -> bool:
 def _advise_remaining_hosts(
     error: OperationError, names: Sequence[str], done: Sequence[Step], desired: Desired
 ) -> None:
-    """Changes the fix of the error: the same command would reboot the hosts again that are done."""
+    """Limit the error's fix to the remaining hosts, so that no host is rebooted twice."""
     remaining = remaining_members(Reboot, names, done)
     if len(remaining) in {0, len(names)}:
         return

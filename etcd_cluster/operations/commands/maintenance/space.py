@@ -1,4 +1,4 @@
-"""What `defrag` and `free-space` share: the sizes of the databases before and after the work."""
+"""Code shared by `defrag` and `free-space`: runs their steps and reports the database sizes."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -20,7 +20,7 @@ from etcd_cluster.operations.state.units import size_text
 
 @dataclass(frozen=True)
 class SpaceResult:
-    """The databases before and after the command."""
+    """The database sizes before and after the command."""
 
     desired: Desired
     before: Mapping[str, int | None]  # bytes, for each member that was defragmented
@@ -28,12 +28,12 @@ class SpaceResult:
 
     @property
     def has_alarm(self) -> bool:
-        """Whether the cluster still accepts no writes."""
+        """Whether an alarm is still active, so that the cluster rejects writes."""
         return bool(alarms.cluster_alarms(self.seen))
 
     @property
     def as_json(self) -> dict[str, Any]:
-        """Sizes are bytes."""
+        """The result as JSON values, with sizes in bytes."""
         after = database_sizes(self.seen)
         members = [
             {"name": name, "before": size, "after": after[name]}
@@ -46,7 +46,7 @@ class SpaceResult:
         }
 
     def __str__(self) -> str:
-        """A row for each member."""
+        """Return a table with one row per member."""
         after = database_sizes(self.seen)
         quota = size_text(self.desired.preflight.quota)
         rows = [
@@ -60,7 +60,7 @@ class SpaceResult:
 async def shrink_databases(
     planner: Planner, done: list[Step], names: Sequence[str], desired: Desired, hosts: Hosts
 ) -> SpaceResult:
-    """Does the steps of the planner for these members, and appends each one to `done`."""
+    """Apply the planner's steps, append each to `done`, and return the sizes for `names`."""
     if len(desired.members) == 1:
         print_progress(
             f"{desired.cluster} has only one member, so all clients wait while it is defragmented"

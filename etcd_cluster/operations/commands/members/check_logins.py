@@ -1,7 +1,7 @@
-"""`check-logins`: the first step of `pulumi destroy`.
+"""`check-logins`: checks SSH access to the hosts, as the first step of `pulumi destroy`.
 
-`vacate` fails at a refused login too. But by then, Pulumi has gone on without a last backup, and
-has deleted the authorities of a cluster that still runs.
+`vacate` also fails if a host rejects the SSH credentials. But by then, Pulumi has continued without
+a last backup, and has deleted the CAs of a cluster that is still running.
 """
 
 import asyncio
@@ -25,14 +25,15 @@ from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, Way, way
 from etcd_cluster.operations.state.subject import is_in_program
 
 REPAIR = ByHand(task="repair_login", words="repair these logins")
-# The names of clusters. Only `pulumi up` reads the keys of a program, and it needs the hosts.
+# Holds cluster names. Only `pulumi up` reads a program's arguments, and it needs the hosts.
 LOST = "ETCD_CLUSTER_HOSTS_LOST"
 
 
 async def check_logins(_options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """RefusalError if a host exists, but gives no access. An unreachable host may be gone.
+    """Raise RefusalError if a host exists but denies SSH access.
 
-    If all are unreachable, their proxy command is the likelier cause.
+    An unreachable host may be gone for good, so it passes. But refuse if all hosts are unreachable
+    and use a proxy command, which is then the more likely cause.
     """
     names = [member.name for member in desired.members if not member.data_volume]
     results = await asyncio.gather(*(_login_error(name, desired, hosts) for name in names))

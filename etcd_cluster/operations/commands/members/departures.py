@@ -1,4 +1,4 @@
-"""Checks the hosts that a run gives up, and their successors. It changes no host."""
+"""Checks the hosts that a run gives up, and the hosts that replace them. Changes no host."""
 
 import asyncio
 import time
@@ -27,9 +27,10 @@ async def check_departures(
     successors: Sequence[DesiredMember],
     notes: MemberNotes,
 ) -> frozenset[str]:
-    """Those of the `replaced` members that leave before the rollout; RefusalError otherwise.
+    """Return the `replaced` members that must leave before the rollout, or raise RefusalError.
 
-    `roster` has the machines of the last run, and `successors` the new ones that can exist yet.
+    `roster` lists the machines of the last run, and `successors` the new ones that may already
+    exist.
     """
     await _check_not_mixed_up(successors, roster)
     began = time.time()
@@ -61,7 +62,7 @@ async def _check_not_mixed_up(successors: Sequence[DesiredMember], roster: Desir
 
 
 def _silent_members(seen: Observation, replaced: Collection[str]) -> list[str]:
-    """The members whose hosts are given up, and do not answer at all."""
+    """Return the members whose hosts are being given up and do not respond at all."""
     given_up = [host for host in seen.unreachable if host.name in replaced]
     given_up += seen.departed.unreachable if seen.departed else ()
     return [

@@ -1,6 +1,6 @@
 """`guard`: waits for a member after its machine was created.
 
-Whether there is a cluster comes from the state: the hosts that know it may be unreachable.
+The Pulumi state decides whether a cluster exists, because the hosts that know may be unreachable.
 """
 
 import json
@@ -33,25 +33,25 @@ from etcd_cluster.operations.state.observed import Entry, Observation, ObservedH
 
 
 class HealthBefore(Record):
-    """The state of the cluster when the wait for a machine began."""
+    """The health of the cluster when the wait for a machine started."""
 
     quorum: bool = True
-    # The client URLs of voters. They are not repaired before the next machine changes.
+    # Client URLs of unhealthy voters. Nothing repairs them before the next machine changes.
     unhealthy: frozenset[str] = frozenset()
 
 
 async def wait_for_member(
     name: str, desired: Desired, hosts: Hosts, notes: MemberNotes = NO_NOTES
 ) -> str:
-    """Waits until the member and all members that were healthy before are healthy.
+    """Wait until this member and all previously healthy members are healthy.
 
-    Returns the machine as JSON; NotHealthyError otherwise. The member on a new machine must have
-    joined the cluster, unless the stack has no cluster yet: a bootstrap comes after all guards.
+    Return the machine's identity as JSON, or raise NotHealthyError. The member on a new machine
+    must have joined, unless the stack has no cluster yet: the bootstrap runs after all guards.
     """
     machine = desired.target(name).host_identity
     result = json.dumps({"host_identity": machine})
     if machine and machine == previous_text("host_identity"):
-        # Another input has changed, such as the name of the stack. To wait would block the run
+        # Only another input changed, such as the stack name. Waiting would block the run
         # that repairs or removes a failed member.
         return result
     require_all_members(notes)
@@ -69,14 +69,14 @@ async def wait_for_member(
         issues = awaited_issues(name, seen, desired, healthy_urls, before, awaited=awaited)
         return await _with_data_size(name, issues, hosts) if name in seen.reached else issues
 
-    # Each stage has its own limit: the machine boots, the files are installed, the member joins.
+    # Each stage has its own timeout: booting, installing the files, and joining.
     await wait_until(find_issues, hosts, desired.limits, "step", limit_per_issue=True)
     print_progress(_result_text(observations[-1][name]))
     return result
 
 
 async def _read_health_before(name: str, desired: Desired, hosts: Hosts) -> HealthBefore:
-    """The health of the other members, while the machine of this member boots."""
+    """Return the health of the other members while this member's machine boots."""
     others = [other for other in desired.names if other != name]
     if not others:
         return HealthBefore()
@@ -95,9 +95,9 @@ def awaited_issues(
     *,
     awaited: bool = True,
 ) -> tuple[HealthIssue, ...]:
-    """The health issues that `guard` waits for.
+    """Return the health issues that `guard` must still wait for.
 
-    There are none if the machine has no cluster, and is not `awaited` in one.
+    There are none if the machine belongs to no cluster and is not expected in one (`awaited`).
     """
     if name not in seen.reached:
         return (unreachable_issue(seen, desired, desired.target(name)),)
@@ -109,14 +109,14 @@ def awaited_issues(
         accepted_urls = {*healthy_urls} | (before.unhealthy - {own_url})
         return _member_list_issues(name, own_url, host.entries, accepted_urls)
     if _is_running(host) and not before.quorum:
-        return ()  # the next machine brings the next member
+        return ()  # quorum needs the members on the machines that follow
     return (_stage_issue(host),)
 
 
 def _stage_issue(host: ObservedHost) -> HealthIssue:
-    """Describes how far a member without quorum has come.
+    """Return an issue that describes how far a member without quorum has progressed.
 
-    Another text restarts the time limit, so a crash of etcd must not change it.
+    A change of the text resets the timeout, so an etcd crash must not change it.
     """
     if host.installed and host.current is not None:
         words = "etcd does not answer, or has no quorum"
@@ -131,7 +131,7 @@ def _stage_issue(host: ObservedHost) -> HealthIssue:
 def _member_list_issues(
     name: str, own_url: str, entries: Sequence[Entry], accepted_urls: set[str]
 ) -> tuple[HealthIssue, ...]:
-    """An issue for each learner, and for each voter whose client URL is not accepted."""
+    """Return an issue for each learner, and for each voter that is not in `accepted_urls`."""
     voters = {entry.client_url: entry.name for entry in entries if not entry.learner}
     if own_url not in voters:
         return (HealthIssue(member=name, words="the member is not a voter"),)
@@ -148,7 +148,7 @@ def _member_list_issues(
 async def _with_data_size(
     name: str, issues: tuple[HealthIssue, ...], hosts: Hosts
 ) -> tuple[HealthIssue, ...]:
-    """Adds the size of its data to the issue of this member: a new size restarts the time limit."""
+    """Append the received data size to this member's issue, so that progress resets the timeout."""
     if all(issue.member != name for issue in issues):
         return issues
     size = f"; {await received_mebibytes(name, hosts)} MiB of data"
@@ -180,7 +180,7 @@ async def _guard_member(
 
 
 def _read_roster(desired: Desired, own: str) -> tuple[Desired, MemberNotes]:
-    """Its own login is of this run, and so newer than the one in the state."""
+    """Read the roster, but keep the member `own` from this run: its SSH credentials are newer."""
     roster, notes = read_member_roster(desired, own)
     others = [member for member in roster.members if member.name != own]
     return copy_with(roster, members=(desired.target(own), *others)), notes

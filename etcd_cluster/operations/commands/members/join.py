@@ -1,6 +1,7 @@
-"""`join`: lets a member join a running cluster.
+"""`join`: adds a member to a running cluster.
 
-`pulumi up` runs it for every member. Mostly the result is known, and then nothing slow is imported.
+`pulumi up` runs it for every member. Usually the result is already known, and slow imports are
+skipped.
 """
 
 import json
@@ -29,14 +30,14 @@ class JoinOptions(MemberOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the member, and the options that only `pulumi up` uses."""
+        """Add the member argument, and the options that only `pulumi up` uses."""
         super().add_arguments(parser)
         parser.add_argument("--machine", default="", help="identity of the member's machine")
         parser.add_argument("--now", action="store_true", help=SUPPRESS)
 
 
 def join_if_needed(options: JoinOptions, stdin: str) -> Answer:
-    """Connects to the hosts only if the member may have a cluster to join."""
+    """Add the member to the cluster. Connect to the hosts only if a join may be needed."""
     has_joined = options.machine and previous_text("machine") == options.machine
     if has_joined or _is_left_to_rollout(options, stdin):
         return Answer(join_output(options.machine))
@@ -50,7 +51,10 @@ def join_if_needed(options: JoinOptions, stdin: str) -> Answer:
 
 
 def _is_left_to_rollout(options: JoinOptions, stdin: str) -> bool:
-    """Whether no resource waits for the join. VMs and machines of other providers do, in turn."""
+    """Return whether the rollout can add the member, because no resource waits for the join.
+
+    VMs and machines of other providers do wait, one after the other.
+    """
     if options.now or not options.machine:
         return False
     with suppress(ValueError, KeyError, TypeError):

@@ -1,4 +1,4 @@
-"""The work of `join` on the hosts. It is apart from join.py, because it is slow to import."""
+"""The part of `join` that works on the hosts. It is a separate module because it imports slowly."""
 
 import asyncio
 
@@ -20,10 +20,7 @@ from etcd_cluster.operations.state.unreachable import bring_back_way
 
 
 async def join_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
-    """Returns when the member is a recorded voter, or there is no cluster to join.
-
-    RefusalError otherwise.
-    """
+    """Make the member a recorded voter if there is a cluster to join, or raise RefusalError."""
 
     def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
         steps = plan_early_joins(seen, desired, name)
@@ -45,7 +42,7 @@ async def join_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
 
 
 async def _is_cluster_unseen(seen: Observation, desired: Desired) -> bool:
-    """Whether the stack has a cluster, which can be only on the unreachable hosts."""
+    """Return whether the stack records a cluster that can only be on the unreachable hosts."""
     if seen.identities or not seen.unreachable:
         return False
     return bool(await asyncio.to_thread(export.read_cluster_id, desired))

@@ -32,10 +32,7 @@ from etcd_cluster.operations.state.observed import Observation
 async def leave_cluster(
     name: str, desired: Desired, hosts: Hosts, notes: MemberNotes = NO_NOTES
 ) -> None:
-    """Returns when the member is not in a cluster any more, even if its host is unreachable.
-
-    RefusalError otherwise.
-    """
+    """Remove the member from etcd, even if its host is unreachable, or raise RefusalError."""
 
     def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
         return with_endpoint_steps(plan_early_leave(seen, desired, name, notes), seen, desired)
@@ -45,7 +42,7 @@ async def leave_cluster(
     except ScriptError as error:
         if error.script != "archive_data" or error.code == LOCKED:
             raise
-        # No etcd can use these data any more. If the host leaves too, `vacate` names what is left.
+        # etcd can no longer use this data. If the host is removed too, `vacate` lists what remains.
         print_progress(
             f"{name} has left the cluster, but its data were not archived: {error.reason}"
         )
@@ -70,7 +67,7 @@ async def _leave(
     options: MemberOptions, desired: Desired, hosts: Hosts, notes: MemberNotes
 ) -> Answer:
     name = options.member
-    is_typed = bool(options.stack)  # then no plan follows
+    is_typed = bool(options.stack)  # run by hand, so no rollout follows
     if is_typed or not is_left_to_plan(await observe(desired, hosts), desired, name, notes):
         await leave_cluster(name, desired, hosts, notes)
     return NO_RESULT

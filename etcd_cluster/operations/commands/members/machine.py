@@ -1,4 +1,4 @@
-"""What the commands for one member share.
+"""Code shared by the commands that act on a single member.
 
 They observe the member's own host first, and the other hosts only if that is not enough.
 """
@@ -20,7 +20,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 @dataclass(frozen=True)
 class OnMachine(HostsAction[MemberOptions]):
-    """An action whose work gets the roster, and the notes about its member."""
+    """An action that passes the roster and the notes about one member to its `work` function."""
 
     work: Callable[[MemberOptions, Desired, Hosts, MemberNotes], Awaitable[Answer]]
     read: Callable[[Desired, str], tuple[Desired, MemberNotes]] = read_member_roster
@@ -35,13 +35,13 @@ class OnMachine(HostsAction[MemberOptions]):
 
 
 def require_all_members(notes: MemberNotes) -> None:
-    """OperationError with the reason if the other members are not known."""
+    """Raise OperationError if the other members could not be read from the stack."""
     if notes.export_error:
         raise OperationError(notes.export_error)
 
 
 async def read_healthy_urls(seen: Observation, desired: Desired, hosts: Hosts) -> frozenset[str]:
-    """The client URLs of all healthy members, checked from a member that has quorum."""
+    """Return the client URLs of all healthy members, as checked from a member with quorum."""
     names = [host.name for host in seen.hosts if host.status and host.has_quorum]
     if not names:
         return frozenset()
@@ -51,6 +51,6 @@ async def read_healthy_urls(seen: Observation, desired: Desired, hosts: Hosts) -
 
 
 def not_stopped_text(name: str, seen: Observation) -> str:
-    """The progress line for a member whose host is unreachable."""
+    """Return the message that etcd was not stopped because the member's host is unreachable."""
     host = seen.unreachable_host(name)
     return f"{name}: etcd was not stopped, because {host.problem} ({host.reason})"

@@ -1,4 +1,4 @@
-"""`relay`: an upload or `install`, with a login that pulumi-command does not know."""
+"""`relay`: runs an upload or `install` over SSH settings that pulumi-command does not support."""
 
 import asyncio
 import sys
@@ -26,21 +26,21 @@ BEGIN = f"echo '{BEGUN.strip()}' >&2\n"
 
 
 class RelayRequest(Record):
-    """The standard input: the input of a root shell, or a file. Stacks record these keys."""
+    """The request on stdin: a script for a root shell, or a file. Stacks record these fields."""
 
     member: DesiredMember
     patience: float
     shell_input: SecretStr = SecretStr("")
-    is_shown: bool = False  # the error output of the script, also if it succeeds
+    is_shown: bool = False  # print the script's standard error even if it succeeds
     file: str = ""
-    remote_path: str = ""  # relative to the home of the user
+    remote_path: str = ""  # relative to the user's home directory
 
 
 class RelayConnections(Connections):
-    """As in pulumi-command, the work has no time limit. It ends if the connection breaks."""
+    """SSH connections whose operations have no timeout, as in pulumi-command, unless they break."""
 
     async def install(self, name: str, arguments: Sequence[str], shell_input: str) -> str:
-        """Gives the input to a root shell, and returns its error output."""
+        """Run `shell_input` in a root shell on the host, and return its standard error."""
         async with self._connection_to(name) as connection:
             process = await self._shells[name].feed(connection, BEGIN + shell_input, arguments)
             process.stdin.write_eof()
@@ -51,7 +51,7 @@ class RelayConnections(Connections):
         return errors
 
     async def upload(self, name: str, file: str, remote_path: str) -> None:
-        """Copies the file with SFTP, as the user of the login."""
+        """Copy the file to the host with SFTP, as the SSH user."""
         async with self._connection_to(name) as connection:
             try:
                 async with connection.start_sftp_client() as sftp:
@@ -68,15 +68,15 @@ class RelayOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the arguments of the script."""
+        """Add the arguments that are passed to the script."""
         parser.add_argument("arguments", nargs="*", help="the arguments of the script")
 
 
 def relay(options: RelayOptions, _stdin: str) -> Answer:
-    """Does what standard input requests."""
+    """Upload the file or run the script that the request on standard input describes."""
     try:
         request = RelayRequest.model_validate_json("" if is_terminal() else sys.stdin.read())
-    except ValidationError:  # its text can have secrets
+    except ValidationError:  # its message can contain secrets
         raise InvalidInputError("standard input has no valid request. Run 'pulumi up'") from None
     asyncio.run(_relay(request, options.arguments))
     return NO_RESULT
@@ -84,7 +84,7 @@ def relay(options: RelayOptions, _stdin: str) -> Answer:
 
 async def _relay(request: RelayRequest, arguments: Sequence[str]) -> None:
     name = request.member.name
-    # The host has passed the preflight, so one attempt may take all the time.
+    # The host has passed the preflight, so a single attempt may use the whole timeout.
     limits = DesiredLimits(connect=request.patience, observe=ATTEMPTS * request.patience)
     async with RelayConnections((request.member,), limits) as hosts:
         if request.file:

@@ -40,10 +40,7 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 async def stop_member(
     name: str, desired: Desired, hosts: Hosts, notes: MemberNotes = NO_NOTES
 ) -> None:
-    """Returns when the member is stopped or its host is gone.
-
-    RefusalError if the cluster needs the member.
-    """
+    """Stop the member unless its host is gone. Raise RefusalError if the cluster needs it."""
     for surprises in count(1):
         try:
             await _try_to_stop(name, desired, hosts, notes)
@@ -89,7 +86,7 @@ async def _try_to_stop(name: str, desired: Desired, hosts: Hosts, notes: MemberN
 
 
 def _keeps_data(name: str, seen: Observation, desired: Desired) -> bool:
-    """Return whether the member returns on its volumes. Otherwise `leave` has removed it."""
+    """Return whether the member will restart on its volumes. Otherwise `leave` has removed it."""
     if name in desired.unconfigured:
         return False
     if host := seen.reached.get(name):
@@ -98,7 +95,7 @@ def _keeps_data(name: str, seen: Observation, desired: Desired) -> bool:
 
 
 async def _refuse_loss_of_writes(name: str, desired: Desired, notes: MemberNotes) -> None:
-    """Guard the replacements that the program cannot foresee, such as `pulumi up --replace`."""
+    """Refuse to lose writes in a replacement that the program cannot foresee, as with --replace."""
     from etcd_cluster.operations.hypervisors import drift, live  # noqa: PLC0415  only for VMs
 
     if drift.CHECK in (*desired.preflight.skip, *notes.skipped_checks):
@@ -112,7 +109,10 @@ async def _refuse_loss_of_writes(name: str, desired: Desired, notes: MemberNotes
 async def _with_links_of(
     healthy_urls: frozenset[str], seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation:
-    """The observation with the healthy members: only their hosts can try the links between them."""
+    """Extend the observation with the healthy members and the links between them.
+
+    Only their own hosts can test those links.
+    """
     healthy = [member.name for member in desired.voters if member.client_url in healthy_urls]
     others = with_only(desired, [name for name in healthy if not is_checked(seen, name)])
     more = await observe(others, hosts, desired.limits.observe)
@@ -121,7 +121,7 @@ async def _with_links_of(
 
 
 def _why_not_this_member(name: str, seen: Observation, desired: Desired) -> str:
-    """Why the etcd on the host is not this member; empty if it is."""
+    """Return why the etcd on the host is not this member, or an empty string if it is."""
     if name in seen.foreign_hosts(desired.token_prefix, desired.known_cluster):
         return f"{name} {FOREIGN}"
     current = _current_name(name, seen, desired)
@@ -132,7 +132,7 @@ def _why_not_this_member(name: str, seen: Observation, desired: Desired) -> str:
 
 
 def _current_name(name: str, seen: Observation, desired: Desired) -> str | None:
-    """The name of the member that has the peer URL of this member now, if it is known."""
+    """Return the name of the member that now uses this member's peer URL, if it is known."""
     entry = listed_entry(seen, desired, name)
     if entry and entry.name:
         return entry.name
@@ -145,7 +145,7 @@ def _current_name(name: str, seen: Observation, desired: Desired) -> str | None:
 async def _move_leadership(
     host: ObservedHost, healthy_urls: frozenset[str], desired: Desired, hosts: Hosts
 ) -> None:
-    """Moves leadership to a healthy voter, if the member is the leader and such a voter exists."""
+    """Move leadership to a healthy voter, if the member is the leader and such a voter exists."""
     if not host.is_leader:
         return
     member = desired.member(host.name)

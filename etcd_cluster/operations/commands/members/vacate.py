@@ -35,11 +35,11 @@ CORRECT_LOGIN = (
 
 
 async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
-    """Returns when etcd is uninstalled, or when that is not possible.
+    """Uninstall etcd from the member's host, or warn if that is not possible.
 
     An unreachable host may be gone for good, so it causes a warning that lists the remaining files.
-    So does a host that cannot be changed, for example because its disk is read-only.
-    A host that answers but rejects the login or the connection still exists: that is an error.
+    So does a host that cannot be changed, for example because its disk is read-only. A host that
+    rejects the SSH credentials or the connection still exists, so that is an error.
     """
     try:
         await _run_uninstall(name, desired, hosts)
@@ -61,7 +61,7 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
 
 
 async def _has_only_new_key(name: str, desired: Desired) -> bool:
-    """Whether the host answers with the configured key, and has the member of this cluster."""
+    """Return whether the host has the newly configured host key and still holds our member."""
     spec = await asyncio.to_thread(read_current_spec, desired)
     recorded = desired.target(name)
     member = with_configured_host_key(recorded, spec) if spec else recorded
@@ -74,7 +74,7 @@ async def _has_only_new_key(name: str, desired: Desired) -> bool:
 
 
 def _login_fix(name: str, desired: Desired) -> str:
-    """No run records another login for a member that it deletes."""
+    """Return advice for rejected SSH credentials. No run records new ones for a deleted member."""
     if not is_in_program(desired):
         return CORRECT_LOGIN
     login = desired.target(name).host
@@ -94,7 +94,7 @@ async def _run_uninstall(name: str, desired: Desired, hosts: Hosts) -> None:
     values = {"DATA": data_action, "TOKEN_PREFIX": desired.token_prefix, "MEMBER": name}
     printed = await hosts.run(name, Script("uninstall", values))
     other = printed.strip()
-    if " " in other:  # no name has a blank
+    if " " in other:  # a member name never contains a space
         _report_what_stays(name, desired, printed)
     elif other == "foreign":
         print_progress(f"{name} {FOREIGN}")
@@ -115,7 +115,10 @@ def _report_what_stays(name: str, desired: Desired, printed: str) -> None:
 
 
 def _other_machine_warning(name: str) -> str:
-    """Has no commands: a reinstalled machine gets the new member in the same run."""
+    """Return the warning for a changed host key.
+
+    It suggests no cleanup commands: a reinstalled machine gets its new member in the same run.
+    """
     return (
         f"{name}: the machine at this address has another SSH host key now, so nothing was "
         "uninstalled there. If the previous machine or its disk still exists, it has the keys and "

@@ -1,6 +1,6 @@
-"""`vm-address`: reserves the address of a VM before it is created, and frees it afterwards.
+"""`vm-address`: reserves the address of a VM before it is created, and frees it after deletion.
 
-A failure is a warning: the VM works without a reservation, and its hypervisor may be lost.
+A failure is only a warning: the VM works without a reservation, and its hypervisor may be lost.
 """
 
 import asyncio
@@ -27,7 +27,7 @@ from etcd_cluster.operations.virsh import HypervisorError, virsh, virsh_line
 
 
 class VmAddress(NamedTuple):
-    """The standard input, and the output. Stacks record these keys."""
+    """The input and the output of the command. Stacks record these field names."""
 
     uri: str
     network: str | None  # None: the VM is on a bridge
@@ -37,7 +37,7 @@ class VmAddress(NamedTuple):
     mac: str
 
     def as_json(self) -> str:
-        """One line."""
+        """Return the fields as a single line of JSON."""
         return json.dumps(self._asdict(), sort_keys=True)
 
 
@@ -49,12 +49,12 @@ class VmAddressOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares what to do."""
+        """Add the argument that selects `reserve` or `free`."""
         parser.add_argument("verb", choices=("reserve", "free"), help="what to do")
 
 
 def change_address(options: VmAddressOptions, _stdin: str) -> Answer:
-    """Reserves or frees the address on standard input, and prints it for the next run."""
+    """Reserve or free the address given on standard input, and return it for the next run."""
     vm = _parse("" if is_terminal() else sys.stdin.read())
     if vm is None:
         raise InvalidInputError("only Pulumi has the input of this command. Run 'pulumi up'")
@@ -77,10 +77,10 @@ async def _reserve(vm: VmAddress) -> None:
 
 
 async def _free(vm: VmAddress) -> None:
-    """Pulumi has deleted a recorded domain by now. One that failed to start is not recorded."""
+    """Free the address, and remove a domain that failed to start and so is unknown to Pulumi."""
     domain = domains.domain_name(vm.prefix, vm.member)
     try:
-        if await domains.is_running(vm.uri, domain):  # a person may have kept it on purpose
+        if await domains.is_running(vm.uri, domain):  # the user may have kept it on purpose
             stop, remove = (virsh_line(vm.uri, (verb, domain)) for verb in ("destroy", "undefine"))
             warn(
                 f"the VM {domain} still runs. If a killed run left it, run '{stop}' and '{remove}'"

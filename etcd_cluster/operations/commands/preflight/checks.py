@@ -1,4 +1,4 @@
-"""Checks hosts, and reports the warnings. All else waits for this, so it imports no planner."""
+"""Checks hosts and reports warnings. The whole run waits for this, so it imports no planner."""
 
 import json
 from collections.abc import Collection
@@ -14,9 +14,9 @@ from etcd_cluster.operations.state.names import group_by_text
 
 
 def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> str:
-    """The findings as JSON, after a wait for hosts that still boot.
+    """Wait for booting hosts, check them, and return the findings as JSON.
 
-    RefusalError if a finding stops the run.
+    Raise RefusalError if a finding stops the run.
     """
     findings = run_preflight(desired, member, again=again)
     _report_warnings(desired, findings, [member] if member else desired.names)
@@ -24,16 +24,16 @@ def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> st
 
 
 def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict[str, SharedResult]:
-    """The output for each member that passes without waiting for any host."""
+    """Return the preflight result of each member that passes without waiting for any host."""
     results = results_without_waiting(desired, member, again=again)
     if results:
-        first = next(iter(results.values()))  # each has the findings of all hosts
+        first = next(iter(results.values()))  # every result contains the findings of all hosts
         _report_warnings(desired, first.text, results)
     return results
 
 
 def _report_warnings(desired: Desired, findings: str, names: Collection[str]) -> None:
-    """Reports the findings on these hosts that do not stop the run, in lines that can wrap."""
+    """Report the non-fatal findings for these hosts, as lines that a terminal can wrap."""
     problems = [finding for finding in json.loads(findings) if finding["level"] != "ok"]
     if new_names := _unreported(desired, {one["host"] for one in problems}.intersection(names)):
         lines = group_by_text(
@@ -46,7 +46,10 @@ def _report_warnings(desired: Desired, findings: str, names: Collection[str]) ->
 
 
 def _unreported(desired: Desired, names: set[str]) -> set[str]:
-    """Those hosts that no other command of this run has reported. A late one checks all again."""
+    """Return the hosts that this run has not reported on yet, and mark them as reported.
+
+    A command that starts late checks all hosts again, and would repeat the warnings.
+    """
     run = current_run()
     if not run.engine:
         return names

@@ -1,7 +1,7 @@
 """`preflight`: checks hosts before anything is installed.
 
-`pulumi up` runs it for every member at the same time. One of these commands checks all hosts, and
-the others end with its result, without any slow import.
+`pulumi up` runs it for all members in parallel. One of these processes checks all hosts, and the
+others reuse its result without any slow imports.
 """
 
 from argparse import SUPPRESS, ArgumentParser
@@ -30,18 +30,18 @@ class PreflightOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the member, and an option that only `pulumi up` uses."""
+        """Add the member argument, and the hidden --again that only `pulumi up` uses."""
         member = "the member whose host is checked; if not set, all"
         parser.add_argument("member", nargs="?", help=member)
         parser.add_argument("--again", action="store_true", help=SUPPRESS)
 
     def with_member_names(self, spelling: Spelling, /) -> Self:
-        """The same options, with the configured name of the member."""
+        """Return a copy with the member name spelled as in the configuration."""
         return self if self.member is None else replace(self, member=spelling(self.member))
 
 
 def show_findings(options: PreflightOptions, stdin: str) -> Answer:
-    """The findings as JSON; RefusalError if one of them stops the run."""
+    """Check the hosts and return the findings as JSON. Raise RefusalError if one is fatal."""
     if options.member is not None and not options.stack:
         question = "preflight again" if options.again else "preflight"
         find_results = partial(_find_shared_results, options, stdin)

@@ -1,4 +1,4 @@
-"""Replaces what a bug report must not contain: names, addresses, keys of SSH and of etcd. Pure."""
+"""Removes names, addresses, SSH keys and etcd keys from a bug report. Pure."""
 
 import re
 from collections import Counter
@@ -14,9 +14,9 @@ IPV4 = r"(?<![\d.])(?:\d{1,3}\.){3}\d{1,3}(?![\d.]*\d)"
 IPV6 = r"(?<![\w:.])[0-9a-f]*:[0-9a-f:]*:[0-9a-f:.]*(?![\w:])"
 PRIVATE_KEY = r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----"
 DOMAIN = r"[a-z0-9-]+(?:\.[a-z0-9-]+)*\.[a-z][a-z0-9-]*"
-BEFORE_VALUE = r'\\*"? ?[:=] ?\\*"'  # after the name of a field, in JSON or in a request of etcd
-VALUE = r'((?:[^"\\]|\\+[^"\\])*)(\\*")'  # and its last quote
-# What a pattern finds. Its groups are the text before the value, the value, and the text after it.
+BEFORE_VALUE = r'\\*"? ?[:=] ?\\*"'  # follows a field name, in JSON or in an etcd request
+VALUE = r'((?:[^"\\]|\\+[^"\\])*)(\\*")'  # the value and its closing quote
+# Pairs of (kind, pattern). The groups are the text before the value, the value, and the text after.
 PATTERNS = (
     ("secret", re.compile(rf"()({PRIVATE_KEY})()", re.DOTALL)),
     ("etcd-key", re.compile(rf"(\b(?:key|range[_-](?:begin|end)){BEFORE_VALUE}){VALUE}")),
@@ -27,10 +27,10 @@ PATTERNS = (
     ("user", re.compile(r"(://)([^/\s\"@]+)(@)")),
     ("host", re.compile(rf"(://(?:[\w.-]+@)?)({DOMAIN})()", re.IGNORECASE)),
     ("text", re.compile(r"(proxy\s+command\s[^(]*\(output:\s)(.*)(\))")),
-    # A store for backups.
+    # A backup store.
     ("user", re.compile(r"(\bsftp:)([\w.-]+)(@)")),
     ("host", re.compile(r"(\bsftp:[\w.-]+@)([\w.-]+)(:)")),
-    # The start of a line of the journal.
+    # The start of a journal line.
     ("host", re.compile(r"(^\d{4}-\d\d-\d\dT\S+ )(\S+)( \w+\[\d+\]:)", re.MULTILINE)),
     ("user", re.compile(r"(/home/)([\w.-]+)()")),
     ("mac", re.compile(rf"()({MAC})()", re.IGNORECASE)),
@@ -39,9 +39,9 @@ PATTERNS = (
 
 
 def anonymize_text(text: str, names: Iterable[str], texts: Iterable[str] = ()) -> str:
-    """The text with a stand-in for each of these names and texts, and for everything in PATTERNS.
+    """Return `text` with placeholders for `names`, `texts` and every match of PATTERNS.
 
-    A value gets the same stand-in everywhere.
+    A value gets the same placeholder everywhere.
     """
     standins: dict[str, str] = {}
     counts: Counter[str] = Counter()
@@ -61,7 +61,7 @@ def anonymize_text(text: str, names: Iterable[str], texts: Iterable[str] = ()) -
     names = sorted(set(names) - {""})
     for name in names:
         add_standin("name", name)
-    # Texts are first: a pattern could replace only a part of one. "/" alone is not private.
+    # Replace texts first, as a pattern might match only part of one. "/" alone is not private.
     private = {one for one in texts if any(map(str.isalnum, one))} - set(names)
     if private:
         text = _texts_pattern(private).sub(partial(replace_value, "text"), text)
@@ -74,7 +74,7 @@ def anonymize_text(text: str, names: Iterable[str], texts: Iterable[str] = ()) -
 
 
 def _texts_pattern(texts: Iterable[str]) -> re.Pattern[str]:
-    """Each text with the rest of its word: it can be the prefix of a key, or a directory."""
+    """Return a pattern for each text and the rest of its word: it may be a key or path prefix."""
     choices = [
         re.escape(text) + ("(?![A-Za-z0-9])" if text.isalnum() else r"""[^\s"'\\,;)]*""")
         for text in sorted(texts, key=len, reverse=True)

@@ -1,4 +1,4 @@
-"""`report`: what a bug report needs, without the secrets, names and addresses of the cluster."""
+"""`report`: prints the facts for a bug report, without secrets, names or addresses."""
 
 import asyncio
 import json
@@ -51,12 +51,12 @@ class ReportOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares --lines."""
+        """Add the --lines option."""
         add_lines_option(parser)
 
 
 async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) -> str:
-    """Versions, configuration, status with the plan, and the last lines of each journal."""
+    """Return the anonymized report: versions, configuration, status, plan and journals."""
     seen, (configuration, private), pulumi_version = await asyncio.gather(
         observe_for_status(desired, hosts),
         asyncio.to_thread(_read_configuration, stack),
@@ -86,7 +86,7 @@ async def _journal_text(name: str, lines: int, hosts: Hosts) -> str:
 
 
 def _read_configuration(stack: str) -> tuple[str, PrivateWords]:
-    """The keys of this program. The user's own keys belong in no report."""
+    """Return the redacted etcd-cluster configuration (no other namespace) and private words."""
     printed = _pulumi_output("config", "--json", "--stack", stack)
     try:
         entries = json.loads(printed)
@@ -94,7 +94,7 @@ def _read_configuration(stack: str) -> tuple[str, PrivateWords]:
         return NO_CONFIGURATION, PrivateWords()
     prefix = f"{NAMESPACE}:"
     texts = {
-        key.removeprefix(prefix): entry.get("value", LEFT_OUT)  # a secret has none
+        key.removeprefix(prefix): entry.get("value", LEFT_OUT)  # a secret has no "value"
         for key, entry in entries.items()
         if key.startswith(prefix)
     }
@@ -104,13 +104,13 @@ def _read_configuration(stack: str) -> tuple[str, PrivateWords]:
 
 
 def _pulumi_output(*arguments: str) -> str:
-    """The output of this command of Pulumi; empty if it fails."""
+    """Run Pulumi and return its output, or an empty string if it fails."""
     process = run_pulumi(*arguments)
     return process.stdout.strip() if process.returncode == 0 else ""
 
 
 def _login_texts(desired: Desired) -> set[str]:
-    """Users, files, and the names of jump hosts."""
+    """Return the user names, key files, key names and host names of all SSH connections."""
     texts = set()
     for target in all_logins(desired):
         for hop in target.host.with_jump_hosts:
@@ -121,7 +121,10 @@ def _login_texts(desired: Desired) -> set[str]:
 
 
 def _recorded_names(desired: Desired, accounts: Accounts) -> set[str]:
-    """The configuration can be newer than the last run, and a key with a secret shows nothing."""
+    """Return the names to anonymize from the last run and from etcd's accounts.
+
+    The configuration is not enough: it can be newer, and it hides keys that contain a secret.
+    """
     names = {desired.cluster, *desired.names, *desired.clients}
     names.update(member.name for member in desired.departed)
     names.update(user.name for user in desired.users)
@@ -146,7 +149,7 @@ async def _show_report(options: ReportOptions, desired: Desired, hosts: Hosts) -
 
 
 def _report_json(text: str) -> str:
-    """The parts by their titles. The stand-ins of names are the same in all of them."""
+    """Return the report as JSON by section title. Placeholders are consistent across sections."""
     _, *pieces = HEADING.split(text)
     parts = zip(pieces[::2], map(str.strip, pieces[1::2]), strict=True)
     return json.dumps(dict(parts), indent=2)

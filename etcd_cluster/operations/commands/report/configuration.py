@@ -1,6 +1,6 @@
-"""The configuration in a bug report: only what is known to be harmless. Pure.
+"""Reduces the configuration to values that are known to be safe in a bug report. Pure.
 
-The configuration may not be valid. So the type of a key and the form of its value both have to fit.
+The configuration may be invalid, so both the type of a key and the format of its value must match.
 """
 
 import re
@@ -17,11 +17,11 @@ from etcd_cluster.etcd.quantities import parse_duration, parse_size
 
 LEFT_OUT = "left out"
 NAME = re.compile(r"[\w.-]+", re.ASCII)
-PARSERS: dict[str, Callable[[str], object]] = {  # of the kinds whose values are shown
+PARSERS: dict[str, Callable[[str], object]] = {  # for the kinds of values that are shown
     "duration": parse_duration,
     "size": parse_size,
     "release": parse_version,
-    "IP address": ip_network,  # addresses get stand-ins with the rest of the report
+    "IP address": ip_network,  # addresses are anonymized with the rest of the report
     "IP address or host name": ip_network,
     "subnet": ip_network,
 }
@@ -29,14 +29,14 @@ PARSERS: dict[str, Callable[[str], object]] = {  # of the kinds whose values are
 
 @dataclass
 class PrivateWords:
-    """What a configuration has that must not appear in another part of the report."""
+    """Names and other text from the configuration that must not appear anywhere in the report."""
 
     names: set[str] = field(default_factory=set)
     texts: set[str] = field(default_factory=set)
 
 
 def harmless_configuration(raw: Mapping[str, object]) -> tuple[dict[str, object], PrivateWords]:
-    """The keys with their harmless values. Names and addresses still need stand-ins."""
+    """Return the redacted configuration and its private words. Names and addresses still remain."""
     private = PrivateWords()
     shown = _harmless_mapping(normalize_mapping(raw, Configuration), Configuration, private)
     return shown, private

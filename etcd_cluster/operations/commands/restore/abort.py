@@ -1,4 +1,4 @@
-"""`restore --abort`: brings the previous data back, if no client port has opened yet."""
+"""`restore --abort`: returns to the previous data, if no client port has reopened yet."""
 
 import json
 from contextlib import suppress
@@ -25,14 +25,14 @@ from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import SnapshotClients
 
-# Seconds for the start of the previous members. They may not have been healthy before either.
+# Seconds to wait for the previous members, which may have been unhealthy before the restore too.
 PATIENCE = 60.0
 
 
 async def abort_restore(
     options: RestoreOptions, desired: Desired, seen: Observation, hosts: Hosts
 ) -> Answer:
-    """Gives the restore up, and returns the state of the previous cluster."""
+    """Abort the unfinished restore, and return the health of the previous cluster."""
     taking_part = refuse_foreign(seen, desired) or abort_participants(seen, desired, options.lost)
     if isinstance(taking_part, Refusal):
         raise taking_part.error()

@@ -1,4 +1,4 @@
-"""The hosts of clients before and after a restore."""
+"""Handles the hosts of clients before and after a restore."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -45,14 +45,14 @@ OTHER_COMPONENTS = "restart kube-scheduler, kube-controller-manager and every ku
 
 @dataclass(frozen=True, kw_only=True)
 class DeclaredServers:
-    """The API servers that the configuration has, by what a restore can do with them."""
+    """The configured API servers, grouped by what a restore can do with them."""
 
-    own: tuple[str, ...] = ()  # it stops and starts them
+    own: tuple[str, ...] = ()  # the restore stops and starts these
     unreachable: tuple[str, ...] = ()
     foreign: tuple[str, ...] = ()  # they use another etcd
 
     def proposal_lines(self, *, has_lost: bool) -> Iterator[str]:
-        """What happens to them, and what is the user's part before the restore."""
+        """Yield what will happen to the API servers, and what the user must do beforehand."""
         if self.own:
             endpoints = ", without the endpoints of the lost members" if has_lost else ""
             yield f"API servers: {', '.join(self.own)} stop now, and start at the end{endpoints}."
@@ -71,9 +71,9 @@ class DeclaredServers:
 
 @dataclass(frozen=True, kw_only=True)
 class ClientsAfterRestore:
-    """What the end of a restore, or of `restore --abort`, has done for clients."""
+    """The state of the clients at the end of a restore or of `restore --abort`."""
 
-    started: Mapping[str, str] = field(default_factory=dict)  # why each one is not ready, if so
+    started: Mapping[str, str] = field(default_factory=dict)  # why each is not ready; "" if ready
     notes: tuple[str, ...] = ()  # what is left to do
 
     @property
@@ -83,11 +83,11 @@ class ClientsAfterRestore:
 
     @property
     def has_failed(self) -> bool:
-        """Whether API servers were started, and Kubernetes has none all the same."""
+        """Whether API servers were started, but none of them is ready."""
         return bool(self.started) and not self.ready
 
     def lines(self) -> Iterator[str]:
-        """The text for the user."""
+        """Yield the lines that report on the API servers and list the remaining tasks."""
         if self.ready:
             yield f"These API servers are ready again: {', '.join(self.ready)}."
         for name, reason in self.started.items():
@@ -98,7 +98,7 @@ class ClientsAfterRestore:
 
     @property
     def as_json(self) -> dict[str, object]:
-        """The keys for programs; none if there is nothing to report."""
+        """The fields for the JSON output. Empty if there is nothing to report."""
         if not self.started and not self.notes:
             return {}
         servers = {name: {"ready": not why, "problem": why} for name, why in self.started.items()}
@@ -106,7 +106,7 @@ class ClientsAfterRestore:
 
 
 def declared_servers(seen: Observation, desired: Desired) -> DeclaredServers:
-    """Those that this observation has."""
+    """Return the configured API servers in the observation, grouped by what a restore can do."""
     nodes = [host for target, host in observed_pairs(seen, desired) if target.is_kubeadm]
     return DeclaredServers(
         own=tuple(own_api_servers(seen, desired)),
@@ -124,7 +124,7 @@ async def finish_clients(
     *,
     is_restored: bool,
 ) -> ClientsAfterRestore:
-    """Waits for the API servers that these steps have started, and updates other clients."""
+    """Wait for the API servers that the steps in `done` started, and update the other clients."""
     notes_for_people = notes_after_restore if is_restored else notes_after_abort
     by_hand = tuple(notes_for_people(snapshot, desired))
     if not desired.declared:
@@ -160,7 +160,7 @@ async def finish_clients(
 
 
 async def _update_clients(planner: Planner, desired: Desired, hosts: Hosts) -> list[str]:
-    """The data are restored, so a client that fails is a note, and no error."""
+    """Apply a plan for clients. Return a failure as a note, as the data is already restored."""
     try:
         await follow_plan(planner, desired, hosts)
     except StoppedError:
@@ -173,7 +173,7 @@ async def _update_clients(planner: Planner, desired: Desired, hosts: Hosts) -> l
 def _stopped_client_notes(
     clients: Collection[str], seen: Observation, desired: Desired
 ) -> Iterator[str]:
-    """What the hosts of these clients lack, because the restore has not changed them."""
+    """Yield the remaining tasks for these clients' hosts, which the restore did not update."""
     own = [host for one, host in observed_pairs(seen, desired) if one.client.name in clients]
     outdated = {step.members[0] for step in plan_plain_endpoints(seen, desired)}
     if names := [host.name for host in own if host.name in outdated]:

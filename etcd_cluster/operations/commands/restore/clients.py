@@ -13,11 +13,11 @@ from etcd_cluster.operations.state.sockets import parse_sockets
 LOOPBACK = "127.0.0.1"
 PROGRAM = re.compile(r"^program (.*)$", re.MULTILINE)
 GATEWAY = "etcd"  # its gRPC gateway connects to the client port
-NO_CLIENTS = {GATEWAY, "etcdctl", "grep"}  # also a single command, and the search of clients.sh
+NO_CLIENTS = {GATEWAY, "etcdctl", "grep"}  # etcdctl is short-lived; clients.sh runs grep
 
 
 async def connected_clients(desired: Desired, hosts: Hosts) -> tuple[str, ...]:
-    """The addresses of connected clients; RefusalError if a restore cannot keep one of them out."""
+    """Return the addresses of connected clients. Raise RefusalError if one cannot be blocked."""
     script = Script("clients", {"PORT": str(desired.client_port)})
     outputs = await asyncio.gather(*(hosts.run(name, script) for name in desired.names))
     addresses: set[str] = set()
@@ -32,7 +32,7 @@ async def connected_clients(desired: Desired, hosts: Hosts) -> tuple[str, ...]:
 
 
 def client_addresses(printed: str, port: int) -> set[str]:
-    """The addresses of the clients in the output of clients.sh, except 127.0.0.1."""
+    """Return the client addresses in the output of clients.sh, except 127.0.0.1."""
     sockets = parse_sockets(printed)
     gateway = {one.local for one in sockets if one.program == GATEWAY and one.leads_to(port)}
     addresses = {one.peer_address for one in sockets if one.is_at(port) and one.peer not in gateway}
@@ -40,7 +40,7 @@ def client_addresses(printed: str, port: int) -> set[str]:
 
 
 def loopback_programs(printed: str, port: int) -> set[str]:
-    """The programs in the output of clients.sh that use 127.0.0.1: no firewall keeps them out."""
+    """Return the programs in the output of clients.sh that bypass the firewall via 127.0.0.1."""
     programs = set(PROGRAM.findall(printed))
     for socket in parse_sockets(printed):
         if socket.program and socket.leads_to(port) and socket.peer_address == LOOPBACK:
@@ -49,7 +49,7 @@ def loopback_programs(printed: str, port: int) -> set[str]:
 
 
 def _local_programs_refusal(programs: set[tuple[str, str]]) -> RefusalError:
-    """Each program comes with the member on whose host it runs."""
+    """Return the refusal for clients on 127.0.0.1, given as (program, member) pairs."""
     places = sorted(f"{program} on the host of {name}" for program, name in programs)
     members = tuple(sorted({name for _, name in programs}))
     stop = ByHand(

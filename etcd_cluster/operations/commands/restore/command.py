@@ -1,8 +1,8 @@
-"""`restore`: replaces the data of a cluster by a snapshot.
+"""`restore`: replaces the data of a cluster with a snapshot.
 
-Everything that can fail is tried first, beside the running members (prepare.py). Then a person has
-to agree. Only after that, the restore begins (finish.py). From then on the same command finishes
-it, or gives it up with --abort.
+Everything that can fail is tried first, while the members keep running (prepare.py). Then the user
+must confirm, and only then does the restore start (finish.py). From that point on, running the
+command again finishes the restore, or aborts it with --abort.
 """
 
 import asyncio
@@ -67,7 +67,7 @@ Result = TypeVar("Result")
 
 
 def restore_under_lock(options: RestoreOptions, stdin: str) -> Answer:
-    """Keeps the lock of the stack also while a person reads the question."""
+    """Run the restore while holding the stack lock, including during the confirmation prompt."""
     options, recorded = read_input(options, stdin)
     print_place(options, recorded)
     restore = partial(restore_cluster, options, read_roster(recorded))
@@ -75,7 +75,7 @@ def restore_under_lock(options: RestoreOptions, stdin: str) -> Answer:
 
 
 def restore_cluster(options: RestoreOptions, desired: Desired) -> Answer:
-    """The result; OperationError if nothing was restored."""
+    """Prepare, confirm and run the restore. Raise OperationError if nothing was restored."""
     print_progress(f"checking the hosts of {desired.cluster}")
     first_part = partial(_restore_until_question, options, desired)
     prepared = _run_connected(desired, first_part)
@@ -94,7 +94,7 @@ def restore_cluster(options: RestoreOptions, desired: Desired) -> Answer:
 
 
 def _run_connected(desired: Desired, work: Callable[[Hosts], Awaitable[Result]]) -> Result:
-    """No connection stays open while the command waits for a person."""
+    """Run `work` on new SSH connections and close them, so that none is open during a prompt."""
 
     async def connect_and_work() -> Result:
         signature = run_signature("restore", desired.stack)
@@ -108,7 +108,7 @@ def _run_connected(desired: Desired, work: Callable[[Hosts], Awaitable[Result]])
 async def _restore_until_question(
     options: RestoreOptions, desired: Desired, hosts: Hosts
 ) -> PreparedRestore | Answer:
-    """The restore that a person has to agree to, or the result if there is no question."""
+    """Return the prepared restore if it needs confirmation. Otherwise return the final result."""
     if desired.departed:
         seen = await observe_roster(desired, hosts)
         everyone = with_departed_hosts(seen)
@@ -148,7 +148,7 @@ async def _restore_until_question(
 
 
 def _lost_members(typed: tuple[str, ...], seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """The names of --lost as the cluster spells them; InvalidInputError if one is no member."""
+    """Return the --lost names as the cluster spells them, or raise InvalidInputError if unknown."""
     names = set(desired.names)
     for host in seen.hosts:
         names.update(host.peers)

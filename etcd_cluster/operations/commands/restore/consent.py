@@ -1,4 +1,4 @@
-"""Asks a person before a change that loses data."""
+"""Asks the user for confirmation before a change that loses data."""
 
 import os
 import sys
@@ -10,15 +10,15 @@ from etcd_cluster.operations.state.fixes import Again, way
 
 
 class Question(NamedTuple):
-    """A question, and the names to type."""
+    """A confirmation prompt, and the names that the user must type."""
 
     text: str
     expected: Sequence[str]
-    piped: Sequence[str] = ()  # what scripts for releases before 0.5.0 answer
+    piped: Sequence[str] = ()  # the answer piped in by scripts written before release 0.5.0
 
 
 def no_terminal_refusal() -> RefusalError:
-    """The refusal if nobody can answer."""
+    """Return the refusal for when confirmation is required but nobody can answer."""
     agreed = way(Again(add=("--yes",)), when="you agree beforehand", loses_data=True)
     return RefusalError(
         "this command asks before it changes anything, but nobody can answer here.", agreed
@@ -26,14 +26,14 @@ def no_terminal_refusal() -> RefusalError:
 
 
 def is_unattended() -> bool:
-    """Whether standard input is closed or /dev/null, as for a timer. A pipe can have the answer."""
+    """Return whether stdin is closed or /dev/null, as under a timer. A pipe can still answer."""
     if sys.stdin is None:
         return True
     return os.fstat(sys.stdin.fileno()).st_rdev == os.stat(os.devnull).st_rdev
 
 
 def ask_for_consent(questions: Iterable[Question]) -> None:
-    """Asks for the names that belong to each question; StoppedError after another answer."""
+    """Ask each question, and raise StoppedError unless the user types the expected names."""
     for question, expected, piped in questions:
         sys.stderr.write(question)
         sys.stderr.flush()

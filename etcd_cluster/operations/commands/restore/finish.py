@@ -1,4 +1,4 @@
-"""Replaces the data of the members by a prepared snapshot, and tests the result as a client."""
+"""Replaces the members' data with a prepared snapshot, and tests the result as a client."""
 
 import json
 from collections.abc import Collection, Iterator
@@ -48,16 +48,16 @@ from etcd_cluster.operations.state.space import database_sizes
 
 @dataclass(frozen=True, kw_only=True)
 class PreparedRestore:
-    """A snapshot that was restored on every host, beside the data of the member."""
+    """A snapshot that has been restored on every host, next to the member's current data."""
 
-    seen: Observation  # before that
+    seen: Observation  # the observation before the preparation
     desired: Desired  # with only the members that get the snapshot
     restored: Desired  # the same, with the file set that each member starts with
     proposal: Proposal
 
 
 async def begin_restore(options: RestoreOptions, prepared: PreparedRestore, hosts: Hosts) -> Answer:
-    """Does the whole restore."""
+    """Run a prepared restore to completion, unless another run has changed the cluster since."""
 
     def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
         if _is_outdated(prepared, seen):
@@ -86,7 +86,7 @@ async def finish_restore(
     snapshot: SnapshotClients,
     planner: Planner = plan_restore,
 ) -> Answer:
-    """Does all steps that are left, also those of a restore that an earlier run has begun.
+    """Apply all remaining steps of a restore, which an earlier run may have started.
 
     `restored` is `desired` with the file sets that the members start with.
     """
@@ -112,7 +112,7 @@ async def finish_restore(
 async def confirm_earlier_restore(
     options: RestoreOptions, desired: Desired, seen: Observation, hosts: Hosts
 ) -> Answer:
-    """The answer if the cluster was restored from the same snapshot before."""
+    """Test a cluster that was already restored from this snapshot, and report no change."""
     text = (
         f"{desired.cluster} was restored from this snapshot already, so nothing was changed. "
         "To lose what was written since then, add --again"
@@ -126,7 +126,7 @@ async def confirm_earlier_restore(
 
 
 def untried_members(seen: Observation, restored: Desired) -> tuple[str, ...]:
-    """The members that start with another file set than their last good one."""
+    """Return the members that will start with a file set other than their last good one."""
     return tuple(
         target.name
         for target in restored.members
@@ -135,7 +135,7 @@ def untried_members(seen: Observation, restored: Desired) -> tuple[str, ...]:
 
 
 def _is_outdated(prepared: PreparedRestore, seen: Observation) -> bool:
-    """Whether another run restored or changed the cluster after the user was asked."""
+    """Return whether another run restored or changed the cluster after the user was asked."""
     begun = {host.restore_token for host in seen.hosts if host.restore_token}
     finished = {identity.token for identity in seen.identities.values()}
     if prepared.proposal.snapshot.token in begun | finished:
@@ -165,7 +165,7 @@ def _unfinished_error(
 def _other_file_set_ways(
     stack: str, kept: Collection[str], untried: Collection[str]
 ) -> Iterator[Way]:
-    """How unhealthy members get another file set. `untried` were never healthy with theirs."""
+    """Yield fixes that give members another file set. `untried` were never healthy with theirs."""
     if untried:
         yield way(
             ByHand(task="correct_configuration", words="correct the configuration"),
@@ -182,7 +182,7 @@ def _other_file_set_ways(
 
 
 async def _test_as_client(seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Writes and reads at the address of each member: a healthy member can still refuse this."""
+    """Write and read a key at each member's client URL. Even a healthy member can reject this."""
 
     def test_script(name: str) -> Script:
         values = {"ENDPOINT": desired.member(name).client_url, "KEY": f"{TEST_KEY}/{name}"}

@@ -1,4 +1,4 @@
-"""The options of `restore`, which its parts share."""
+"""The options of `restore`, shared by the modules of this folder."""
 
 from argparse import ArgumentParser
 from dataclasses import dataclass
@@ -42,7 +42,7 @@ class RestoreOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares --from, --lost and the switches."""
+        """Add --from, --lost and the flags in SWITCHES."""
         parser.add_argument(
             "--from",
             dest="source",
@@ -64,7 +64,7 @@ class RestoreOptions(CommandOptions):
 
     @property
     def conflict(self) -> str:
-        """Why these options do not go together; empty if they do."""
+        """The error message if the options conflict, otherwise empty."""
         has_switch = self.again or self.disable_auth or self.as_configured or self.no_checksum
         if self.abort and (has_switch or self.source != LATEST):
             return (

@@ -1,4 +1,4 @@
-"""Reads what is inside a packed file. Its first bytes show the packing, never its name."""
+"""Reads compressed files and archives. The format is detected from the content, never the name."""
 
 import bz2
 import gzip
@@ -16,14 +16,14 @@ from typing import IO, Any, NamedTuple, cast
 from etcd_cluster.operations.snapshot.pages import is_database
 
 Opener = Callable[[], AbstractContextManager[IO[bytes]]]
-Files = Sequence[tuple[str, Opener]]  # of an archive, with their names
+Files = Sequence[tuple[str, Opener]]  # the name and opener of each file in an archive
 
-START = 512  # bytes that show the kind of a file
+START = 512  # bytes needed to detect the format of a file
 HEAD = 32 << 20  # bytes of a packed file in an archive that are searched for a snapshot
 MOST_LAYERS = 3  # such as etcd.db.gz in a tar.gz
-# pzstd begins a file with such a frame.
+# pzstd starts a file with a skippable frame.
 ZSTD_SKIPPABLE = tuple(bytes([first]) + b"\x2a\x4d\x18" for first in range(0x50, 0x60))
-# With their offsets. tar is first, because it begins with any name.
+# Offset and magic bytes. tar is first, because it starts with a file name that could match others.
 SIGNATURES: dict[str, tuple[int, bytes | tuple[bytes, ...]]] = {
     "tar": (257, b"ustar"),
     "gzip": (0, b"\x1f\x8b"),
@@ -38,7 +38,7 @@ MOST_NAMES = 5  # in a message
 FAULTS = (
     OSError,
     EOFError,
-    RuntimeError,  # a zip file with a feature that Python does not have
+    RuntimeError,  # a zip feature that Python does not support
     zlib.error,
     lzma.LZMAError,
     tarfile.TarError,
@@ -47,15 +47,15 @@ FAULTS = (
 
 
 class UnsupportedPackingError(Exception):
-    """The file may be whole, but a person has to unpack it. The text says why."""
+    """The file may be intact, but the user must unpack it. The message says why."""
 
 
 class _NoSnapshotError(UnsupportedPackingError):
-    """No file of an archive can be a snapshot."""
+    """The archive contains no file that could be a snapshot."""
 
 
 class Unpacked(NamedTuple):
-    """The bytes inside a packed file."""
+    """The content of a compressed file, or of the snapshot in an archive."""
 
     content: IO[bytes]
     name: str = ""  # of this file in an archive
@@ -63,7 +63,7 @@ class Unpacked(NamedTuple):
 
 
 def packing_of(start: bytes) -> str:
-    """The packing of a file that begins with these bytes; empty if it has none that is known."""
+    """Return the archive or compression format of a file with these first bytes, or "" if none."""
     for name, (offset, signature) in SIGNATURES.items():
         if start.startswith(signature, offset):
             return name
@@ -71,16 +71,16 @@ def packing_of(start: bytes) -> str:
 
 
 def names_text(names: Sequence[str]) -> str:
-    """The first names of files in an archive, for a message."""
+    """Return the first few file names as a comma-separated list for a message."""
     more = f" and {len(names) - MOST_NAMES} more" if len(names) > MOST_NAMES else ""
     return ", ".join(map(repr, names[:MOST_NAMES])) + more
 
 
 @contextmanager
 def open_packed(file: IO[bytes], kind: str, layers: int = MOST_LAYERS) -> Iterator[Unpacked]:
-    """The unpacked bytes, or those of the one snapshot in an archive.
+    """Yield the decompressed content of a file, or the only snapshot in an archive.
 
-    A damaged file raises one of FAULTS. `layers` limits the look into packed files of an archive.
+    A damaged file raises one of FAULTS. `layers` limits how deeply nested files are searched.
     """
     archives = {"tar": _list_tar, "zip": _list_zip}
     streams: dict[str, Callable[[IO[bytes]], Any]] = {
@@ -102,7 +102,10 @@ def open_packed(file: IO[bytes], kind: str, layers: int = MOST_LAYERS) -> Iterat
 
 @contextmanager
 def _open_zstd(file: IO[bytes]) -> Iterator[IO[bytes]]:
-    """Python reads zstd only from 3.14 on. Without --long, zstd refuses windows above 128 MiB."""
+    """Yield the output of the zstd command, because Python supports zstd only from 3.14.
+
+    Without --long, zstd rejects windows larger than 128 MiB.
+    """
     command = ["zstd", "--decompress", "--stdout", "--quiet", "--long=31"]
     try:
         process = subprocess.Popen(
@@ -135,7 +138,10 @@ def _list_tar(file: IO[bytes]) -> Iterator[Files]:
 
 
 def _check_end_of_tar(file: IO[bytes], offset: int) -> None:
-    """Python takes a damaged or missing header for the end. A newer snapshot can be behind it."""
+    """Raise an error unless the tar archive really ends at `offset`.
+
+    Python treats a damaged or missing header as the end, which could hide a newer snapshot.
+    """
     file.seek(offset)
     if file.read(tarfile.BLOCKSIZE) != bytes(tarfile.BLOCKSIZE):
         raise EOFError(f"no valid header at byte {offset}")
@@ -156,9 +162,9 @@ def _list_zip(file: IO[bytes]) -> Iterator[Files]:
 
 
 def _find_snapshot(files: Files, layers: int) -> tuple[str, Opener]:
-    """The one file of an archive that can be the snapshot. Names in an archive are never paths.
+    """Return the name and opener of the only file in an archive that could be the snapshot.
 
-    Backups often have certificates beside the snapshot, also packed ones.
+    Entry names are never used as paths. Backups often also contain certificates, sometimes packed.
     """
     candidates = []
     for name, opener in files:
@@ -176,7 +182,7 @@ def _find_snapshot(files: Files, layers: int) -> tuple[str, Opener]:
 
 
 def _can_be_snapshot(file: IO[bytes], layers: int) -> bool:
-    """A packed file counts unless its first bytes show that it has no snapshot."""
+    """Return whether the file could be or contain a snapshot. If in doubt, a packed file counts."""
     start = file.read(START)
     kind = packing_of(start)
     if not kind:

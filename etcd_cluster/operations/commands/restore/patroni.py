@@ -1,4 +1,4 @@
-"""Looks whether Patroni runs, and keeps a restore from going on beside it."""
+"""Detects whether Patroni is running, and prevents a restore while it is."""
 
 import asyncio
 from collections.abc import Collection, Iterator
@@ -30,7 +30,7 @@ async def check_patroni(
     desired: Desired,
     hosts: Hosts,
 ) -> PatroniSigns:
-    """RefusalError if Patroni may run. Returns the signs that the user has chosen to pass over."""
+    """Raise RefusalError if Patroni may be running, or return the signs if told to ignore them."""
     begun = begun_restore(seen)
     is_too_late = begun is not None and is_finished_somewhere(seen, begun.token)
     if is_too_late or not may_have_patroni(snapshot, desired):
@@ -46,7 +46,7 @@ async def check_patroni(
 
 
 async def _search_hosts(seen: Observation, desired: Desired, hosts: Hosts) -> PatroniSigns:
-    """Looks for its process on the hosts of members, and on those of clients of the gateway."""
+    """Search for Patroni processes on the hosts of members and of the gateway's clients."""
     logins = {name: name for name in desired.names}
     running = set()
     unchecked = set()
@@ -72,7 +72,7 @@ async def _search_hosts(seen: Observation, desired: Desired, hosts: Hosts) -> Pa
 def _unknown_places(
     connected: Collection[str], seen: Observation, desired: Desired
 ) -> Iterator[str]:
-    """Why Patroni may run on further hosts. It stays connected only while etcd serves."""
+    """Yield why Patroni may run on other hosts. It stays connected only while etcd serves."""
     known = {member.address for member in desired.members}
     known.update(host.login.address for client in desired.declared for host in client.hosts)
     if others := [address for address in connected if address not in known]:

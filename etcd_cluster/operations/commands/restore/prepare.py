@@ -1,4 +1,4 @@
-"""Restores a snapshot beside the data of the running members. No client notices this."""
+"""Restores a snapshot next to the data of the running members, without affecting clients."""
 
 import secrets
 from contextlib import suppress
@@ -71,7 +71,7 @@ from etcd_cluster.operations.state.restores import Origin
 async def prepare_restore(
     options: RestoreOptions, desired: Desired, seen: Observation, hosts: Hosts
 ) -> PreparedRestore | Answer:
-    """The prepared restore; an Answer if the cluster was restored from this snapshot before."""
+    """Prepare the restore on all hosts. Return an Answer if this snapshot was already restored."""
     _check_hosts(seen, desired)
     if options.disable_auth and (contradiction := refuse_disabling(desired)):
         raise contradiction.error()
@@ -157,17 +157,17 @@ async def prepare_restore(
 async def choose_file_sets(
     options: RestoreOptions, desired: Desired, seen: Observation, snapshot_minor: str, hosts: Hosts
 ) -> Desired:
-    """The desired state with the file set that each member starts with."""
+    """Return the desired state with the file set that each member starts with after the restore."""
     if options.as_configured:
         return desired
-    # For a removed member, even the desired file set can be from before the tools became root.
+    # For a removed member, even the desired file set can predate the tools' root role in etcd.
     names = desired.names if desired.authentication else untried_members(seen, desired)
     last_good = await read_last_good(names, hosts)
     return with_healthy_file_sets(seen, desired, last_good, snapshot_minor)
 
 
 async def abandon_restore(desired: Desired, hosts: Hosts) -> None:
-    """Deletes the files of a restore that has not begun."""
+    """Delete the files of a restore that was prepared but not started."""
     with suppress(OperationError):  # an unreachable host keeps them until the next restore
         await hosts.lock(desired.names)
         await run_on_hosts(hosts, desired.names, lambda _: Script("abandon_restore"))
@@ -180,7 +180,7 @@ def describe_snapshot(
     source: SnapshotSource,
     contents: SnapshotContents,
 ) -> Snapshot:
-    """What the steps of the restore need to know of the snapshot, with a new token."""
+    """Return the snapshot's details for the restore steps, with a new cluster token."""
     previous_ids = recorded_cluster_ids(seen, desired)
     revisions = [status.revision for status in seen.statuses.values()]
     highest_revision = max([source.newest, *revisions])
@@ -198,7 +198,10 @@ def describe_snapshot(
 
 
 def _starts_without_authentication(options: RestoreOptions, desired: Desired) -> bool:
-    """With the key `authentication`, the restore sets the users before any client can connect."""
+    """Return whether etcd's authentication is turned off in the restored data.
+
+    If `authentication` is configured, the restore sets up the users before any client can connect.
+    """
     return options.disable_auth or desired.authentication is not None
 
 
@@ -216,7 +219,7 @@ def _check_hosts(seen: Observation, desired: Desired) -> None:
 def _check_snapshot(
     minor: str, accounts: Accounts | None, seen: Observation, desired: Desired, restored: Desired
 ) -> None:
-    """RefusalError if the members cannot start with this snapshot, or clients cannot use it."""
+    """Raise RefusalError if members cannot start from this snapshot, or clients cannot use it."""
     as_configured = set(desired.names) - set(not_as_configured(restored, desired))
     refusal = (
         refuse_later_data(minor, restored, has_quorum=seen.has_quorum)
@@ -229,7 +232,7 @@ def _check_snapshot(
 
 
 async def _check_file_sets(size: int, seen: Observation, restored: Desired, hosts: Hosts) -> int:
-    """The quota that the members start with; RefusalError if clients cannot write to them."""
+    """Return the quota that members start with. Raise RefusalError if clients could not write."""
     last_good = await read_last_good(restored.names, hosts)
     quota = starting_quota(restored, last_good)
     expired = refuse_expired_certificates(seen, restored, last_good)
@@ -239,7 +242,7 @@ async def _check_file_sets(size: int, seen: Observation, restored: Desired, host
 
 
 def _disagreeing_backup(source: SnapshotSource) -> Backup | None:
-    """The backup whose order and revision contradict those of the chosen one."""
+    """Return an earlier backup with a higher revision, or a later one with a lower revision."""
     backup_ids = [backup.id for backup in source.store]
     if source.backup not in backup_ids:
         return None
@@ -255,7 +258,7 @@ def _disagreeing_backup(source: SnapshotSource) -> Backup | None:
 def _newer_backup(
     seen: Observation, source: SnapshotSource, revision: int, disagreeing: Backup | None
 ) -> Backup | None:
-    """The last backup in the store, if it has a higher revision than the snapshot."""
+    """Return the most recent backup if its revision is higher than the snapshot's."""
     reported = seen.backups.newest if seen.backups else None
     last = source.store[0] if source.store else reported
     if last and last != disagreeing and _revision_of(last) > revision:
@@ -268,12 +271,12 @@ def _revision_of(backup: Backup) -> int:
 
 
 def _blamed_member(source: SnapshotSource, seen: Observation) -> str:
-    """The member that saved the snapshot, if the alarm CORRUPT names it."""
+    """Return the member that saved the snapshot if it has a CORRUPT alarm, otherwise ""."""
     return source.member if source.member and is_corrupt(seen[source.member]) else ""
 
 
 def _changed_releases(seen: Observation, restored: Desired) -> dict[str, tuple[str, str]]:
-    """The members that get another version of etcd, with their version and the new one."""
+    """Return (current version, new version) for each member whose etcd version changes."""
     releases = {}
     for target in restored.members:
         version = (seen[target.name].release or "").partition("-")[0]

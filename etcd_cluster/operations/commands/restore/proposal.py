@@ -14,7 +14,7 @@ from etcd_cluster.operations.state.backups.reports import Backup
 
 @dataclass(frozen=True, kw_only=True)
 class Proposal:
-    """What will be lost, which hosts change, and what clients need."""
+    """The summary of a restore: what will be lost, which hosts change, and what clients need."""
 
     cluster: str
     stack: str
@@ -24,16 +24,16 @@ class Proposal:
     member_revisions: Mapping[str, int]  # of the members that answer
     members: tuple[str, ...]
     lost: tuple[str, ...]  # members whose hosts are lost for good
-    clients: tuple[str, ...]  # lines about what they need
+    clients: tuple[str, ...]  # lines that describe what clients need
     patroni: PatroniSigns = field(default_factory=PatroniSigns)
-    has_kubernetes: bool = False  # it may be a client
+    has_kubernetes: bool = False  # Kubernetes may be a client
     servers: DeclaredServers = field(default_factory=DeclaredServers)
-    reinstalled: tuple[str, ...] = ()  # members that are left out, because their hosts are bare
+    reinstalled: tuple[str, ...] = ()  # members skipped because their hosts have no etcd or data
     # The snapshot is from a member that does not answer, or from a copy of its database.
     rescued: bool = False
-    from_file: bool = False  # so it is not known of which cluster the snapshot is
-    other_cluster: bool = False  # the backup is of a cluster that this one does not come from
-    shares_store: bool = False  # this cluster will write into the store of that one
+    from_file: bool = False  # if so, the snapshot's cluster is unknown
+    other_cluster: bool = False  # the backup is from neither this cluster nor a predecessor
+    shares_store: bool = False  # this cluster will write to the other cluster's backup store
     beside: tuple[Backup, ...] = ()  # the newest backup of each other history in the store
     # A backup with a higher revision, which was not made before the snapshot.
     newer: Backup | None = None
@@ -53,7 +53,7 @@ class Proposal:
     releases: Mapping[str, tuple[str, str]] = field(default_factory=dict)
 
     def __str__(self) -> str:
-        """The text for the user."""
+        """Return the text that the user reads before confirming."""
         lines = [
             f"Restore of {self.cluster} in the stack {self.stack} from {self.snapshot.source}.",
             self._loss_line(),
@@ -71,7 +71,7 @@ class Proposal:
 
     @property
     def questions(self) -> list[Question]:
-        """A rehearsal has the name of production's cluster, so only the stack tells them apart."""
+        """The prompts. They ask for the stack name: a rehearsal has production's cluster name."""
         text = f"Type the name of the stack ({self.stack}) to restore it: "
         stack = Question(text, (self.stack,), piped=(self.cluster,))
         if not self.lost:
@@ -98,7 +98,7 @@ class Proposal:
         return self._distance_to_members()
 
     def _distance_to_members(self) -> str:
-        """What their revisions show. Members that went back count the same revisions again."""
+        """Describe how many changes are lost. Members that were rolled back reuse revisions."""
         newest = max(sorted(self.member_revisions), key=lambda name: self.member_revisions[name])
         revision = self.member_revisions[newest]
         behind = revision - self.revision
@@ -123,7 +123,7 @@ class Proposal:
         return "No member that answers has a higher revision."
 
     def _other_backup_lines(self) -> Iterator[str]:
-        """Backups that may lose less."""
+        """Yield a line for each other backup that might lose less data."""
         if other := self.disagreeing:
             is_higher = (other.revision or 0) > self.revision
             order = "earlier, but has the higher" if is_higher else "later, but has the lower"
@@ -154,7 +154,7 @@ class Proposal:
             )
 
     def _content_lines(self) -> Iterator[str]:
-        """What else comes back with the snapshot."""
+        """Yield notes on the snapshot's size, alarms and authentication."""
         if self.quota_warning:
             yield self.quota_warning
         if self.corrupt:

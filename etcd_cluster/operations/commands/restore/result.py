@@ -13,30 +13,30 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, Fix, Pulumi, RemoveMembers, ReplaceHosts, way
 from etcd_cluster.operations.state.observed import Observation
 
-PREVIOUS_DATA = f"{paths.DATA}/before-"  # and then the token of the restore
+PREVIOUS_DATA = f"{paths.DATA}/before-"  # followed by the token of the restore
 RESTART_KUBERNETES = f"start the API servers, then {OTHER_COMPONENTS}"
 
 
 @dataclass(frozen=True, kw_only=True)
 class RestoreResult:
-    """The restored cluster."""
+    """The result of a restore: the new cluster, and what the user still has to do."""
 
     cluster: str
     cluster_id: str
     revision: int
     members: tuple[str, ...]
-    previous: str  # the place of the previous data on each host
+    previous: str  # the path of the previous data on each host
     lost: tuple[str, ...]
     reinstalled: tuple[str, ...] = ()
     # Members with their last good file set, which is not the configured one.
     kept: tuple[str, ...] = ()
     unconfigured: tuple[str, ...] = ()  # members that have left the configuration
     has_vms: bool = False
-    has_kubernetes: bool = True  # it may be a client
+    has_kubernetes: bool = True  # Kubernetes may be a client
     clients: ClientsAfterRestore = field(default_factory=ClientsAfterRestore)
 
     def __str__(self) -> str:
-        """The text for the user."""
+        """Return the result as text for the user."""
         names = ", ".join(self.members)
         lines = [
             f"{self.cluster} is restored on {names}, at revision {self.revision}.",
@@ -62,7 +62,7 @@ class RestoreResult:
 
     @property
     def fix(self) -> Fix:
-        """How the cluster gets the members back that were left out."""
+        """The options for dealing with the members that the restore skipped."""
         still_configured = tuple(name for name in self.lost if name not in self.unconfigured)
         if still_configured:
             place = "the endpoints of every client without `hosts`"
@@ -89,7 +89,7 @@ class RestoreResult:
 
     @property
     def as_json(self) -> dict[str, object]:
-        """The same for programs."""
+        """The result as JSON values."""
         return {
             "cluster_id": self.cluster_id,
             "revision": self.revision,
@@ -107,7 +107,7 @@ def restore_result(
     kept: tuple[str, ...] = (),
     reinstalled: tuple[str, ...] = (),
 ) -> RestoreResult:
-    """The result that this observation shows."""
+    """Build the result of a restore from an observation of the restored cluster."""
     [token] = {identity.token for identity in seen.identities.values()}
     lost: set[str] = set()
     for origin in seen.origins:

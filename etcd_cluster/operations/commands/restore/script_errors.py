@@ -1,4 +1,4 @@
-"""Gives the faults of the scripts of a restore their fix. Pure."""
+"""Attaches fixes to the errors that the restore scripts report. Pure."""
 
 from etcd_cluster.operations.errors import OperationError, ScriptError
 from etcd_cluster.operations.plan.restore.installation import upload_way
@@ -7,7 +7,7 @@ from etcd_cluster.operations.state.fixes import Fix
 
 
 def with_fix(error: ScriptError, other_sources: Fix) -> OperationError:
-    """The same error with a typed fix in the place of its advice, if its fault has one."""
+    """Return the error with its advice replaced by a typed fix, if one exists for its fault."""
     if error.fault is None:
         return error
     fix = _fix_in_restore(error.name, error.fault, other_sources)

@@ -1,7 +1,7 @@
-"""Makes a checked snapshot of a file here: a snapshot, a packed one, or a copy of member/snap/db.
+"""Opens a local file as a verified snapshot. It can also be packed, or a copy of member/snap/db.
 
-The file itself never changes. A temporary file has all secrets of the cluster, so it has no name:
-no other user can open it, and it is gone also after the command was killed.
+The original file is never modified. Temporary files contain all the cluster's secrets, so they are
+unnamed: no other user can open them, and they disappear even if the command is killed.
 """
 
 import hashlib
@@ -21,7 +21,7 @@ from etcd_cluster.operations.snapshot.pages import DamagedError, check_pages, is
 from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Fix, FreeSpace, Way, way
 from etcd_cluster.operations.state.units import size_text
 
-PAGE = 512  # bytes: a snapshot has whole pages
+PAGE = 512  # bytes. A snapshot consists of whole pages
 CHECKSUM = 32  # bytes of the SHA-256 that follows them
 PART = 1 << 20  # bytes that are read at once
 NO_CHECKSUM = "--no-checksum"
@@ -29,23 +29,23 @@ NO_CHECKSUM = "--no-checksum"
 
 @dataclass(frozen=True)
 class SizeLimit:
-    """The most bytes that a snapshot can have."""
+    """The maximum size of an unpacked snapshot, in bytes."""
 
     free: int = 100 << 30
-    member: str = ""  # whose host has no more free space
+    member: str = ""  # the member whose free disk space sets this limit
 
 
 @dataclass(frozen=True, kw_only=True)
 class SnapshotFile:
-    """An open snapshot with a right checksum at its end. Whoever opened it closes `content`."""
+    """An open snapshot that ends with a valid checksum. The caller must close `content`."""
 
     content: IO[bytes]
     sha256: str
-    was_sealed: bool = False  # the file had no checksum, and this program has added one
+    was_sealed: bool = False  # the file had no checksum, so one was appended
 
 
 def open_snapshot(path: Path, limit: SizeLimit, *, no_checksum: bool = False) -> SnapshotFile:
-    """The snapshot in this file; OperationError if there is none."""
+    """Unpack, verify and return the snapshot in a file. Raise OperationError if there is none."""
     try:
         with ExitStack() as files:
             original = files.enter_context(path.open("rb", buffering=0))
@@ -64,7 +64,7 @@ def open_snapshot(path: Path, limit: SizeLimit, *, no_checksum: bool = False) ->
 
 
 def another_source(what: str = "another file, a backup or a member", when: str = "") -> Way:
-    """The way out if this source has no snapshot."""
+    """Return the fix that tells the user to choose another source with --from."""
     return way(ByHand(task="choose_source", words=f"name {what} with --from"), when=when)
 
 
@@ -92,7 +92,7 @@ def _unpack_file(file: IO[bytes], path: Path, limit: SizeLimit, files: ExitStack
 
 
 def _choice_text(inner: packings.Unpacked) -> str:
-    """A file that is left out can be a newer snapshot that is encrypted."""
+    """Return a message listing the chosen and skipped files. One may be an encrypted snapshot."""
     text = f"taking {inner.name!r} from the archive"
     if inner.left_out:
         text += f". No snapshot was recognized in {packings.names_text(inner.left_out)}"
@@ -124,12 +124,12 @@ def _too_large_refusal(path: Path, limit: SizeLimit) -> RefusalError:
 def _copy_with_checksum(
     file: IO[bytes], path: Path, files: ExitStack, *, allowed: bool
 ) -> IO[bytes]:
-    """A copy of the database with a checksum at its end, as etcd sends a snapshot."""
+    """Return a temporary copy of the database with a checksum appended, as in an etcd snapshot."""
     if not allowed:
         _used_length(file, path)  # the option would not help a damaged file
         raise _no_checksum_refusal(path)
     with file:
-        # The copy comes first, because etcd may still write to the file.
+        # Copy before checking, because etcd may still be writing to the file.
         copy = _write_temporary_file(_read_parts(file, _length(file)), files)
     length = _used_length(copy, path)
     copy.truncate(length)
@@ -161,7 +161,7 @@ def _used_length(file: IO[bytes], path: Path) -> int:
 
 
 def _check_snapshot(file: IO[bytes], path: Path) -> str:
-    """Compares the checksum at the end of the file, and returns the SHA-256 of the whole file."""
+    """Verify the checksum at the end of the file, and return the SHA-256 of the whole file."""
     if _has_checksum_length(file):
         pages_length = _length(file) - CHECKSUM
         digest = _digest(file, pages_length)
@@ -189,7 +189,7 @@ def _has_checksum_length(file: IO[bytes]) -> bool:
 
 
 def _write_temporary_file(parts: Iterable[bytes], files: ExitStack) -> IO[bytes]:
-    """Errors of this file are no OSError, so that they are not taken for errors of the parts."""
+    """Write `parts` to a temporary file. Raise OperationError, as OSError means a failed read."""
     try:
         file = files.enter_context(tempfile.TemporaryFile(buffering=0))  # noqa: SIM115
     except OSError as error:

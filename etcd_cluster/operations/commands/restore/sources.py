@@ -1,4 +1,4 @@
-"""Where the snapshot of a restore comes from: the backup store, a file here, or a member."""
+"""Finds and delivers the snapshot for a restore: from the backup store, a file or a member."""
 
 import asyncio
 import re
@@ -52,24 +52,24 @@ _CORRECT_OR_CHOOSE = (
 
 @dataclass(frozen=True, kw_only=True)
 class SnapshotSource:
-    """A snapshot, before the hosts have it."""
+    """A selected snapshot that has not been copied to the hosts yet."""
 
     words: str
     sha256: str
     revision: int = 0  # of the snapshot; 0 if it is not known yet
     newest: int = 0  # the highest revision of all backups in the store
     backup: str = ""  # its ID in the store
-    store: tuple[Backup, ...] = ()  # the backups of its history, the one that was made last first
+    store: tuple[Backup, ...] = ()  # the backups of the same history, most recent first
     beside: tuple[Backup, ...] = ()  # the newest backup of each other history in the store
-    other_cluster: bool = False  # the backup is not of this cluster, or of one that it replaced
-    login: str = field(default="", repr=False)  # to the store; empty: that of each host
-    member: str = ""  # who has just saved it
+    other_cluster: bool = False  # the backup is from neither this cluster nor a predecessor
+    login: str = field(default="", repr=False)  # store credentials; empty: each host's own
+    member: str = ""  # the member that has just saved it
     size: int = 0  # bytes of a backup
-    file: SnapshotFile | None = None  # or its place on this machine
+    file: SnapshotFile | None = None  # set if the snapshot is on this machine
     rescued: bool = False  # from a member that does not answer, or from a copy of its database
 
     def close(self) -> None:
-        """Frees the space of a temporary file."""
+        """Close the local file, if any, which frees the space of a temporary copy."""
         if self.file:
             self.file.content.close()
 
@@ -77,16 +77,16 @@ class SnapshotSource:
 async def choose_source(
     typed: str, desired: Desired, seen: Observation, hosts: Hosts, *, no_checksum: bool = False
 ) -> SnapshotSource:
-    """The snapshot that --from names; OperationError if there is none."""
+    """Return the snapshot that --from selects. Raise OperationError if it does not exist."""
     typed = typed.strip()
-    if not typed:  # for example, a variable of a script is not set
+    if not typed:  # for example, from an unset shell variable
         latest = way(Again(add=("--from", LATEST)), when="you want the newest backup")
         raise InvalidInputError("--from is empty.", latest)
     names = sorted({*desired.names, *seen.reached, *seen.why_unreachable})
     member = known_spelling(typed, names)
     if member in names:
         return await _from_member(member, desired, seen, hosts)
-    if ID.fullmatch(typed.lower()):  # also if a file has this name: its path is ./NAME
+    if ID.fullmatch(typed.lower()):  # an ID wins over a file name: use ./NAME for the file
         return await _from_store(typed.lower(), desired, seen, hosts)
     return _from_file(_find_file(typed, desired), _size_limit(seen), no_checksum=no_checksum)
 
@@ -94,7 +94,7 @@ async def choose_source(
 async def deliver_snapshot(
     source: SnapshotSource, names: Iterable[str], hosts: Hosts, path: str
 ) -> None:
-    """Puts the snapshot on all these hosts. After the first error, the other hosts stop too."""
+    """Copy the snapshot to `path` on these members' hosts. The first error cancels all copies."""
     print_progress(f"copying to the hosts: {source.words}")
     tasks = [asyncio.create_task(_deliver_to_host(source, name, path, hosts)) for name in names]
     try:
@@ -106,7 +106,7 @@ async def deliver_snapshot(
 
 
 def _find_file(typed: str, desired: Desired) -> Path:
-    """The file of that name on this machine; InvalidInputError if there is none."""
+    """Return the path of the local file. Raise InvalidInputError if there is no such file."""
     try:
         path = Path(typed).expanduser()
         # From Python 3.14 on, is_file() hides every error, also "Permission denied".
@@ -167,10 +167,10 @@ async def _from_store(
 
 
 async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[Backup], str]:
-    """The backups in the store, and the login that has read them.
+    """Return the backups in the backup store, and the credentials that could read them.
 
-    The configured login is first: while a cluster is down, `pulumi up` may not get a new one to the
-    hosts. But the configuration can also be ahead of the store, or name another store.
+    Try the configured credentials first: while a cluster is down, `pulumi up` may not deliver new
+    ones. Then try the hosts' own: the configuration can be ahead of the store, or name another one.
     """
     try:
         return await stored_backups(names, hosts, login), login
@@ -257,7 +257,7 @@ async def _from_member(
 
 
 def _from_file(path: Path, limit: SizeLimit, *, no_checksum: bool = False) -> SnapshotSource:
-    """The snapshot in this file; OperationError if it has none."""
+    """Open the snapshot in this file. Raise OperationError if the file contains none."""
     changed_at = datetime.fromtimestamp(path.stat().st_mtime, UTC)
     file = open_snapshot(path, limit, no_checksum=no_checksum)
     kind = "a file without a checksum" if file.was_sealed else "a file"
@@ -266,13 +266,13 @@ def _from_file(path: Path, limit: SizeLimit, *, no_checksum: bool = False) -> Sn
 
 
 def _size_limit(seen: Observation) -> SizeLimit:
-    """Every host needs the whole snapshot."""
+    """Return the snapshot size limit, which the host with the least free space determines."""
     limits = [SizeLimit(host.disk_free, host.name) for host in seen.hosts if host.disk_size]
     return min([SizeLimit(), *limits], key=lambda limit: limit.free)
 
 
 def _ways_without_store(seen: Observation, when: str = "") -> Fix:
-    """The sources that need no store."""
+    """Return fixes that suggest a source other than the backup store."""
     member = newest_member(seen)
     if not member:
         return (another_source("a snapshot file", when),)
@@ -283,7 +283,7 @@ def _ways_without_store(seen: Observation, when: str = "") -> Fix:
 
 
 def _ways_without_member(name: str, seen: Observation) -> Fix:
-    """The sources other than this member."""
+    """Return fixes that suggest a source other than this member."""
     others = Observation(hosts=tuple(host for host in seen.hosts if host.name != name))
     *ways, from_file = _ways_without_store(others)
     if seen.backups:
@@ -293,7 +293,10 @@ def _ways_without_member(name: str, seen: Observation) -> Fix:
 
 
 def _snapshot_denied(name: str, seen: Observation) -> OperationError:
-    """Without quorum, nobody can change rights. A copy of the data needs none."""
+    """Return the error for 'permission denied' while saving a snapshot.
+
+    Permissions cannot be changed without quorum, but copying the data files requires none.
+    """
     stop = OnHost(members=(name,), command="systemctl stop etcd")
     note = "The restore then takes a copy of its data. The last writes can be missing there."
     ways = UNLOCK if seen.has_quorum else (way(stop, AGAIN, note=note, loses_data=True),)
@@ -305,8 +308,8 @@ def _snapshot_denied(name: str, seen: Observation) -> OperationError:
 
 
 def _ways_after_failed_save(name: str, seen: Observation, desired: Desired) -> Fix:
-    # Of the members that do not answer, only later ones: two that cannot start would name each
-    # other for ever.
+    # Of the members that are down, suggest only those later by name. Otherwise two members that
+    # cannot start would keep suggesting each other.
     untried = tuple(host for host in seen.hosts if host.status or host.name >= name)
     copy = way(*from_database(name, desired.stack), when="nothing else is left", loses_data=True)
     return (*_ways_without_member(name, Observation(hosts=untried)), copy)

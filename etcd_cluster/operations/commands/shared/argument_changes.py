@@ -1,4 +1,4 @@
-"""The changes of a program's arguments that make its cluster run what another one runs. Pure."""
+"""Lists the program arguments to change so that one cluster runs the values of another. Pure."""
 
 from collections.abc import Mapping
 
@@ -19,7 +19,7 @@ from etcd_cluster.operations.state.fixes import Action, ByHand, RemoveKey, SetKe
 def argument_changes(
     runs: Mapping[str, str], other_runs: Mapping[str, str], *, image: bool
 ) -> list[Action]:
-    """What `promote` would write into a file. Both mappings have the values that a cluster runs."""
+    """Return the edits that change `runs` to `other_runs`, as `promote` would write to a file."""
     keys = differing_keys(effective_values(runs), effective_values(other_runs))
     actions = _release_changes(other_runs) if RELEASE in keys else []
     wanted = promoted_values(other_runs, ())
@@ -45,7 +45,7 @@ def _release_changes(other_runs: Mapping[str, str]) -> list[Action]:
 
 
 def _is_of_profile(key: str, runs: Mapping[str, str]) -> bool:
-    """Such a value stays, because the profile is not copied."""
+    """Return whether the value comes from the profile, which is not copied, so the value stays."""
     if key not in PROFILE_KEYS:
         return False
     return effective_values(runs)[key] == profile_value(key, runs.get(PROFILE))

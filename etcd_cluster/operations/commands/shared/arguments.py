@@ -1,4 +1,4 @@
-"""Parses the command line with the declaration of its command, and writes the texts of --help."""
+"""Parses the command line according to the command's declaration, and formats --help."""
 
 import shutil
 from argparse import SUPPRESS, ArgumentParser, ArgumentTypeError, HelpFormatter
@@ -42,14 +42,14 @@ exit codes:
 
 
 def parse_arguments(arguments: Sequence[str]) -> tuple[Subcommand[Any], CommandOptions]:
-    """The command and its options. The process ends with code 2 if they are not valid."""
+    """Return the command and its options. Exit with code 2 if they are invalid."""
     name = ProgramParser().parse_args(arguments[:1]).command
     command = load_command(name)
     parser = command_parser(command)
     parse = parser.parse_args if command.passes_arguments_on else parser.parse_intermixed_args
     values = vars(parse(arguments[1:]))
     if values.get("stack") == "" and is_terminal():
-        # For example, a variable is not set. The selected stack may be the wrong one.
+        # Probably an unset shell variable. Defaulting to the selected stack could be wrong.
         parser.error("the name of the stack is empty")
     if values.get("stack") is None:
         values["stack"] = ""
@@ -60,7 +60,7 @@ def parse_arguments(arguments: Sequence[str]) -> tuple[Subcommand[Any], CommandO
 
 
 def command_parser(command: Subcommand[Any]) -> ArgumentParser:
-    """The parser for all that follows the name of this command."""
+    """Return the parser for the arguments that follow the command's name."""
     parser = ArgumentParser(
         prog=f"{PROGRAM} {command.name}",
         description=f"{command.summary[0].upper()}{command.summary[1:]}.",
@@ -82,7 +82,7 @@ def command_parser(command: Subcommand[Any]) -> ArgumentParser:
 
 
 def _cluster_name(typed: str) -> str:
-    if not typed.strip():  # for example, a variable is not set
+    if not typed.strip():  # for example, from an unset shell variable
         raise ArgumentTypeError("the name of the cluster is empty")
     return typed.strip()
 
@@ -102,7 +102,7 @@ def _command_name(typed: str) -> str:
 
 
 class ProgramParser(ArgumentParser):
-    """The parser for the first argument. Only its help imports the commands."""
+    """The parser for the command name. It imports the command modules only for --help."""
 
     def __init__(self) -> None:
         super().__init__(PROGRAM, usage="%(prog)s [-h] [--version] COMMAND [OPTIONS]")
@@ -110,7 +110,7 @@ class ProgramParser(ArgumentParser):
         self.add_argument("command", type=_command_name, metavar="COMMAND")
 
     def format_help(self) -> str:
-        """The commands for people, grouped by task."""
+        """Return the help text, which lists the user-facing commands grouped by task."""
         commands = [load_command(name) for name in MODULES]
         sections = [self.format_usage().rstrip(), DESCRIPTION]
         for group in CommandGroup:

@@ -1,4 +1,4 @@
-"""The modules of all commands. Pulumi starts many commands, so each imports only its own module."""
+"""Maps command names to modules. Pulumi starts many commands, so each imports only its own."""
 
 from importlib import import_module
 from typing import Any
@@ -44,6 +44,6 @@ MODULES = {  # in the order of --help
 
 
 def load_command(name: str) -> Subcommand[Any]:
-    """Imports the module of this command, and returns what it declares."""
+    """Import the module of the named command, and return its COMMAND declaration."""
     command: Subcommand[Any] = import_module(f"{PACKAGE}.{MODULES[name]}").COMMAND
     return command

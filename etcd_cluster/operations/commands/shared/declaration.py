@@ -1,4 +1,4 @@
-"""What the module of a command declares. Every command imports this, so it imports nothing slow."""
+"""The types that declare a command. Every command imports this module, so avoid slow imports."""
 
 from argparse import ArgumentParser
 from collections.abc import Callable
@@ -6,11 +6,11 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import Generic, NamedTuple, Self, TypeVar
 
-Spelling = Callable[[str], str]  # the configured name of the member that a person has typed
+Spelling = Callable[[str], str]  # maps a member name as typed to its configured spelling
 
 
 class CommandGroup(Enum):
-    """The headings of --help, in their order."""
+    """The section headings of --help, in display order."""
 
     CREATE = "create a cluster"
     LOOK = "look at a cluster"
@@ -22,18 +22,18 @@ class CommandGroup(Enum):
 
 
 class Answer(NamedTuple):
-    """What goes to standard output, and the exit code."""
+    """The result of a command: its standard output and its exit code."""
 
     text: str
     code: int = 0
 
 
-NO_RESULT = Answer("{}")  # of a command that only changes something for Pulumi
+NO_RESULT = Answer("{}")  # the answer of a command that Pulumi runs only for its effect
 
 
 @dataclass(frozen=True, kw_only=True)
 class CommandOptions:
-    """A parsed command line. A command with more options adds a field for each in a subclass."""
+    """A parsed command line. A command with additional options adds fields in a subclass."""
 
     command: str
     stack: str = ""  # empty: the desired state is on standard input
@@ -43,36 +43,36 @@ class CommandOptions:
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the arguments for the fields of the subclass."""
+        """Add the command-line arguments for the fields of the subclass to `parser`."""
 
     @property
     def conflict(self) -> str:
-        """Why these options do not go together; empty if they do."""
+        """The error message if the options are invalid or conflict, otherwise empty."""
         return ""
 
     @property
     def reads_stack_once(self) -> bool:
-        """Whether the command only compares the hosts with the state and the configuration."""
+        """Whether one read of the state and the configuration is enough for the whole command."""
         return False
 
     def with_member_names(self, _spelling: Spelling, /) -> Self:
-        """The same options, with the names of members as the configuration spells them."""
+        """Return the options with member names spelled as in the configuration."""
         return self
 
 
 @dataclass(frozen=True, kw_only=True)
 class MemberOptions(CommandOptions):
-    """The options of a command for one member."""
+    """The options of a command that acts on one member."""
 
     member: str
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the member."""
+        """Add the member argument."""
         parser.add_argument("member", help="the name of the member")
 
     def with_member_names(self, spelling: Spelling, /) -> Self:
-        """The same options, with the configured name of the member."""
+        """Return a copy with the member name spelled as in the configuration."""
         return replace(self, member=spelling(self.member))
 
 
@@ -81,8 +81,8 @@ class StackOption(NamedTuple):
 
     flag: str = "--stack"
     help: str = "the Pulumi stack of the cluster"
-    is_required: bool = False  # also in a terminal
-    allows_stdin: bool = True  # a program can send the desired state in place of the option
+    is_required: bool = False  # required even in a terminal
+    allows_stdin: bool = True  # the desired state can be piped in instead
 
 
 Options = TypeVar("Options", bound=CommandOptions)
@@ -90,18 +90,18 @@ Options = TypeVar("Options", bound=CommandOptions)
 
 @dataclass(frozen=True, kw_only=True)
 class Subcommand(Generic[Options]):
-    """One command of `etcd-cluster`. Its module has it in the constant COMMAND."""
+    """The declaration of an `etcd-cluster` command. Each command module exports one as COMMAND."""
 
     name: str
     group: CommandGroup
     summary: str
-    example: str  # what follows the name
+    example: str  # example arguments for --help
     options: type[Options]
-    # Gets the options, and the text of standard input if they have no stack. See also OnHosts.
+    # Receives the options and, if they name no stack, the standard input. See also OnHosts.
     action: Callable[[Options, str], Answer]
     stack_option: StackOption | None = StackOption()  # noqa: RUF009  a tuple
-    # So it prints the stack that it takes by default, and ends with the verdict of `status`.
+    # If set, the command prints the stack that it defaults to, and finally the `status` verdict.
     changes_cluster: bool = False
-    is_rollout: bool = False  # it is the end of `pulumi up`, and its result has the verdict
-    passes_arguments_on: bool = False  # to another program, so its own options come first
-    detaches: bool = False  # so it finishes its step if it is killed
+    is_rollout: bool = False  # it is the last step of `pulumi up`; its result includes the verdict
+    passes_arguments_on: bool = False  # to another tool, so its own options must come first
+    detaches: bool = False  # it runs detached, to finish the current step if it is killed

@@ -1,6 +1,6 @@
-"""Tells Pulumi's engine what a person must see: warnings, results, and the steps of a change.
+"""Sends warnings, results and the steps of a change to Pulumi's engine for display.
 
-Pulumi cuts a progress line at the edge of the terminal, and deletes it when its command ends.
+Progress lines are not enough: Pulumi truncates them, and erases them when the command exits.
 """
 
 import textwrap
@@ -13,23 +13,23 @@ STEP_WIDTH = 36  # with a longer name, the status of all rows would end after co
 
 
 def warn(message: str) -> None:
-    """Prints the warning: under Diagnostics if Pulumi started this command."""
+    """Print a warning. If Pulumi started this command, show it under Diagnostics."""
     if not report_to_engine(message, "WARNING"):
         print_progress(message)
 
 
 def inform(message: str) -> None:
-    """The same for a result that people should see at the end of the run."""
+    """Print a result. If Pulumi started this command, show it under Diagnostics."""
     if not report_to_engine(message, "INFO"):
         print_progress(message)
 
 
 def show_step(action: str) -> None:
-    """Adds a row to Pulumi's table, whose last column often begins outside of the terminal."""
+    """Add a row for the step to Pulumi's table, whose message column is often off-screen."""
     name = textwrap.shorten(action, STEP_WIDTH, placeholder=" ...")
     current_run().add_row(STEP_TYPE, name, "begun")
 
 
 def report_to_engine(message: str, severity: str, urn: str = "") -> bool:
-    """Whether Pulumi has got the message, for this resource or for the stack."""
+    """Send a message for resource `urn` or the stack to Pulumi, and return whether it arrived."""
     return current_run().report(bounded_text(message), severity, urn)

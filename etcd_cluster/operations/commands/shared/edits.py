@@ -1,4 +1,4 @@
-"""Compares the file of the stack with what its last run has recorded."""
+"""Finds pending edits, by comparing the stack's configuration with what its last run recorded."""
 
 from dataclasses import dataclass, replace
 
@@ -18,7 +18,7 @@ from etcd_cluster.operations.stack.recorded import LastRun, RecordedInput
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.subject import is_in_program
 
-# These keys only steer a run, or name another source of the same files.
+# These keys affect only how a run behaves, or where the same files come from.
 WITHOUT_EFFECT = (
     *((key,) for key in ("promotion", "probe", "adopt", "adopt_without", "restored_cluster")),
     *((key,) for key in ("allow", "profile")),
@@ -29,15 +29,15 @@ NAMED_ENTRIES = ("members", "clients")
 
 @dataclass(frozen=True, kw_only=True)
 class WaitingEdits:
-    """What the next `pulumi up` finds in the configuration."""
+    """The configuration edits and errors that the next `pulumi up` will find."""
 
     keys: tuple[str, ...] = ()
     errors: str = ""
-    not_checked: str = ""  # the reason
+    not_checked: str = ""  # why the edits could not be checked
 
     @property
     def lines(self) -> list[str]:
-        """For the end of a command that compares the hosts with the last run."""
+        """The lines that report the pending edits at the end of `status` and `plan`."""
         if self.errors:
             return [self.errors, "'pulumi up' cannot start until the configuration is corrected."]
         if self.not_checked:
@@ -51,7 +51,7 @@ class WaitingEdits:
 
 
 def read_edits(stack: str, desired: Desired) -> WaitingEdits:
-    """The edits that wait for `pulumi up`."""
+    """Return the configuration edits that `pulumi up` has not applied yet."""
     if not stack or is_in_program(desired):
         return WaitingEdits()
     try:
@@ -69,7 +69,7 @@ def read_edits(stack: str, desired: Desired) -> WaitingEdits:
 
 
 def edited_keys(spec: ClusterSpec, last: LastRun, desired: Desired) -> tuple[str, ...]:
-    """The keys that differ from the last run that has ended, or from a later one. Pure."""
+    """Return the configuration keys that differ from the last finished run or a later one. Pure."""
     now = configured_values(spec)
     rollout = RecordedInput.parse(desired.model_dump_json())
     edits = find_edits(applied_values(last, rollout, now), now)

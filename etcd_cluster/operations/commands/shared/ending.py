@@ -1,4 +1,4 @@
-"""Decides whether a command ends with the verdict of `status`. It imports nothing slow."""
+"""Decides whether a command finishes by printing the `status` verdict. Avoids slow imports."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -21,11 +21,11 @@ if TYPE_CHECKING:
 
 @dataclass
 class CommandRun:
-    """How far a command has come."""
+    """The progress of the running command."""
 
-    desired: "Desired | None" = None  # None: it has not read a cluster
-    is_typed: bool = False  # otherwise Pulumi has started it
-    steps: list[str] = field(default_factory=list)  # that it has begun
+    desired: "Desired | None" = None  # None until the command has read a cluster
+    is_typed: bool = False  # run by a user rather than by Pulumi
+    steps: list[str] = field(default_factory=list)  # the steps that have started
 
 
 _RUN: ContextVar[CommandRun | None] = ContextVar("run", default=None)
@@ -33,7 +33,7 @@ _RUN: ContextVar[CommandRun | None] = ContextVar("run", default=None)
 
 @contextmanager
 def followed_run() -> Iterator[CommandRun]:
-    """Records how far the command in this context comes."""
+    """Yield a CommandRun that tracks the progress of the command run in this context."""
     run = CommandRun()
     token = _RUN.set(run)
     STEP_DISPLAYS.add(run.steps.append)
@@ -45,7 +45,7 @@ def followed_run() -> Iterator[CommandRun]:
 
 
 def note_cluster(options: CommandOptions, desired: "Desired") -> None:
-    """Records the cluster that the command may change."""
+    """Record the cluster that the running command may change."""
     if (run := _RUN.get()) and not options.dry_run:
         run.desired = desired
         run.is_typed = bool(options.stack)
@@ -54,7 +54,7 @@ def note_cluster(options: CommandOptions, desired: "Desired") -> None:
 def end_with_verdict(
     command: Subcommand[Any], run: CommandRun, error: OperationError | None = None
 ) -> int:
-    """Prints the verdict if the command may have changed a cluster, and returns its exit code."""
+    """Print the verdict if the command may have changed a cluster, and return its exit code."""
     if run.desired is None or not _needs_verdict(command, run, error):
         return 0
     from etcd_cluster.operations.commands.shared.verdict import print_verdict  # noqa: PLC0415

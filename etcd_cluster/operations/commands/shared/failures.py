@@ -1,8 +1,8 @@
-"""Puts the reason of a failed command above its progress.
+"""Makes Pulumi show the reason for a failed command above its progress lines.
 
-Under Diagnostics, Pulumi repeats all that a failed command has printed, so the reason comes last.
-An error hook of the program cannot do this: after the first error of a run, the program may have
-ended, and then Pulumi prints the failure of the hook in place of the reason.
+Under Diagnostics, Pulumi repeats all output of a failed command, so the reason would come last. An
+error hook in the program cannot fix this: after the first error of a run, the program may have
+exited, and Pulumi then prints the hook's failure instead of the reason.
 """
 
 from collections.abc import Iterator
@@ -17,7 +17,7 @@ from etcd_cluster.operations.stack.pulumi_run import resource_urn
 
 @contextmanager
 def reason_first(options: CommandOptions, stdin: str) -> Iterator[None]:
-    """Reports an error in this context to Pulumi, if progress lines would come before it."""
+    """Report an error raised in this context directly to Pulumi, if progress lines precede it."""
     try:
         yield
     except (InvalidInputError, StoppedError):
@@ -29,10 +29,10 @@ def reason_first(options: CommandOptions, stdin: str) -> Iterator[None]:
 
 
 def own_urn(options: CommandOptions, stdin: str) -> str:
-    """The resource that runs this command; empty if the command does not follow a plan.
+    """Return the URN of the resource that runs this command, or "" if it does not apply a plan.
 
-    A cluster below a component of the user has other URNs. Then Pulumi prints the reason in a
-    section of its own, which has the same heading.
+    The URN is wrong for a cluster nested in a user's component. Pulumi then prints the reason in a
+    separate section with the same heading.
     """
     from etcd_cluster.operations.stack import recorded  # noqa: PLC0415  slow to import
 

@@ -1,4 +1,4 @@
-"""Reads the history of a stack for the gate, for `compare` and for `promote`."""
+"""Reads the history of a stack for the promotion gate, `compare` and `promote`."""
 
 from datetime import UTC, datetime
 
@@ -14,9 +14,9 @@ OTHER_STACK_HELP = (
 
 
 def whole_history(source: str, cluster: str, recorded: History) -> History:
-    """The history that this cluster has recorded, with what only the state of its stack shows.
+    """Return the cluster's recorded history, completed from the stack's state where necessary.
 
-    A file of outputs has no state. OperationError if the state is needed and cannot be read.
+    An outputs file has no state. Raise OperationError if the state is needed but unreadable.
     """
     if is_outputs_file(source) or not doubtful_keys(recorded):
         return recorded
@@ -26,5 +26,5 @@ def whole_history(source: str, cluster: str, recorded: History) -> History:
 
 
 def required_history(source: str, cluster: RecordedCluster) -> History:
-    """The whole history of this cluster; OperationError if it has none."""
+    """Return the complete history of the cluster. Raise OperationError if it has none."""
     return whole_history(source, cluster.name, history_from_outputs(source, cluster.memory))

@@ -1,4 +1,4 @@
-"""Makes large imports, and other short work that creates many objects, faster."""
+"""Speeds up large imports, and other short tasks that create many objects."""
 
 import gc
 from collections.abc import Iterator

@@ -17,10 +17,10 @@ from etcd_cluster.operations.state.subject import cluster_to_name
 
 
 def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
-    """The options with the configured names of members, and the desired state.
+    """Return the options, with member names spelled as configured, and the desired state.
 
-    From here on, advice is for this cluster.
-    OperationError if the desired state cannot be read, or has no such member.
+    Also make this cluster the subject of all later advice. Raise OperationError if the desired
+    state cannot be read, or lacks a member that the options name.
     """
     has_neighbours = False
     if options.stack:
@@ -36,7 +36,7 @@ def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
 
 
 def print_place(options: CommandOptions, desired: Desired) -> None:
-    """Before a typed command changes members. Two stacks can have the same names for them."""
+    """Print the stack and hosts that a user's command will change: stacks can share names."""
     if options.stack:
         hosts = ", ".join(f"{member.name} ({member.address})" for member in desired.members)
         print_progress(f"stack {options.stack}, cluster {desired.cluster}: {hosts}")

@@ -1,4 +1,4 @@
-"""The option with which a person accepts that clients wait, so that a full database works again."""
+"""The option that allows interrupting clients in order to repair a full database."""
 
 from argparse import ArgumentParser
 from dataclasses import dataclass
@@ -11,17 +11,17 @@ from etcd_cluster.operations.state.desired import Desired
 
 @dataclass(frozen=True, kw_only=True)
 class InterruptionOptions(CommandOptions):
-    """The options of a command that can end this outage."""
+    """The options of a command that can repair a full database."""
 
     allow_interruption: bool = False
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the option."""
+        """Add the --allow-interruption option."""
         super().add_arguments(parser)
         text = "repair a full database while a host is unreachable, although all clients may wait"
         parser.add_argument(ALLOW_INTERRUPTION, action="store_true", help=text)
 
     def with_consent(self, desired: Desired) -> Desired:
-        """The desired state for the planner."""
+        """Return `desired` with `may_interrupt` set from --allow-interruption."""
         return copy_with(desired, may_interrupt=self.allow_interruption)

@@ -34,12 +34,12 @@ class HostsAction(ABC, Generic[Options]):
 
     locks_stack: bool = False  # one change at a time. A dry run takes no lock
     waits_for_boot: bool = False  # otherwise a host that does not answer at once is unreachable
-    with_clients: bool = False  # its plans have the hosts of clients
-    # Pulumi runs it to delete a resource, so the stack may have another name than in its input.
+    with_clients: bool = False  # also connect to the hosts of clients
+    # Pulumi runs it to delete a resource, so the stack name in its input may be outdated.
     runs_on_delete: bool = False
 
     def __call__(self, options: Options, stdin: str) -> Answer:
-        """The answer of the work; OperationError if it fails."""
+        """Run the action and return its answer. Raise OperationError if it fails."""
         if current_run().shows_table:
             STEP_DISPLAYS.add(show_step)
         options, desired = read_input(options, stdin)
@@ -78,7 +78,7 @@ class HostsAction(ABC, Generic[Options]):
 
 @dataclass(frozen=True)
 class OnHosts(HostsAction[Options]):
-    """An action that gives its work the desired state, and connections to the hosts."""
+    """An action that calls `work` with the desired state and connections to the hosts."""
 
     work: Work[Options]
     # Updates a desired state that Pulumi recorded long ago.
@@ -91,14 +91,17 @@ class OnHosts(HostsAction[Options]):
 
 
 def _count_silence(name: str, desired: Desired, connections: Connections) -> None:
-    """Shortens the wait for the command's own host. Other members can have new machines by now."""
+    """Shorten the wait for this member's host if it was unresponsive earlier.
+
+    This does not apply to the other members, which may have new machines by now.
+    """
     if seconds := seconds_of_silence(desired, name):
         print_progress(f"{name}: trying the host again, which did not answer {seconds:.0f} s ago")
         connections.count_silence(name, seconds)
 
 
 def _seconds_to_wait(options: CommandOptions, desired: Desired) -> float:
-    """How long the command waits for another run that has a lock."""
+    """Return how many seconds to wait for a lock that another run holds."""
     if options.stack:  # after that run, the desired state that was read may be outdated
         return 0
     # As long as a member may take to join, which is the longest change.
@@ -108,7 +111,7 @@ def _seconds_to_wait(options: CommandOptions, desired: Desired) -> float:
 def for_member(
     change: Callable[[str, Desired, Hosts], Awaitable[None]],
 ) -> Work[MemberOptions]:
-    """The work of a command that changes the member of its command line, and has no result."""
+    """Wrap `change` as a work function that acts on the member argument and has no result."""
 
     async def work(options: MemberOptions, desired: Desired, hosts: Hosts) -> Answer:
         await change(options.member, desired, hosts)

@@ -1,4 +1,4 @@
-"""What a cluster has recorded, from its backend or from a file of `pulumi stack output --json`.
+"""Reads a cluster's records from the backend, or from a file of `pulumi stack output --json`.
 
 None of this needs the passphrase of the stack.
 """
@@ -16,31 +16,31 @@ from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.recorded import LastRun, Resources
 from etcd_cluster.operations.stack.text_file import read_text_file
 
-NAMED_OUTPUT = f"{OUTPUT}_"  # a program with several clusters exports it with each name behind it
+NAMED_OUTPUT = f"{OUTPUT}_"  # followed by the cluster name, if a program has several clusters
 
 
 def read_own_cluster(source: str, typed: str) -> RecordedCluster:
-    """The cluster that a person has named, or the only one, in this stack or in this file."""
+    """Return the cluster named `typed`, or the only cluster, in a stack or an outputs file."""
     if is_outputs_file(source):
         return clusters.named_cluster(source, _clusters_in_file(source), typed)
     return export.read_cluster(source, typed, secrets=False)
 
 
 def read_counterpart(source: str, own: RecordedCluster) -> RecordedCluster:
-    """The cluster in this stack or file that corresponds to one of another stack."""
+    """Return the cluster in a stack or an outputs file that corresponds to `own`."""
     if is_outputs_file(source):
         return clusters.counterpart(source, _clusters_in_file(source), own)
     return counterpart_among(source, export.read_resources(source, secrets=False), own)
 
 
 def counterpart_among(source: str, resources: Resources, own: RecordedCluster) -> RecordedCluster:
-    """The same, among the resources of that stack."""
+    """Return the cluster among the resources of stack `source` that corresponds to `own`."""
     candidates = clusters.recorded_clusters(resources) or {"": clusters.no_cluster(resources)}
     return clusters.counterpart(source, candidates, own)
 
 
 def _clusters_in_file(name: str) -> dict[str, RecordedCluster]:
-    """The cluster of the plain output has no name."""
+    """Return the clusters in an outputs file by name. The output without a suffix is named ""."""
     outputs = _read_outputs_file(name)
     found = {}
     for key, history in outputs.items():

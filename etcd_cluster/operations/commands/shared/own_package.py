@@ -1,6 +1,6 @@
-"""This program as a wheel, for projects and bundles.
+"""Repackages the installed etcd-cluster as a wheel, for projects and bundles.
 
-pip keeps no wheel, and the place that it came from may be gone, or closed to a colleague.
+pip does not keep the original wheel, and its source may be gone or inaccessible to a colleague.
 """
 
 import base64
@@ -26,12 +26,12 @@ EXECUTABLE = 0o111
 
 
 def plugin_versions() -> dict[str, str]:
-    """Each package asks Pulumi for the plugin of its own version."""
+    """Return the required version of each Pulumi plugin, which is that of its Python package."""
     return {name: metadata.version(f"pulumi-{name}") for name in PLUGINS}
 
 
 def requirements_text() -> str:
-    """The requirements.txt that installs WHEEL."""
+    """Return the content of a requirements.txt that installs WHEEL."""
     lines = [
         f"./{WHEEL}",
         "# With other versions, a colleague would need other plugins, and get another preview.",
@@ -42,7 +42,7 @@ def requirements_text() -> str:
 
 
 def wheel_content() -> bytes:
-    """The same bytes for the same installed files."""
+    """Build the wheel and return its bytes. The same installed files give the same bytes."""
     packed = BytesIO()
     record = []
     with zipfile.ZipFile(packed, "w") as wheel:
@@ -63,7 +63,7 @@ def _entry(name: str, mode: int) -> zipfile.ZipInfo:
 
 
 def _wheel_files() -> Iterator[tuple[str, bytes, int]]:
-    """The name, the content and the mode of each."""
+    """Yield the name, content and mode of each file in the wheel."""
     yield from _files_below(PACKAGE_FOLDER, "etcd_cluster")
     if not (PACKAGE_FOLDER / "docs").is_dir():  # a checkout
         yield from _files_below(PACKAGE_FOLDER.parent / "docs", "etcd_cluster/docs")
@@ -86,7 +86,7 @@ def _files_below(folder: Path, name: str) -> Iterator[tuple[str, bytes, int]]:
 
 def _installed_distribution() -> metadata.Distribution:
     for found in metadata.distributions(name=PROGRAM):
-        # A build leaves another kind of description in the checkout.
+        # Skip the metadata that a build leaves in the checkout, which has no WHEEL file.
         if found.version == VERSION and found.read_text("WHEEL"):
             return found
     raise OperationError(

@@ -1,6 +1,6 @@
-"""Clients that cannot connect any more because of a certificate.
+"""Warns about clients that can no longer connect because of a certificate.
 
-Their open connections end when a member restarts.
+Their existing connections close when a member restarts.
 """
 
 from etcd_cluster.operations.commands.shared.diagnostics import warn
@@ -12,16 +12,16 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 def clients_folder(desired: Desired) -> str:
-    """The folder with the files of all clients, in the Pulumi project."""
+    """Return the folder in the Pulumi project that contains the files of all clients."""
     return str(Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).clients)
 
 
 async def warn_of_rejections(desired: Desired, hosts: Hosts) -> None:
-    """Warns before members restart."""
+    """Warn about clients that fail to connect because of a certificate. Call before any restart."""
     if not desired.known_cluster:  # a new cluster has no clients yet
         return
     clients, unread = await rejected_clients(desired.names, desired, hosts)
-    if unread:  # the end of the run has the cause: an unreachable host, or its journal
+    if unread:  # the run reports the cause at its end: an unreachable host, or its journal
         print_progress(f"rejected clients were not checked on {', '.join(sorted(unread))}")
     if clients:
         warn(

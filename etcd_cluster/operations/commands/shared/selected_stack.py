@@ -1,4 +1,4 @@
-"""The stack that a person means in a terminal, if the command line names none."""
+"""Finds the default stack for a command that is run in a terminal without --stack."""
 
 import os
 import sys
@@ -13,12 +13,12 @@ NAME_IT = "name the stack with --stack NAME"
 
 
 def is_terminal() -> bool:
-    """Whether standard input is a terminal."""
+    """Return whether standard input is a terminal."""
     return sys.stdin is not None and sys.stdin.isatty()
 
 
 def read_selected_stack() -> str:
-    """The stack that `pulumi` itself would use here; OperationError if there is none."""
+    """Return the stack that `pulumi` would use here. Raise OperationError if there is none."""
     # Slow to import, and the commands of `pulumi up` do not need it.
     from etcd_cluster.operations.stack.pulumi_cli import run_pulumi  # noqa: PLC0415
 
@@ -27,7 +27,7 @@ def read_selected_stack() -> str:
         return typed_name(pulumi.stdout.strip())
     if "no stack selected" not in pulumi.stderr:
         raise OperationError(f"the selected stack cannot be read: {pulumi.stderr.strip()}")
-    if VARIABLE in os.environ:  # Pulumi reports the same if this names no stack
+    if VARIABLE in os.environ:  # Pulumi prints the same error if this names an unknown stack
         raise InvalidInputError(
             f"{VARIABLE} is '{os.environ[VARIABLE]}', which is no stack of this project. "
             f"Correct or unset {VARIABLE}, or {NAME_IT}"

@@ -13,7 +13,7 @@ EDGES = 2
 
 
 def table_width(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> int:
-    """The width of the table, if no cell is broken into lines."""
+    """Return the width that the table needs if no cell is wrapped."""
     widths = [max(map(len, cells)) for cells in zip(columns, *rows, strict=True)]
     return sum(widths) + GAP * (len(columns) - 1) + EDGES
 
@@ -25,7 +25,7 @@ def draw_table(
     notes: Iterable[str] = (),
     width: int | None = None,
 ) -> str:
-    """A title, a table, and lines below it."""
+    """Return the title, the table and the notes below it as plain text."""
     grid = Table(box=SIMPLE, pad_edge=False)
     for column in columns:
         grid.add_column(column, overflow="fold")

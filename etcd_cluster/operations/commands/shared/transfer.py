@@ -1,4 +1,4 @@
-"""Moves snapshots between the hosts and this machine. They have all secrets of the cluster."""
+"""Transfers snapshots, which contain all the cluster's secrets, between hosts and this machine."""
 
 import base64
 import os
@@ -16,8 +16,8 @@ from etcd_cluster.operations.state.fixes import AGAIN, way
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.units import size_text
 
-PART = 4 << 20  # bytes that travel at once
-ANSWER = 120.0  # seconds for one part
+PART = 4 << 20  # bytes per chunk
+ANSWER = 120.0  # timeout for one chunk, in seconds
 QUIET = 10.0  # seconds between two lines of progress
 RESTORED = str(paths.ROOT / "restore/etcd.db")  # the snapshot of a restore, on each host
 
@@ -25,10 +25,10 @@ RESTORED = str(paths.ROOT / "restore/etcd.db")  # the snapshot of a restore, on 
 async def snapshot_parts(
     name: str, desired: Desired, seen: Observation, hosts: Hosts
 ) -> AsyncGenerator[bytes]:
-    """The parts of a new snapshot of this member.
+    """Save a new snapshot on this member's host, and yield its content in chunks.
 
-    If etcd does not answer, the snapshot comes from a copy of its data: its last writes can be
-    missing there.
+    If etcd does not respond, the snapshot is made from a copy of its data, and may lack the latest
+    writes.
     """
     printed = await hosts.run(name, _save_script(seen[name], desired), desired.limits.whole)
     values = {"FILE": printed.strip(), "PART": str(PART), "SILENCE": str(HEARTBEAT_TIMEOUT)}
@@ -41,7 +41,7 @@ async def snapshot_parts(
 
 
 def _save_script(host: ObservedHost, desired: Desired) -> Script:
-    """The script that saves a snapshot on the host, and prints its path."""
+    """Return the script that saves a snapshot on the host and prints its path."""
     seconds = str(int(desired.limits.whole))
     if not host.status:
         values = {"NAME": host.name, "SECONDS_EACH": seconds}
@@ -56,9 +56,9 @@ def _save_script(host: ObservedHost, desired: Desired) -> Script:
 
 
 async def send_snapshot(file: IO[bytes], sha256: str, name: str, hosts: Hosts, path: str) -> None:
-    """Copies this file to the host of the member, unless it is there.
+    """Copy the file to `path` on the member's host, unless it is already there.
 
-    Other hosts can get it at the same time.
+    The same open file can be sent to several hosts concurrently.
     """
     size = os.fstat(file.fileno()).st_size
     values = {

@@ -18,11 +18,11 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 def print_verdict(command: str, desired: Desired, error: OperationError | None) -> int:
-    """Prints the findings that the error does not have, then the verdict. Returns its exit code."""
+    """Print the findings that `error` does not mention, then the verdict. Return its exit code."""
     try:
         verdict = asyncio.run(_read_verdict(desired))
     except (OperationError, KeyboardInterrupt) as failure:
-        # CRITICAL: the result stands. "Run it again" would repeat a restore or a reboot.
+        # CRITICAL: do not fail here. A user who retried would repeat a restore or a reboot.
         reason = str(failure) or "the check was interrupted"
         print_progress(f"{desired.cluster} was not checked after {command}: {reason}", last=True)
         return 0

@@ -1,4 +1,4 @@
-"""Breaks sentences into lines of a given width. Pure."""
+"""Wraps text to a given width. Pure."""
 
 import re
 import textwrap
@@ -7,11 +7,11 @@ from etcd_cluster.operations.invocation import PROGRAM
 
 UNBROKEN = re.compile(rf"(?<!\w)'[^']+'(?!\w)|{PROGRAM} [^']*?--stack \S+")
 KEPT_BLANK = "\0"
-INDENT = "  "  # of the further lines of a sentence
+INDENT = "  "  # for continuation lines
 
 
 def wrap_text(text: str, width: int) -> str:
-    """The text in lines of this width. People copy commands and paths, so these stay whole."""
+    """Wrap the text to `width`, keeping commands and paths unbroken so that they can be copied."""
     return "\n".join(_wrap_line(line, width) for line in text.split("\n"))
 
 

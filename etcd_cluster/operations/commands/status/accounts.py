@@ -1,4 +1,4 @@
-"""What `status` reports of etcd's authentication."""
+"""The part of `status` that reports on etcd's authentication."""
 
 from collections.abc import Iterator
 
@@ -16,14 +16,14 @@ class AuthenticationStatus(Record):
 
     enabled: bool | None  # None: etcd did not answer
     configured: bool | None  # None: the configuration does not have the key
-    differing: tuple[str, ...] = ()  # users whose rights or password are not the configured ones
-    excessive: tuple[str, ...] = ()  # those of them with more rights than are configured
-    other_users: tuple[str, ...] = ()  # that the configuration never had
-    open_users: tuple[str, ...] = ()  # clients of the gateway have their rights without a login
+    differing: tuple[str, ...] = ()  # users whose permissions or password are not as configured
+    excessive: tuple[str, ...] = ()  # those with more permissions than configured
+    other_users: tuple[str, ...] = ()  # users that were never in the configuration
+    open_users: tuple[str, ...] = ()  # users whose permissions gateway clients get with no password
 
 
 def authentication_status(seen: Observation, desired: Desired) -> AuthenticationStatus | None:
-    """None if the observation does not have the accounts."""
+    """Compare etcd's authentication with the configuration. Return None if it was not observed."""
     observed = seen.authentication
     if observed is None:
         return None
@@ -50,7 +50,7 @@ def authentication_status(seen: Observation, desired: Desired) -> Authentication
 
 
 def authentication_notes(status: AuthenticationStatus) -> Iterator[str]:
-    """The lines below the table."""
+    """Yield the lines about authentication that appear below the status table."""
     if state := _state_text(status):
         yield state
     if status.differing:

@@ -1,4 +1,4 @@
-"""The hosts of clients in `status`."""
+"""The part of `status` that reports on the hosts of clients."""
 
 from datetime import datetime
 
@@ -28,7 +28,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 class ClientHostStatus(Record):
-    """One client on one host. What an unreachable host has is None."""
+    """The status of one client on one host. Values unknown for an unreachable host are None."""
 
     client: str
     host: str
@@ -37,19 +37,19 @@ class ClientHostStatus(Record):
     outdated_files: tuple[str, ...] = ()
     endpoints_current: bool | None = None  # also None on a node without a manifest
     endpoints: tuple[str, ...] = ()
-    expires: datetime | None = None  # of its certificate. If it is unreachable: the last known one
-    api_server: str = ""  # "ready", or what it is instead; empty for other clients
-    problem: str = ""  # why `pulumi up` cannot make it current
+    expires: datetime | None = None  # of its certificate; the last known date if unreachable
+    api_server: str = ""  # "ready" or another state; empty if the client is not an API server
+    problem: str = ""  # why `pulumi up` cannot update it
     fix: Fix = ()
     is_unreadable: bool = Field(default=False, exclude=True)
 
     @property
     def name(self) -> str:
-        """The client and the host."""
+        """The display name, which combines the client and the host."""
         return client_host_name(self.client, self.host)
 
     def __str__(self) -> str:
-        """In one line, without the problem."""
+        """Return the status as one line, without `problem`."""
         parts = ["not checked" if self.is_unreadable else "unreachable"]
         if self.files_current is not None:
             outdated = ", ".join(self.outdated_files) or "not checked"
@@ -62,19 +62,19 @@ class ClientHostStatus(Record):
 
 
 class KubeadmConfigStatus(Record):
-    """The ConfigMap kubeadm-config of one Kubernetes cluster."""
+    """The status of the kubeadm-config ConfigMap of one Kubernetes cluster."""
 
     name: str = Field(exclude=True)
     client: str
-    host: str  # that has read it
+    host: str  # the host on which it was read
     current: bool | None  # None if it cannot be read
     reason: str  # what must change in it, or why it cannot be read
     endpoints: tuple[str, ...]
-    problem: str  # why `pulumi up` does not make it current
+    problem: str  # why `pulumi up` does not update it
     fix: Fix
 
     def __str__(self) -> str:
-        """In one line, without the problem."""
+        """Return the status as one line, without `problem`."""
         if self.current:
             return f"{self.name}: current"
         state = "not checked" if self.current is None else "OUTDATED"
@@ -82,7 +82,7 @@ class KubeadmConfigStatus(Record):
 
 
 def kubeadm_config_statuses(seen: Observation, desired: Desired) -> tuple[KubeadmConfigStatus, ...]:
-    """None while no API server of this cluster is ready."""
+    """Return the status of each kubeadm-config ConfigMap that a ready API server can provide."""
     nodes = compare_configs(seen, desired)
     return tuple(_config_status(node, is_only=len(nodes) == 1) for node in nodes)
 
@@ -102,7 +102,7 @@ def _config_status(node: ComparedConfig, *, is_only: bool) -> KubeadmConfigStatu
 
 
 def client_host_statuses(seen: Observation, desired: Desired) -> tuple[ClientHostStatus, ...]:
-    """All hosts of all clients."""
+    """Return the status of every client on each of its hosts."""
     problems = {problem.name: problem for problem in client_warnings(seen, desired)}
     return tuple(
         _host_status(target, host, problems.get(host.name), desired)

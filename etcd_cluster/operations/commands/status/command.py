@@ -1,6 +1,6 @@
-"""`status`: the health of every member, and what does not match the configuration.
+"""`status`: shows the health of every member, and what does not match the configuration.
 
-This module imports nothing slow, so Pulumi can read the stack while the rest is imported.
+This module avoids slow imports, so that Pulumi can read the stack while the rest is imported.
 """
 
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand

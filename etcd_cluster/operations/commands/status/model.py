@@ -48,12 +48,12 @@ from etcd_cluster.operations.state.member_list import (
 from etcd_cluster.operations.state.observed import BrokenLink, Entry, Observation, ObservedHost
 
 HEALTHY = "healthy"
-# Findings that the JSON had before `warnings`.
+# Kinds of findings that have their own JSON key, and so are not repeated in `warnings`.
 WITH_OWN_KEY = {"backups", "changed_files", "client_host", "denied", "expiring", "rejected_client"}
 
 
 class MemberStatus(Record):
-    """One member. Values that its host does not report are empty."""
+    """The status of one member. Values that its host does not report are empty."""
 
     name: str
     host: str
@@ -84,13 +84,13 @@ class MemberStatus(Record):
 
 
 class ClusterStatus(Record):
-    """The cluster and its members."""
+    """The status of the cluster and its members."""
 
     cluster: str
     state: str  # one line
-    problems: tuple[str, ...] = ()  # why the cluster is not well
+    problems: tuple[str, ...] = ()  # why the cluster needs attention
     preview: Preview = Field(serialization_alias="verdict")
-    # Keys whose edits wait for `pulumi up`. All other fields compare the hosts with the last run.
+    # Configuration keys with pending edits. All other fields compare the hosts with the last run.
     edits: tuple[str, ...] = Field(default=(), exclude_if=not_)
     configuration_errors: str = Field(default="", exclude_if=not_)
     edits_not_checked: str = Field(default="", exclude_if=not_)  # the reason
@@ -110,40 +110,40 @@ class ClusterStatus(Record):
     authentication: AuthenticationStatus | None = Field(
         default=None, exclude_if=lambda value: value is None
     )
-    warnings: tuple[str, ...] = ()  # the findings that no other key has, as texts
+    warnings: tuple[str, ...] = ()  # the findings without their own JSON key, as text
     renewal: Rotation | None = Field(default=None, exclude_if=lambda value: value is None)
     backups: BackupSummary | None = Field(default=None, exclude_if=lambda value: value is None)
 
     @property
     def client_parts(self) -> tuple[ClientHostStatus | KubeadmConfigStatus, ...]:
-        """All that follows the cluster outside of its members."""
+        """The statuses of the client hosts and the kubeadm-config ConfigMaps."""
         return (*self.client_hosts, *self.kubeadm_configs)
 
     @property
     def as_desired(self) -> bool:
-        """Whether the cluster is well."""
+        """Whether the cluster is healthy and matches the desired state."""
         return not self.problems
 
     @property
     def has_warning(self) -> bool:
-        """Whether anything needs attention, also in the configuration."""
+        """Whether there is any finding, pending edit or problem with the configuration."""
         return any((self.findings, self.edits, self.configuration_errors, self.edits_not_checked))
 
 
 async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
-    """Observes all hosts and returns the status."""
+    """Observe all hosts and return the status."""
     return build_status(await observe_for_status(desired, hosts), desired)
 
 
 async def observe_for_status(desired: Desired, hosts: Hosts) -> Observation:
-    """All that the status is made of."""
+    """Return an observation with everything that `build_status` needs."""
     seen = await observe_with_clients(desired, hosts)
     seen = await with_inspections(seen, desired, hosts, whole=True)
     return await with_store(seen, hosts)
 
 
 def build_status(seen: Observation, desired: Desired) -> ClusterStatus:
-    """The status that follows from this observation."""
+    """Build the cluster status from an observation."""
     verdict = judge_cluster(seen, desired)
     issues = verdict.issues
     found = verdict.findings
@@ -171,7 +171,7 @@ def build_status(seen: Observation, desired: Desired) -> ClusterStatus:
 
 
 def with_edits(status: ClusterStatus, edits: WaitingEdits) -> ClusterStatus:
-    """The status with what waits in the configuration. With errors there, no `pulumi up` starts."""
+    """Return the status with the pending edits. Configuration errors block a fix by `pulumi up`."""
     planned = status.preview
     if edits.errors:
         planned = copy_with(planned, fix=tuple(map(_after_correction, planned.fix)))
@@ -191,7 +191,7 @@ def _after_correction(advice: Way) -> Way:
 
 
 def _first_line(seen: Observation, desired: Desired) -> str:
-    """The summary counts the members of the cluster. The table also has those that must join."""
+    """Return the health summary, plus the configured members that are not in the cluster."""
     summary = health_summary(seen, desired)
     absent = [name for name in desired.names if not listed_entry(seen, desired, name)]
     if seen.member_list and absent:
@@ -200,14 +200,14 @@ def _first_line(seen: Observation, desired: Desired) -> str:
 
 
 def _with_findings(planned: Preview, found: Sequence[ClusterFinding]) -> Preview:
-    """The preview with the fix of the first trouble, if the plan has none."""
+    """Return the preview with the fix of the first serious finding, if it has no usable fix."""
     troubles = [finding for finding in found if is_trouble(finding) and finding.fix]
     denial = next((finding for finding in troubles if finding.kind == "denied"), None)
     if denial and planned.fix in {(), (way(UP),)}:  # that run would get 'permission denied' too
         return copy_with(planned, fix=denial.fix)
     if planned.fix or not troubles:
         return planned
-    # One member at a time: until `pulumi up` has ended, etcd may lack a file.
+    # Repair one member at a time: until `pulumi up` finishes, etcd may be missing a file.
     first = troubles[0]
     is_of_files = first.kind == "changed_files"
     return copy_with(
@@ -216,7 +216,7 @@ def _with_findings(planned: Preview, found: Sequence[ClusterFinding]) -> Preview
 
 
 def _host_address(target: DesiredMember) -> str:
-    """The address that names a host. That of a forwarded port is the same for all hosts."""
+    """Return the host's SSH address, or the member's address if SSH uses a local forwarded port."""
     return target.address if is_loopback(target.host.address) else target.host.address
 
 
@@ -242,7 +242,7 @@ def _member_status(
 
 
 def _unconfigured_status(entry: Entry, seen: Observation) -> MemberStatus:
-    """A member that etcd still has. Only the other members report on it."""
+    """Return the status of a member that is in etcd but not configured, as its peers report it."""
     leaders = {status.leader for status in seen.statuses.values()}
     return MemberStatus(
         name=entry.name or entry.peer_url,
@@ -257,7 +257,7 @@ def _unconfigured_status(entry: Entry, seen: Observation) -> MemberStatus:
 def _with_host_values(
     member: MemberStatus, host: ObservedHost, target: DesiredMember, inspection: Inspection
 ) -> MemberStatus:
-    """With the fields that every reachable host has."""
+    """Return `member` with the values that every reachable host reports."""
     return copy_with(
         member,
         unit=f"{host.unit.active}/{host.unit.sub}",
@@ -273,7 +273,7 @@ def _with_host_values(
 
 
 def _with_etcd_values(member: MemberStatus, host: ObservedHost, seen: Observation) -> MemberStatus:
-    """With the fields that etcd reports; none if it does not answer."""
+    """Return `member` with the values that etcd reports, or unchanged if etcd does not respond."""
     if not host.status:
         return member
     most_applied = max(status.applied for status in seen.statuses.values())

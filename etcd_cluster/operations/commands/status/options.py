@@ -17,7 +17,7 @@ class StatusOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares --strict, and the other views: --wide, and --watch or --html."""
+        """Add --strict, --wide, and the mutually exclusive --watch and --html."""
         wide = "also show the unit, the term, the lag and the file set, and break no line"
         parser.add_argument("--wide", action="store_true", help=wide)
         strict = "end with 4 on any warning too, for cron and CI"
@@ -30,5 +30,5 @@ class StatusOptions(CommandOptions):
 
     @property
     def reads_stack_once(self) -> bool:
-        """False with --watch, which follows changes of the stack."""
+        """True except with --watch, which keeps rereading the stack."""
         return not self.watch

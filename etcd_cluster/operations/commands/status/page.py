@@ -1,4 +1,4 @@
-"""`status --html`: the status as one page without references to other files."""
+"""`status --html`: renders the status as a self-contained HTML page."""
 
 from datetime import UTC, datetime
 from html import escape
@@ -19,7 +19,7 @@ BAD = "A member is not healthy, or does not match the configuration."
 
 
 def status_page(status: ClusterStatus, now: datetime) -> str:
-    """The table of `status` and the lines below it, in HTML."""
+    """Return the status table and its notes as an HTML page."""
     good = EDITED if status.edits or status.configuration_errors else GOOD
     if status.edits_not_checked:
         good = NOT_COMPARED
@@ -42,7 +42,7 @@ def status_page(status: ClusterStatus, now: datetime) -> str:
 
 
 def write_page(file: str, status: ClusterStatus) -> None:
-    """Replaces the file by the page of this status; OperationError if that is not possible."""
+    """Write the status page to `file`, replacing its content. Raise OperationError on failure."""
     try:
         Path(file).write_text(status_page(status, datetime.now(UTC)), encoding="utf-8")
     except OSError as error:

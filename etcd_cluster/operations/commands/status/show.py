@@ -1,4 +1,4 @@
-"""The work of `status`: checks the hosts, and prints the result in the chosen view."""
+"""The implementation of `status`: checks the hosts, and prints the result in the selected view."""
 
 import asyncio
 
@@ -16,7 +16,7 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """The status, as a table or as JSON."""
+    """Check the cluster, and return its status as a table or as JSON."""
     if options.watch:
         return await watch_status(options, desired, wide=options.wide)
     status, edits = await asyncio.gather(

@@ -1,4 +1,4 @@
-"""The table of `status`."""
+"""Renders the table of `status` and the notes below it."""
 
 from collections.abc import Iterator, Sequence
 from datetime import datetime
@@ -28,14 +28,14 @@ COLUMNS = (
 )
 WIDTH = 100
 ONLY_WIDE = ("unit", "term", "lag", "file set")
-SPARE = ("up", "certificates until", "db / quota", "etcd", "host")  # left out in this order
+SPARE = ("up", "certificates until", "db / quota", "etcd", "host")  # dropped in this order
 OUTDATED = "the release, settings or certificates are outdated"
 
 
 def status_table(status: ClusterStatus, width: int = WIDTH) -> str:
-    """The state of the cluster, a row for each member, and below them all issues and the plan.
+    """Return the cluster summary, a row per member, and then all issues and the plan.
 
-    It has the columns that fit into this width.
+    Columns are dropped as needed to fit into `width`.
     """
     columns = [column for column in COLUMNS if column not in ONLY_WIDE]
     for spare in SPARE:
@@ -48,7 +48,7 @@ def status_table(status: ClusterStatus, width: int = WIDTH) -> str:
 
 
 def wide_table(status: ClusterStatus) -> str:
-    """The same with all columns. No line is broken."""
+    """Return the status table with all columns and without wrapping any line."""
     rows = _rows(status, COLUMNS)
     width = table_width(COLUMNS, rows)
     return draw_table(_title(status), COLUMNS, rows, status_notes(status), width)
@@ -65,7 +65,7 @@ def _rows(status: ClusterStatus, columns: Sequence[str]) -> list[list[str]]:
 
 
 def member_row(member: MemberStatus) -> tuple[str, ...]:
-    """The cells of a member, one for each of COLUMNS."""
+    """Return the table cells of a member, one for each of COLUMNS."""
     leader = " (leader)" if member.leader else ""
     outdated = " (outdated)" if member.outdated else ""
     expiries = member.certificates.values()
@@ -85,7 +85,7 @@ def member_row(member: MemberStatus) -> tuple[str, ...]:
 
 
 def status_notes(status: ClusterStatus) -> list[str]:
-    """The lines below the table: all issues, and the plan."""
+    """Return the lines below the table: all issues, and the plan."""
     return [
         *_health_notes(status),
         *_lock_notes(status.members),
@@ -102,7 +102,7 @@ def _health_notes(status: ClusterStatus) -> list[str]:
     for member in status.members:
         alarms = [alarm for alarm in member.alarms if alarm not in member.health]
         findings += [(member.name, f"alarm {alarm}") for alarm in alarms]
-    refusal = status.preview.refusal  # it can have the same findings, and then also has their fix
+    refusal = status.preview.refusal  # it may repeat these findings, together with their fix
 
     def is_in_refusal(name: str, text: str) -> bool:
         return name in refusal and text.removeprefix("etcd reports ").strip() in refusal

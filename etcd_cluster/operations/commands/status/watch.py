@@ -1,4 +1,4 @@
-"""`status --watch`: the table of `status` on the whole terminal, until Ctrl-C."""
+"""`status --watch`: shows a full-screen status table, and refreshes it until Ctrl-C."""
 
 import asyncio
 import shutil
@@ -23,9 +23,9 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
 PAUSE = 2  # seconds between two observations
-# Seconds between two checks of files and journals, which are work for the hosts, and of the stack.
+# Seconds between the expensive checks: the files and journals on the hosts, and the stack.
 RARELY = 30
-OPEN = "\x1b[?1049h\x1b[?25l"  # the second screen of the terminal, without a cursor
+OPEN = "\x1b[?1049h\x1b[?25l"  # switch to the alternate screen and hide the cursor
 CLOSE = "\x1b[?25h\x1b[?1049l"
 NO_TERMINAL = (
     "--watch shows a table on a terminal. In a script, run 'status --json' as often as you need it"
@@ -33,9 +33,9 @@ NO_TERMINAL = (
 
 
 async def watch_status(options: CommandOptions, desired: Desired, *, wide: bool) -> Answer:
-    """Shows the status until Ctrl-C, then returns the last table.
+    """Show the status until Ctrl-C, then return the last table.
 
-    InvalidInputError if there is no terminal.
+    Raise InvalidInputError with --json, or if standard output is not a terminal.
     """
     if options.json or not sys.stdout.isatty():
         raise InvalidInputError(NO_TERMINAL)
@@ -53,7 +53,7 @@ async def watch_status(options: CommandOptions, desired: Desired, *, wide: bool)
 
 
 class StatusView:
-    """The last table, and what it is made of."""
+    """The most recent status table, and the data that it was built from."""
 
     def __init__(self, desired: Desired, stack: str, *, wide: bool = False) -> None:
         self.desired = desired
@@ -64,7 +64,7 @@ class StatusView:
         self._inspected = Observation(hosts=())  # the last observation with inspections
 
     async def refresh_until_other_hosts(self, hosts: Hosts) -> None:
-        """Shows new tables, until the stack has another member, or another login to a host."""
+        """Keep refreshing the table until the stack's hosts or their SSH settings change."""
         inspect_at = hosts.clock()
         logins = _logins(self.desired)
         while _logins(self.desired) == logins:
@@ -81,7 +81,7 @@ class StatusView:
         seen = await observe_with_clients(self.desired, hosts)
         if inspects:
             inspected = await with_inspections(seen, self.desired, hosts)
-            self._inspected = inspected.with_failures("links", {})  # each table tries them again
+            self._inspected = inspected.with_failures("links", {})  # links are retested each time
         seen = copy_with(
             seen,
             inspections=self._inspected.inspections,
@@ -96,17 +96,17 @@ class StatusView:
         _write_now(frame(self.table, columns, lines))
 
     async def _read_stack(self) -> None:
-        """Another run can change the desired state at any time."""
+        """Reload the desired state, which another run can change at any time."""
         if self._stack:
-            with suppress(OperationError):  # then the last desired state counts
+            with suppress(OperationError):  # on error, keep the previous desired state
                 cluster = self.desired.cluster
                 self.desired = await asyncio.to_thread(export.read_desired, self._stack, cluster)
 
 
 def frame(text: str, columns: int, lines: int, now: datetime | None = None) -> str:
-    """What replaces the screen by this text.
+    """Return the terminal output that replaces the screen with `text`.
 
-    It clears nothing that it writes again, so the screen does not flicker.
+    It overwrites lines instead of clearing them first, so the screen does not flicker.
     """
     rows: list[str] = []
     for line in text.splitlines():
