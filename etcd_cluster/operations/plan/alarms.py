@@ -1,4 +1,4 @@
-"""Refuses changes while an alarm of etcd has a cause, and disarms it afterwards. Pure."""
+"""Refuses changes while the cause of an etcd alarm persists, then disarms the alarm. Pure."""
 
 from collections.abc import Collection
 
@@ -14,9 +14,9 @@ from etcd_cluster.operations.state.units import size_text
 
 
 def refuse_alarms(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if the cause of an alarm lasts.
+    """Return a refusal if etcd has an alarm whose cause persists.
 
-    All members are unhealthy then, and none has a fix of its own.
+    The alarm makes all members unhealthy, and no fix for a single member helps.
     """
     if alarms := lasting_alarms(seen, desired):
         return refusals.lasting_alarms(alarms, desired.stack)
@@ -24,9 +24,10 @@ def refuse_alarms(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def refuse_small_quota(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if a member with the desired quota raises the alarm, which stops all writes.
+    """Return a refusal if the database already fills the desired quota.
 
-    No health check shows this: etcd compares the sizes only at the next write.
+    The resulting alarm would stop all writes. Health checks miss this, because etcd compares the
+    sizes only at the next write.
     """
     size = max(database_sizes(seen).values(), default=0)
     quota = desired.preflight.quota
@@ -47,7 +48,7 @@ def refuse_small_quota(seen: Observation, desired: Desired) -> Refusal | None:
 def refuse_pause_in_alarm(
     seen: Observation, desired: Desired, paused: Collection[str]
 ) -> Refusal | None:
-    """The refusal if the run would end before the step that lets etcd accept writes again."""
+    """Return a refusal if `pause_after` would stop the run before an alarm is disarmed."""
     if not paused or not ended_alarms(seen, desired):
         return None
     return refusals.refusal(
@@ -58,7 +59,10 @@ def refuse_pause_in_alarm(
 
 
 def plan_disarm(seen: Observation, desired: Desired) -> Plan:
-    """The last step, after all members have the desired quota. Until then, etcd refuses writes."""
+    """Plan to disarm the alarms whose causes are resolved.
+
+    This step comes last, once all members have the desired quota. Until then, etcd rejects writes.
+    """
     alarms = ended_alarms(seen, desired)
     if not alarms:
         return ()

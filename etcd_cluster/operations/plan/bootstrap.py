@@ -1,7 +1,6 @@
 """Plans the bootstrap of a new cluster, or finishes one that was interrupted. Pure.
 
-It needs an answer from every host of the roster, because a killed run can have left a cluster
-there.
+Every host in the roster must be reachable, because a killed run may have left a cluster on it.
 """
 
 from etcd_cluster.etcd.members import initial_cluster
@@ -32,7 +31,7 @@ from etcd_cluster.operations.state.unreachable import (
 
 
 def plan_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """No reachable host has data: bootstraps a new cluster, but only if every host answers."""
+    """Plan a new cluster when no host has data. Refuse unless every host is reachable."""
     if seen.unreachable:
         fix = _ways_to_reach_all(seen, desired)
         return refusals.unreachable_before_bootstrap(seen, fix)
@@ -49,10 +48,7 @@ def plan_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
 
 
 def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """Some hosts have data, but no member was ever recorded.
-
-    So a bootstrap was interrupted, or has failed on a member.
-    """
+    """Plan the rest of an interrupted or failed bootstrap (data, but no recorded member)."""
     if refusal := _refuse_broken_bootstrap(seen, desired) or refuse_alarms(seen, desired):
         return refusal
     names = desired.names
@@ -62,7 +58,7 @@ def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
         return refusal
     if repair := plan_owner_repair(seen, desired):
         return repair
-    # The switch restarts all at once. So members that serve are recorded first, and then rolled.
+    # SwitchFileSet restarts its members together, so serving ones are recorded, then rolled.
     serving = names_of(seen.hosts_with_quorum)
     outdated = tuple(name for name in outdated_members(seen, desired) if name not in serving)
     can_start = any(host.current and not host.unit.is_started for host in seen.hosts)
@@ -88,12 +84,12 @@ def _start_and_record(seen: Observation, names: tuple[str, ...]) -> Plan:
 
 
 def _has_foreign_etcd(host: ObservedHost) -> bool:
-    """Whether an etcd that this program did not start runs on this host, which has no data."""
+    """Return whether this host, which has no data, runs an etcd that we did not start."""
     return host.status is not None or (host.unit.is_started and host.initial is None)
 
 
 def _has_bootstrap_settings(seen: Observation, desired: Desired) -> bool:
-    """Whether all hosts have the same bootstrap, with these members and the desired file set."""
+    """Return whether all hosts have the same bootstrap, with the desired members and files."""
     [initial, *others] = {host.initial for host in seen.hosts}
     if others or initial is None:
         return False
@@ -126,7 +122,7 @@ def _refuse_broken_bootstrap(seen: Observation, desired: Desired) -> Refusal | N
 
 
 def _ways_to_keep_data(seen: Observation, desired: Desired) -> Fix:
-    """A cluster accepts writes before its members are recorded."""
+    """Return fix options that keep the data: clients can write before members are recorded."""
     if fix := fix_before_new_cluster(seen, desired):
         return fix
     source = seen.reached.get(newest_member(seen))
@@ -136,5 +132,5 @@ def _ways_to_keep_data(seen: Observation, desired: Desired) -> Fix:
 
 
 def _begun_members(seen: Observation) -> tuple[str, ...]:
-    """The members with data, and those that would create some when the others stop."""
+    """Return the members that have data, or that would create data once the others stop."""
     return names_of(host for host in seen.hosts if host.data or has_lost_first_data(host))

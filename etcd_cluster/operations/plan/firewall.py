@@ -1,7 +1,7 @@
 """Updates the firewall on all hosts before a member needs a connection. Pure.
 
-The firewall, /etc/hosts and the endpoints depend on the list of members. They are no part of a file
-set, so that a change of members restarts no other member.
+The firewall, /etc/hosts and the endpoints depend on the member list. They are not part of a file
+set, so that a membership change does not restart the other members.
 """
 
 from dataclasses import replace
@@ -17,7 +17,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def desired_firewall(seen: Observation, desired: Desired) -> ClusterFiles:
-    """The firewall of every host. It allows members that leave until they are removed."""
+    """Return the firewall files for all hosts. Leaving members stay allowed until removed."""
     urls = leaving_urls(seen, desired)
     members = list(desired.voters)
     for entry in seen.member_list:
@@ -28,7 +28,7 @@ def desired_firewall(seen: Observation, desired: Desired) -> ClusterFiles:
 
 
 def restore_firewall(desired: Desired, *, closed: bool) -> ClusterFiles:
-    """The firewall during a restore: only for the desired members. `closed` keeps clients out."""
+    """Return firewall files that allow only the desired members. `closed` blocks clients."""
     return cluster_files(desired.voters, replace(_networks(desired), closed=closed))
 
 
@@ -41,7 +41,7 @@ def _networks(desired: Desired) -> Networks:
 
 
 def with_firewall_step(plan: Plan | Refusal, seen: Observation, desired: Desired) -> Plan | Refusal:
-    """The plan, after a step that updates outdated firewalls."""
+    """Prepend an UpdateFirewall step to the plan if any host's firewall is outdated."""
     if isinstance(plan, Refusal):
         return plan
     if plan and isinstance(plan[0], Bootstrap):

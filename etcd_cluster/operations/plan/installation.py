@@ -20,9 +20,9 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 def refuse_missing_files(
     seen: Observation, names: Iterable[str], fix: Fix = INSTALL_AGAIN
 ) -> Refusal | None:
-    """The refusal if one of these hosts cannot start its member.
+    """Return a refusal if one of these hosts lacks files that its member needs to start.
 
-    So no member is removed that cannot join again.
+    This prevents the removal of a member that could not rejoin.
     """
     reached = [seen[name] for name in sorted(names) if name in seen.reached]
     hosts = [host for host in reached if _needs_installation(seen, host)]
@@ -40,7 +40,7 @@ def refuse_missing_files(
 
 def _needs_installation(seen: Observation, host: ObservedHost) -> bool:
     if host.is_bare and not seen.has_quorum and members_with_data(seen):
-        # Without quorum, a reinstalled host cannot join.
-        # The data of the others are restored first, without this host.
+        # A reinstalled host cannot join without quorum. The cluster is first restored from the
+        # other members' data, without this host.
         return False
     return bool(host.missing)

@@ -1,7 +1,7 @@
-"""Refuses steps that would cut a member off, because links between members are broken. Pure.
+"""Refuses steps that would isolate a member because links between members are broken. Pure.
 
-If all links of the leader work, every healthy member counts for quorum, and can come back after
-a stop. So a member is interrupted only under such a leader, and leadership moves only to one.
+If all of the leader's links work, every healthy member counts toward quorum and can return after a
+stop. So members are interrupted only under such a leader, and leadership moves only to one.
 """
 
 from etcd_cluster.etcd.copies import copy_with
@@ -33,16 +33,16 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def needs_links(planned: Plan | Refusal) -> bool:
-    """Whether broken links can change this plan, or the fix of this refusal."""
+    """Return whether broken links could affect this plan, or the fix of this refusal."""
     if isinstance(planned, Refusal):
         return bool(planned.issues)
     return any(isinstance(step, Interruption | MoveLeader | WaitHealthy) for step in planned)
 
 
 def unless_links_block(planned: Plan | Refusal, seen: Observation) -> Plan | Refusal:
-    """The plan, or the refusal if broken links block one of its steps.
+    """Return the plan, or a refusal if broken links block one of its steps.
 
-    A repair before that step is not refused. The next plan judges the steps after it.
+    Checking stops at the first repair step. The steps after it are checked in the next plan.
     """
     if isinstance(planned, Refusal) or not seen.broken_links:
         return planned
@@ -73,9 +73,9 @@ def _without_links_of(name: str, seen: Observation) -> Observation:
 def refuse_interruption(
     name: str, seen: Observation, leader: str = "", *, returns: bool = True
 ) -> Refusal | None:
-    """The refusal if the cluster would have a leader with a broken link while this member stops.
+    """Return a refusal if the leader would have a broken link while this member is stopped.
 
-    `leader` replaces the observed one. The links of a member that does not return do not count.
+    `leader` overrides the observed leader. If `returns` is false, links to this member are ignored.
     """
     leader = leader or leader_name(seen)
     ignored = set() if returns else {name}
@@ -94,7 +94,7 @@ def refuse_interruption(
 
 
 def _is_repair(step: Step, seen: Observation) -> bool:
-    """Whether the step may be urgent, and stops no member that serves."""
+    """Return whether the step may be urgent and stops no member that is serving."""
     if not isinstance(step, Interruption):
         return isinstance(step, UpdateFirewall | Start | SwitchFileSet | RenewCertificates)
     if isinstance(step, Roll) and not step.restarted:

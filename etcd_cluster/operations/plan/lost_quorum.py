@@ -1,4 +1,4 @@
-"""The ways out if a majority of the members is lost for good: all lead to a restore. Pure."""
+"""Builds the fix options for a permanently lost quorum. All of them lead to a restore. Pure."""
 
 from collections.abc import Collection
 
@@ -34,10 +34,9 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
 def restore_ways(seen: Observation, desired: Desired) -> Fix:
-    """The ways that restore the cluster; none if the cluster has quorum or never existed.
+    """Return the fix options that restore the cluster; none if it has quorum or never existed.
 
-    They always come after the way that brings a majority of the members back:
-    only that one loses nothing.
+    Always list them after the option that brings a majority back, which alone loses no data.
     """
     has_existed = desired.known_cluster or seen.has_member_files
     if seen.has_quorum or not has_existed or _can_vms_bring_quorum(seen, desired):
@@ -70,7 +69,7 @@ def _can_vms_bring_quorum(seen: Observation, desired: Desired) -> bool:
 
 
 def _add_before_restore(seen: Observation, desired: Desired) -> Fix:
-    """Members that are only out of the configuration can have quorum, or the newest data."""
+    """Return the option to re-add removed members, which may give quorum or have newer data."""
     removed = members_in_firewalls(seen) or set(names_of(desired.departed))
     removed.difference_update(desired.names)
     if not removed:
@@ -80,7 +79,10 @@ def _add_before_restore(seen: Observation, desired: Desired) -> Fix:
 
 
 def _mount_before_restore(seen: Observation, desired: Desired) -> Fix:
-    """A disk can have newer data than any other source, also if its repair brings no quorum."""
+    """Return the option to mount unmounted data disks before a restore.
+
+    Such a disk may hold the newest data, even if mounting it does not restore quorum.
+    """
     unmounted = [host for host in seen.hosts if host.unmounted and (host.identity or host.token)]
     if not unmounted or can_repairs_bring_quorum(seen, desired):
         return ()
@@ -88,14 +90,14 @@ def _mount_before_restore(seen: Observation, desired: Desired) -> Fix:
 
 
 def mount_way(unmounted: Collection[ObservedHost], then: Action) -> Way:
-    """The way that gets at the data of these hosts."""
+    """Return the fix option that mounts the data disks of these hosts, then does `then`."""
     mounts = [Mount(member=host.name, path=host.unmounted) for host in unmounted]
     names = comma_list(host.name for host in unmounted)
     return way(*mounts, then, when=f"the disk of {names} still exists")
 
 
 def _restore_way(seen: Observation, desired: Desired) -> Way:
-    """The way that restores the data of the newest member, or else a snapshot."""
+    """Return the option to restore from the member with the newest data, or from a snapshot."""
     if newest := newest_member(seen):
         source = newest
         outcome = f"The cluster then continues with the data of {newest}."
@@ -122,7 +124,7 @@ def _majority_text(desired: Desired) -> str:
 
 
 def restore_from_damaged(seen: Observation, desired: Desired) -> Fix:
-    """The way that restores the database of a damaged member; none if another member has data."""
+    """Return the option to restore a damaged member's database, if no member has intact data."""
     damaged = [name for name in members_with_data(seen) if damage_cause(seen[name], seen)]
     if newest_member(seen) or not damaged:
         return ()
@@ -137,7 +139,7 @@ def restore_from_damaged(seen: Observation, desired: Desired) -> Fix:
 
 
 def _restore_from_removed(seen: Observation, desired: Desired) -> Fix:
-    """The last way, if only a removed member has data."""
+    """Return the last-resort option to restore from a removed member, if no other has data."""
     name = removed_member(seen)
     if newest_member(seen) or not name:
         return ()
@@ -152,7 +154,7 @@ def _restore_from_removed(seen: Observation, desired: Desired) -> Fix:
 
 
 def refuse_replacing_only_voter(seen: Observation, desired: Desired, name: str) -> Refusal | None:
-    """The refusal if its data were deleted while etcd runs. No other member can send them."""
+    """Return a refusal if this is the only voter and its data was deleted while etcd runs."""
     entry = listed_entry(seen, desired, name)
     is_alone = entry is not None and list(voting_entries(seen.member_list)) == [entry]
     if not is_alone or seen[name].data:
@@ -172,7 +174,7 @@ def refuse_replacing_only_voter(seen: Observation, desired: Desired, name: str) 
 
 
 def install_before_restore(seen: Observation, when: str = "") -> Way:
-    """The way to a restore if no host has etcd."""
+    """Return the fix option that installs etcd for a restore when no host has it."""
     actions: list[Action] = []
     if seen.unreachable:
         actions.append(ReplaceHosts(members=tuple(sorted(seen.why_unreachable))))
@@ -185,9 +187,9 @@ def install_before_restore(seen: Observation, when: str = "") -> Way:
 
 
 def newest_member(seen: Observation) -> str:
-    """The member with the newest data, as far as members answer.
+    """Return the name of the member with the newest data, judging by those that respond.
 
-    Empty if no member has data that etcd can read. A removed member does not count.
+    Removed members are ignored. The result is empty if no member has readable data.
     """
     applied = {}
     for host in _hosts_with_readable_data(seen):
@@ -197,7 +199,7 @@ def newest_member(seen: Observation) -> str:
 
 
 def removed_member(seen: Observation) -> str:
-    """A removed member whose host still has its outdated data; empty if there is none."""
+    """Return the name of a removed member whose host still has its stale data, or ""."""
     hosts = _hosts_with_readable_data(seen)
     return next((host.name for host in hosts if was_removed(host, seen)), "")
 

@@ -1,4 +1,4 @@
-"""Repairs what a running member needs for its next start, without a restart. Pure."""
+"""Plans repairs that a running member needs for its next start, without restarting it. Pure."""
 
 from collections.abc import Iterator
 
@@ -9,7 +9,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def with_boot_steps(planned: Plan | Refusal, seen: Observation) -> Plan | Refusal:
-    """The plan, after these repairs."""
+    """Prepend the steps that enable disabled units and repair file ownership to the plan."""
     return planned if isinstance(planned, Refusal) else (*_boot_steps(seen), *planned)
 
 
@@ -18,6 +18,6 @@ def _boot_steps(seen: Observation) -> Iterator[Step]:
     if disabled := [host for host in members if host.disabled]:
         units = sorted({unit for host in disabled for unit in host.disabled})
         yield EnableUnits(members=names_of(disabled), units=", ".join(units))
-    # An etcd that runs as a previous user etcd would lose the access to its data.
+    # An etcd process running under an earlier UID of the etcd user would lose access to its data.
     if foreign := [host for host in members if host.has_wrong_owner and not host.runs_as_other]:
         yield RepairOwner(members=names_of(foreign))

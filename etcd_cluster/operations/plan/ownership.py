@@ -25,14 +25,14 @@ from etcd_cluster.operations.state.unreachable import fix_before_new_cluster
 
 
 def refuse_unusable_data(seen: Observation) -> Refusal | None:
-    """The refusal if a host has outdated data, or if its data cannot be read."""
+    """Return a refusal if a host has data from before a restore, or an unmounted data disk."""
     return _refuse_previous_data(seen) or _refuse_unmounted(seen)
 
 
 def refuse_other_stack(
     seen: Observation, desired: Desired, theirs: Observation, more_ways: Fix
 ) -> Refusal:
-    """The refusal for `theirs`: the hosts whose cluster another stack has bootstrapped."""
+    """Return the refusal for `theirs`, the hosts whose cluster another stack bootstrapped."""
     source = theirs.reached.get(newest_member(theirs) or removed_member(theirs))
     move_data = refusals.into_new_stack(theirs, source, desired.stack)
     take_over = fix_before_new_cluster(seen, desired) or _after_repairs(theirs, desired, move_data)
@@ -41,7 +41,10 @@ def refuse_other_stack(
 
 
 def _after_repairs(theirs: Observation, desired: Desired, move_data: Way) -> Fix:
-    """Without quorum, nothing shows which member has the newest data. So repairs come first."""
+    """Return `move_data`, preceded by repair options if the other cluster has no quorum.
+
+    Without quorum, there is no way to tell which member has the newest data.
+    """
     if theirs.has_quorum:
         return (move_data,)
     ways = []
@@ -58,7 +61,7 @@ def _after_repairs(theirs: Observation, desired: Desired, move_data: Way) -> Fix
 
 
 def _unconfigured_members(theirs: Observation, desired: Desired) -> tuple[str, ...]:
-    """The members of the other cluster that the configuration leaves out."""
+    """Return the members of the other cluster that are missing from the configuration."""
     members = {name for host in theirs.hosts for name in host.peers}
     if len(members) <= len(theirs.hosts):
         return ()  # all its hosts were found, so only names differ
@@ -66,14 +69,14 @@ def _unconfigured_members(theirs: Observation, desired: Desired) -> tuple[str, .
 
 
 def _refuse_previous_data(seen: Observation) -> Refusal | None:
-    """The refusal if a host that was lost during a restore has returned with its previous data."""
+    """Return a refusal if a host that was lost during a restore is back with its old data."""
     if returned := unrestored_hosts(seen):
         return refusals.data_from_before_restore(returned)
     return None
 
 
 def _refuse_unmounted(seen: Observation) -> Refusal | None:
-    """The refusal if a host only looks empty: its identity can be on a disk that is not mounted."""
+    """Return a refusal if a host only looks empty: its identity may be on an unmounted disk."""
     issues = []
     for host in seen.hosts:
         if host.identity:
@@ -84,9 +87,9 @@ def _refuse_unmounted(seen: Observation) -> Refusal | None:
 
 
 def refuse_wrong_identity(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if hosts have files of different clusters: no member starts with such files.
+    """Return a refusal if the hosts have member files from different or unexpected clusters.
 
-    At least one host must have an identity.
+    No member may start with such files. At least one host must have an identity.
     """
     return _refuse_other_cluster_id(seen, desired) or _refuse_other_token(seen)
 
@@ -125,7 +128,7 @@ def _refuse_two_clusters(seen: Observation, desired: Desired) -> Refusal:
 
 
 def _cluster_text(host: ObservedHost) -> str:
-    """The ID of the host's cluster, and the one that etcd reports if they differ."""
+    """Return the host's cluster ID as text, plus the ID that etcd reports if it differs."""
     source = host.identity or host.status
     if source is None:
         return ""

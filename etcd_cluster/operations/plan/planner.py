@@ -1,7 +1,7 @@
-"""Plans the steps from the observed state to the desired state, or refuses. Pure, and total.
+"""Plans the steps from the observed state to the desired state, or refuses. Pure.
 
-Only this module puts the core and the features together. The core is the files beside it, members/
-and rollout/.
+Every observation has a result. Only this module combines the core with the features. The core
+consists of the modules in this directory, members/ and rollout/.
 """
 
 from collections.abc import Collection
@@ -46,7 +46,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def plan(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """All steps in their order; none if the cluster matches the configuration.
+    """Return the steps to the desired state in order (none if it is reached), or a refusal.
 
     Run only the first step, then plan again.
     """
@@ -54,7 +54,7 @@ def plan(seen: Observation, desired: Desired) -> Plan | Refusal:
 
 
 def plan_reachable(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """The same, but it has no steps and no refusal if only unreachable hosts are left."""
+    """Plan like `plan`, but return no steps if only unreachable hosts remain to be handled."""
     planned = unless_links_block(_plan_cluster(seen, desired), seen)
     planned = with_client_steps(unless_disk_blocks(planned, seen, desired), seen, desired)
     planned = with_passwords_on_hosts(with_account_steps(planned, seen, desired), seen, desired)
@@ -62,14 +62,14 @@ def plan_reachable(seen: Observation, desired: Desired) -> Plan | Refusal:
 
 
 def plan_until_recorded(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """The steps of the members until there is a cluster, whose ID the stack can record."""
+    """Plan the member steps until a cluster exists whose ID the stack can record."""
     if seen.identities:
         return refuse_any_change(seen, desired) or refuse_wrong_identity(seen, desired) or ()
     return _plan_cluster(seen, desired)
 
 
 def plan_early_joins(seen: Observation, desired: Desired, *names: str) -> Plan | Refusal:
-    """The steps of `join`, which Pulumi runs before the rollout."""
+    """Plan the `join` command, which Pulumi runs before the rollout."""
     if not seen.identities or members_to_take_over(seen, desired):
         return ()  # the rollout bootstraps these members, or takes them over
     refusal = refuse_any_change(seen, desired) or refuse_small_quota(seen, desired)
@@ -79,7 +79,7 @@ def plan_early_joins(seen: Observation, desired: Desired, *names: str) -> Plan |
 def plan_early_leave(
     seen: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
 ) -> Plan | Refusal:
-    """The steps of `leave`, which Pulumi runs before it replaces a machine."""
+    """Plan the `leave` command, which Pulumi runs before it replaces a machine."""
     refusal = refuse_during_restore(seen, desired) or refusals.mixed_up_hosts(seen.mixed_up)
     return refusal or plan_leave(seen, desired, name, notes)
 
@@ -87,10 +87,10 @@ def plan_early_leave(
 def refuse_replaced(
     seen: Observation, desired: Desired, names: Collection[str], notes: MemberNotes
 ) -> Refusal | None:
-    """The refusal if these members may not leave their machines, which `desired` has."""
+    """Return a refusal if these members may not leave their machines, as given in `desired`."""
     if loss := refuse_replaced_data(seen, desired, names):
         return loss
-    for name in sorted(set(names).difference(notes.newcomers)):  # these have no `leave`
+    for name in sorted(set(names).difference(notes.newcomers)):  # these never run `leave`
         if is_left_to_plan(seen, desired, name, notes):
             continue
         leave = plan_early_leave(seen, desired, name, notes)
@@ -100,18 +100,18 @@ def refuse_replaced(
 
 
 def refuse_any_change(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if no member may even start."""
+    """Return a refusal if an unfinished restore or a wrong host forbids even starting a member."""
     return refuse_during_restore(seen, desired) or refuse_hosts(seen, desired)
 
 
 def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
-    """Return the refusal if a host is that of another member or cluster, or if that is unknown."""
+    """Return a refusal if a host belongs, or may belong, to another member or cluster."""
     mixed_up = refusals.mixed_up_hosts(seen.mixed_up)
     return mixed_up or refuse_foreign(seen, desired) or refuse_unusable_data(seen)
 
 
 def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if another stack, or no stack at all, has bootstrapped the cluster of a host."""
+    """Return a refusal if a host is in a cluster that this stack did not bootstrap."""
     own_clusters = (desired.known_cluster, desired.restored_cluster)
     foreign = seen.foreign_hosts(desired.token_prefix, *own_clusters)
     if not foreign:
@@ -147,7 +147,10 @@ def _plan_members(seen: Observation, desired: Desired) -> Plan | Refusal:
 
 
 def _plan_without_identities(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """The stack knows its cluster from the first recorded member on, and that one can be lost."""
+    """Plan for a known cluster in which no reachable host has a member identity.
+
+    The stack learns the cluster ID from the first recorded member, which may since have been lost.
+    """
     for host in seen.hosts_with_quorum:
         if host.token and host.status and host.status.cluster_id == desired.known_cluster:
             return (RecordNewMember(members=(host.name,)),)

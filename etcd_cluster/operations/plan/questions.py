@@ -1,4 +1,4 @@
-"""Questions about the members that many plans ask. Pure."""
+"""Queries about members and quorum that are shared by the planners. Pure."""
 
 from collections.abc import Collection, Iterable
 
@@ -11,49 +11,49 @@ from etcd_cluster.operations.state.observed import Entry, Observation, ObservedH
 
 
 def names_of(members: Iterable[DesiredMember | ObservedHost]) -> tuple[str, ...]:
-    """The names of these members or hosts, in their order."""
+    """Return the names of these members or hosts, in the same order."""
     return tuple(member.name for member in members)
 
 
 def with_only(desired: Desired, names: Collection[str]) -> Desired:
-    """The desired state with only these of its members."""
+    """Return a copy of the desired state that contains only the named members."""
     members = tuple(target for target in desired.members if target.name in names)
     return copy_with(desired, members=members)
 
 
 def reached_members(seen: Observation, desired: Desired) -> list[DesiredMember]:
-    """The configured members whose hosts answer."""
+    """Return the configured members whose hosts are reachable."""
     return [target for target in desired.members if target.name in seen.reached]
 
 
 def outdated_members(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """The members whose hosts answer, and that have another file set than the desired one."""
+    """Return the names of the reachable members that are not on their desired file set."""
     reached = reached_members(seen, desired)
     return names_of(target for target in reached if is_outdated(seen[target.name], target))
 
 
 def unhealthy_members(seen: Observation, desired: Desired) -> set[str]:
-    """The configured members that have a health issue."""
+    """Return the configured members that have a health issue."""
     return {issue.member for issue in health_issues(seen, desired)}
 
 
 def unlisted_members(seen: Observation, desired: Desired, names: Iterable[str]) -> frozenset[str]:
-    """Those of these members that are not in the member list."""
+    """Return the given names that are not in etcd's member list."""
     return frozenset(name for name in names if not listed_entry(seen, desired, name))
 
 
 def members_with_data(seen: Observation) -> tuple[str, ...]:
-    """The members whose hosts have a data directory of etcd."""
+    """Return the names of the members whose hosts have an etcd data directory."""
     return names_of(host for host in seen.hosts if host.data)
 
 
 def members_in_firewalls(seen: Observation) -> set[str]:
-    """The members that the firewalls of recorded members name, also if they are not configured."""
+    """Return all members listed in the firewalls of recorded members, configured or not."""
     return {peer for name in seen.identities for peer in seen[name].peers}
 
 
 def repairable_voters(seen: Observation) -> list[ObservedHost]:
-    """The hosts of recorded members whose data are not known to be lost or damaged."""
+    """Return the hosts of recorded members whose data is not known to be lost or damaged."""
     return [
         host
         for host in seen.hosts
@@ -62,10 +62,10 @@ def repairable_voters(seen: Observation) -> list[ObservedHost]:
 
 
 def can_repairs_bring_quorum(seen: Observation, desired: Desired) -> bool:
-    """Whether the cluster can get quorum without the hosts that are unreachable.
+    """Return whether the cluster can regain quorum without the unreachable hosts.
 
-    Without quorum, only the firewalls show who the members are: one that is new in the
-    configuration has no vote yet, and one that is not configured any more still has one.
+    Without quorum, only the firewalls show who the members are. A newly configured member has no
+    vote yet, and one that was removed from the configuration still has its vote.
     """
     members = members_in_firewalls(seen) or set(desired.names)
     leaving = members.difference(desired.names)
@@ -73,32 +73,32 @@ def can_repairs_bring_quorum(seen: Observation, desired: Desired) -> bool:
 
 
 def voting_entries(entries: Iterable[Entry]) -> list[Entry]:
-    """The member list without learners."""
+    """Return the member list without learners."""
     return [entry for entry in entries if not entry.learner]
 
 
 def unconfigured_votes(seen: Observation, desired: Desired) -> int:
-    """The number of voters that answer, but are not among the desired members."""
+    """Count the voters that respond but are not among the desired members."""
     voter_urls = {entry.peer_url for entry in voting_entries(seen.member_list)}
     return len(voter_urls.intersection(leaving_urls(seen, desired)).difference(seen.failed))
 
 
 def is_checked(seen: Observation, name: str) -> bool:
-    """Whether the observation has this member's host, as reachable or as unreachable."""
+    """Return whether the observation covers this member's host, reachable or not."""
     return name in seen.reached or name in seen.why_unreachable
 
 
 def quorum_of(size: int) -> int:
-    """The number of members that a cluster with so many voters needs."""
+    """Return the number of members that form a quorum among `size` voters."""
     return size // 2 + 1
 
 
 def has_healthy_majority(seen: Observation, desired: Desired) -> bool:
-    """Whether enough of the configured members are healthy for a quorum."""
+    """Return whether enough of the configured members are healthy for a quorum."""
     size = len(desired.members)
     return size - len(health_issues(seen, desired)) >= quorum_of(size)
 
 
 def restoring_members(seen: Observation) -> tuple[str, ...]:
-    """The members on whose hosts a restore has begun and not ended, sorted."""
+    """Return the sorted names of the members whose hosts have an unfinished restore."""
     return tuple(sorted(host.name for host in seen.hosts if host.has_begun_restore))

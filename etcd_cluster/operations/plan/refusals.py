@@ -1,4 +1,4 @@
-"""Every refusal of a change: the danger or the obstacle, the members concerned, and the fix."""
+"""Builds the planner's refusals. Each states the problem, the affected members and the fix."""
 
 from collections.abc import Collection, Iterable, Mapping
 from urllib.parse import urlsplit
@@ -44,8 +44,8 @@ RECOVERY_PAGE = manual_page("recovery")
 FOREIGN = "belongs to a cluster that another stack bootstrapped, so this host is not changed"
 DESTROY = Pulumi(arguments=("destroy",))
 PREVIOUS_MEMBERS = RevertKeys(keys=("members",))
-# It comes before the cluster stops: with another password, the next run cannot use the store,
-# and starts no member.
+# Do this before the cluster stops: with a different password, the next run cannot use the backup
+# store and starts no member.
 KEEP_PASSWORD = ByHand(
     task="set_backup_password",
     words="set backup.password to the password on the recovery page of that stack",
@@ -54,21 +54,21 @@ JOINS_EMPTY = "The member joins without data."
 
 
 def comma_list(names: Iterable[str]) -> str:
-    """The names, sorted and separated by commas."""
+    """Return the names, sorted and separated by commas."""
     return ", ".join(sorted(names))
 
 
 def refusal(
     problem: str, *fix: Way, issues: Iterable[HealthIssue] = (), retryable: bool = False
 ) -> Refusal:
-    """A refusal with these ways out, the best one first."""
+    """Build a refusal from a problem and its fix options, best option first."""
     return Refusal(problem=problem, fix=fix, issues=tuple(issues), retryable=retryable)
 
 
 def after_repair(
     problem: str, issues: Iterable[HealthIssue], *others: Way, retryable: bool = False
 ) -> Refusal:
-    """A refusal that ends when these members are healthy."""
+    """Build a refusal whose first fix option is to repair these health issues and retry."""
     issues = tuple(issues)
     return refusal(
         problem, way(repair_action(issues), AGAIN), *others, issues=issues, retryable=retryable
@@ -80,7 +80,7 @@ def _disable_etcd(names: Iterable[str]) -> OnHost:
 
 
 def set_aside(names: Iterable[str], *paths: str) -> tuple[Action, ...]:
-    """The actions that stop etcd on these hosts for good, and keep these files."""
+    """Return the actions that stop and disable etcd on these hosts and move `paths` aside."""
     members = tuple(sorted(names))
     return _disable_etcd(members), MoveAway(members=members, paths=paths)
 
@@ -91,7 +91,7 @@ def _correct_addresses_way() -> Way:
 
 
 def nothing_to_plan_from(unchecked: Iterable[str]) -> Refusal:
-    """The configuration has no members, or some of their hosts were not checked."""
+    """Return the refusal for an empty member list, or for hosts that were not checked."""
     if names := comma_list(unchecked):
         return refusal(
             f"no plan, because the hosts of these members were not checked: {names}.", way(AGAIN)
@@ -101,7 +101,7 @@ def nothing_to_plan_from(unchecked: Iterable[str]) -> Refusal:
 
 
 def cluster_lost(known_cluster: str, names: Iterable[str], restore: Fix) -> Refusal:
-    """The stack had a cluster, and no configured member has data or an identity of it."""
+    """Return the refusal for a known cluster to which no configured member belongs any more."""
     return refusal(
         f"none of the configured members ({comma_list(names)}) "
         f"belongs to this stack's cluster, {known_cluster}. "
@@ -112,7 +112,7 @@ def cluster_lost(known_cluster: str, names: Iterable[str], restore: Fix) -> Refu
 
 
 def other_cluster(cluster_id: str, known_cluster: str) -> Refusal:
-    """The hosts have a cluster that this stack did not bootstrap, or one that was restored."""
+    """Return the refusal for hosts with an unexpected cluster ID, as after a manual restore."""
     return refusal(
         f"the cluster of this stack is {known_cluster}, "
         f"but the hosts belong to another cluster, {cluster_id}.",
@@ -126,7 +126,7 @@ def other_cluster(cluster_id: str, known_cluster: str) -> Refusal:
 
 
 def unreachable_before_bootstrap(seen: Observation, fix: Fix) -> Refusal:
-    """An unreachable host may hold the data of a cluster."""
+    """Refuse a bootstrap because an unreachable host may hold the data of a cluster."""
     return refusal(
         f"{seen.unreachable_problem}: {seen.unreachable_text}. "
         "A new cluster is bootstrapped only when every host answers, "
@@ -136,7 +136,7 @@ def unreachable_before_bootstrap(seen: Observation, fix: Fix) -> Refusal:
 
 
 def foreign_etcd(names: Iterable[str]) -> Refusal:
-    """An etcd runs that this program did not start."""
+    """Return the refusal for hosts that run an etcd that this program did not start."""
     members = tuple(sorted(names))
     return refusal(
         f"etcd runs on {comma_list(members)}, but this program did not start it.",
@@ -147,9 +147,9 @@ def foreign_etcd(names: Iterable[str]) -> Refusal:
 def foreign_cluster(
     names: Iterable[str], take_over: Fix, left_out: tuple[str, ...], adopt: Fix = ()
 ) -> Refusal:
-    """Another stack bootstrapped a cluster on these hosts.
+    """Return the refusal for hosts in a cluster that another stack bootstrapped.
 
-    Its members `left_out` are not in the configuration.
+    `left_out` lists the members of that cluster that are not in the configuration.
     """
     import_copy = ByHand(task="import_state", words="import the copy with 'pulumi stack import'")
     destroy = ByHand(task="destroy_other_stack", words="destroy its stack")
@@ -165,7 +165,7 @@ def foreign_cluster(
 
 
 def _ways_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
-    """The ways to take over a cluster whose stack is lost. First, all its members are needed."""
+    """Return the options to take over a cluster whose state is lost, adding `left_out` first."""
     if not left_out:
         return _with_condition("you have no copy", take_over)
     names = comma_list(left_out)
@@ -195,13 +195,13 @@ def _with_condition(condition: str, fix: Fix) -> Fix:
 
 
 def into_new_stack(theirs: Observation, source: ObservedHost | None, stack: str) -> Way:
-    """The way that replaces the cluster of another stack. `source` has its newest data."""
+    """Return the fix option that replaces another stack's cluster, using the data of `source`."""
     save, restore = _save_and_restore(source, stack) if source else ((), ())
     if theirs.backups is not None:
         save = (KEEP_PASSWORD, *save)
     paths = [IDENTITY, INITIAL, DATA]
     if any(host.has_begun_restore for host in theirs.hosts):
-        paths.append(RESTORE)  # only the other stack could finish it or give it up
+        paths.append(RESTORE)  # only the other stack could finish or abort it
     return way(
         *save,
         *set_aside(theirs.reached, *paths),
@@ -214,7 +214,7 @@ def into_new_stack(theirs: Observation, source: ObservedHost | None, stack: str)
 
 
 def into_new_bootstrap(holders: Iterable[str], source: ObservedHost, stack: str) -> Way:
-    """The way that begins a new bootstrap, and keeps the data of `source`."""
+    """Return the fix option that bootstraps again and restores the data of `source`."""
     save, restore = _save_and_restore(source, stack)
     return way(*save, *set_aside(holders, DATA), UP, *restore, loses_data=True)
 
@@ -222,7 +222,7 @@ def into_new_bootstrap(holders: Iterable[str], source: ObservedHost, stack: str)
 def _save_and_restore(
     source: ObservedHost, stack: str
 ) -> tuple[tuple[Action, ...], tuple[Action, ...]]:
-    """The actions that save the data of this member, and those that restore them."""
+    """Return the actions that save this member's data, and the actions that restore it."""
     if not source.status:
         copy, restore = from_database(source.name, stack)
         return (OnHost(members=(source.name,), command="systemctl stop etcd"), copy), (restore,)
@@ -235,9 +235,9 @@ def _save_and_restore(
 
 
 def from_database(name: str, stack: str, *options: str) -> tuple[CopyFile, Command]:
-    """The actions that restore the database of a member that cannot save a snapshot.
+    """Return the actions that copy and restore a member's database file, without a snapshot.
 
-    Its last writes can be missing.
+    The most recent writes may be missing.
     """
     restore = Command(
         arguments=("restore", "--from", LOCAL_SNAPSHOT, "--no-checksum", *options), stack=stack
@@ -246,7 +246,7 @@ def from_database(name: str, stack: str, *options: str) -> tuple[CopyFile, Comma
 
 
 def foreign_data(names: Iterable[str]) -> Refusal:
-    """A data directory without the settings with which this program creates one."""
+    """Return the refusal for data directories that this program did not create."""
     members = tuple(sorted(names))
     return refusal(
         f"{DATA} on {comma_list(members)} was not created by this program.",
@@ -255,7 +255,7 @@ def foreign_data(names: Iterable[str]) -> Refusal:
 
 
 def bootstrap_interrupted(holders: Iterable[str], others: Iterable[str], keep_data: Fix) -> Refusal:
-    """The hosts have settings from different bootstraps, and no member was ever recorded."""
+    """Return the refusal for an unfinished bootstrap whose settings differ between the hosts."""
     return refusal(
         "the bootstrap of this cluster was interrupted: "
         f"there are data from it on {comma_list(holders)}, "
@@ -270,7 +270,10 @@ def bootstrap_interrupted(holders: Iterable[str], others: Iterable[str], keep_da
 def data_lost_during_bootstrap(
     holders: Iterable[str], lost: Iterable[str], keep_data: Fix
 ) -> Refusal:
-    """Only a recorded cluster can replace a member, and only a healthy one is recorded."""
+    """Return the refusal for members that lost their data before the bootstrap finished.
+
+    Only a recorded cluster can replace a member, and only a healthy cluster is recorded.
+    """
     return refusal(
         "the bootstrap of this cluster was interrupted, "
         f"and the data of {comma_list(lost)} were lost since then. "
@@ -283,7 +286,7 @@ def data_lost_during_bootstrap(
 def members_changed_during_bootstrap(
     holders: Iterable[str], begun: str, configured: str
 ) -> Refusal:
-    """The list of members was edited before the bootstrap was finished."""
+    """Return the refusal for a change of members before the bootstrap finished."""
     return refusal(
         f"the bootstrap of this cluster began with the members {begun}, "
         f"but the configuration now has {configured}. "
@@ -294,7 +297,7 @@ def members_changed_during_bootstrap(
 
 
 def release_changed_during_bootstrap(holders: Iterable[str], begun: str, wanted: str) -> Refusal:
-    """The minor version was edited before the bootstrap was finished."""
+    """Return the refusal for a change of minor version before the bootstrap finished."""
     note = f"This finishes the bootstrap. Change to {wanted} after that."
     return refusal(
         f"the bootstrap of this cluster began with etcd {begun}, "
@@ -316,7 +319,7 @@ def _start_over_way(holders: Iterable[str]) -> Way:
 
 
 def two_clusters(memberships: Iterable[str], others: Iterable[str]) -> Refusal:
-    """The hosts have different cluster IDs. `others` belong to a cluster that the stack lacks."""
+    """Return the refusal for hosts with different cluster IDs. `others` are not in our cluster."""
     finish = ByHand(
         task="finish_restore_by_hand", words=f"restore and start all members ({RECOVERY_PAGE})"
     )
@@ -328,7 +331,7 @@ def two_clusters(memberships: Iterable[str], others: Iterable[str]) -> Refusal:
 
 
 def other_bootstrap(names: Iterable[str]) -> Refusal:
-    """Data under another token than the rest of the cluster."""
+    """Return the refusal for hosts whose data has a different bootstrap token than the cluster."""
     return refusal(
         f"the data on {comma_list(names)} are from another bootstrap than the rest of the cluster.",
         way(
@@ -341,7 +344,7 @@ def other_bootstrap(names: Iterable[str]) -> Refusal:
 
 
 def data_from_before_restore(names: Iterable[str]) -> Refusal:
-    """Hosts that were lost when the others were restored, and that have returned."""
+    """Return the refusal for hosts that were lost during a restore and returned with old data."""
     return refusal(
         f"the data on {comma_list(names)} are from before the restore of this cluster, "
         "so they cannot be used any more.",
@@ -350,7 +353,7 @@ def data_from_before_restore(names: Iterable[str]) -> Refusal:
 
 
 def renamed_members(pairs: Iterable[str]) -> Refusal:
-    """The same peer URL under another name."""
+    """Return the refusal for members whose configured name differs from their name in etcd."""
     return refusal(
         f"members have other names in the configuration than in the cluster: {comma_list(pairs)}.",
         way(
@@ -364,7 +367,7 @@ def renamed_members(pairs: Iterable[str]) -> Refusal:
 
 
 def copy_of_member(name: str, original: str) -> Refusal:
-    """The host has the identity of a member that is configured on another host."""
+    """Return the refusal for a host whose disk is a clone of the member `original`."""
     return refusal(
         f"the host of {name} is a copy of the disk of {original}, with its data and identity.",
         way(*set_aside([name], DATA, IDENTITY, INITIAL), AGAIN, note=JOINS_EMPTY),
@@ -380,7 +383,7 @@ def mixed_up_hosts(hosts: Collection[Unreachable]) -> Refusal | None:
 
 
 def moved_members(listed_urls: Mapping[str, str]) -> Refusal:
-    """Members whose peer URL was edited: their address, or the peer port."""
+    """Return the refusal for members whose address or peer port was edited."""
     urls = "; ".join(f"{name} at {url}" for name, url in sorted(listed_urls.items()))
     values = {}
     for name, url in sorted(listed_urls.items()):
@@ -400,7 +403,7 @@ def moved_members(listed_urls: Mapping[str, str]) -> Refusal:
 
 
 def unreachable_host(seen: Observation, fix: Fix, issues: Iterable[HealthIssue]) -> Refusal:
-    """A host of an existing cluster is unreachable."""
+    """Return the refusal for unreachable hosts of an existing cluster."""
     state = "The cluster has quorum" if seen.has_quorum else "The cluster does not answer"
     return refusal(
         f"{seen.unreachable_problem}: {seen.unreachable_text}. {state}.", *fix, issues=issues
@@ -408,7 +411,7 @@ def unreachable_host(seen: Observation, fix: Fix, issues: Iterable[HealthIssue])
 
 
 def lasting_alarms(alarms: Iterable[str], stack: str) -> Refusal:
-    """NOSPACE or CORRUPT. etcd serves nothing during CORRUPT, so this alarm is repaired first."""
+    """Return the refusal for a CORRUPT alarm, which also blocks reads, or else for NOSPACE."""
     reported = "; ".join(alarms)
     if "CORRUPT" in reported:
         replace = ByHand(
@@ -431,7 +434,7 @@ def lasting_alarms(alarms: Iterable[str], stack: str) -> Refusal:
 
 
 def no_quorum(size: int, issues: tuple[HealthIssue, ...], restore: Fix) -> Refusal:
-    """Too few healthy members for any change."""
+    """Return the refusal for a cluster with too few healthy members for any change."""
     return after_repair(
         f"only {size - len(issues)} of {size} members are healthy, "
         "which is less than a quorum, so nothing is changed.",
@@ -441,12 +444,12 @@ def no_quorum(size: int, issues: tuple[HealthIssue, ...], restore: Fix) -> Refus
 
 
 def release_change(wanted: str, problem: str, *fix: Way) -> Refusal:
-    """The cluster cannot change from the running release to this one."""
+    """Return the refusal for a change to the etcd release `wanted`."""
     return refusal(f"the members cannot change to etcd {wanted}: {problem}", *fix)
 
 
 def needs_repair(issues: Iterable[HealthIssue], restore: Fix = ()) -> Refusal:
-    """Members that cannot start. To wait for them would not help."""
+    """Return the refusal for members that cannot start, so that waiting would not help."""
     issues = tuple(issue.without_journal() for issue in issues)  # the cause is known
     if not any(issue.fix for issue in issues) and restore:
         return refusal("; ".join(issue.headline for issue in issues), *restore)

@@ -1,4 +1,4 @@
-"""Finds a step that a run would do in vain, because it was done and then undone. Pure."""
+"""Detects steps that a run would repeat because something undid them. Pure."""
 
 from collections.abc import Sequence
 
@@ -10,12 +10,12 @@ from etcd_cluster.operations.plan.steps import (
     Step,
 )
 
-# Their result lasts. So a plan has one of them again only if something has undone it.
+# These steps have a lasting effect, so they are planned again only if something undid them.
 LASTING = (AddLearner, PromoteLearner, Downgrade, DisarmAlarms)
 
 
 def why_in_vain(step: Step, done: Sequence[Step]) -> str:
-    """What has happened since the run did this step; empty if the run may do it."""
+    """Return an error message if this run already did the step and it was undone, else ""."""
     actions = [earlier.action for earlier in done]
     if not isinstance(step, LASTING) or step.action not in actions:
         return ""

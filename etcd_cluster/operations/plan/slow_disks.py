@@ -1,4 +1,4 @@
-"""Refuses to wait for a member that its disk keeps from becoming healthy. Pure."""
+"""Refuses to wait for a member whose disk is too slow for it to become healthy. Pure."""
 
 from etcd_cluster.operations.plan.questions import unhealthy_members
 from etcd_cluster.operations.plan.refusals import after_repair
@@ -12,7 +12,7 @@ from etcd_cluster.operations.state.past import slow_disk_cause
 def unless_disk_blocks(
     planned: Plan | Refusal, seen: Observation, desired: Desired
 ) -> Plan | Refusal:
-    """The plan, or the refusal if it begins with such a wait."""
+    """Return the plan, or a refusal if it starts by waiting for a member with a slow disk."""
     if isinstance(planned, Refusal) or not planned or not isinstance(planned[0], WaitHealthy):
         return planned
     unhealthy = unhealthy_members(seen, desired)

@@ -1,4 +1,4 @@
-"""The steps of a plan. Each step can run again after it was interrupted anywhere."""
+"""The steps of a plan, and refusals. Every step can be retried after an interruption."""
 
 import json
 from typing import ClassVar
@@ -12,15 +12,15 @@ from etcd_cluster.operations.state.names import group_by_text
 
 
 class Step(Record):
-    """One change of a running cluster: its members, and the reason if that is not obvious."""
+    """One change to a running cluster, with the affected members and an optional reason."""
 
-    template: ClassVar[str]  # of the text for people; `names` has all members
+    template: ClassVar[str]  # format of the description; `names` lists all members
     members: tuple[str, ...]
     reason: str = ""
 
     @property
     def action(self) -> str:
-        """The text without the reason."""
+        """The description of the step, without the reason."""
         return self.template.format(names=", ".join(self.members), step=self)
 
     @property
@@ -29,12 +29,12 @@ class Step(Record):
         return (str(self),)
 
     def __str__(self) -> str:
-        """The text of the step everywhere: in the plan, in progress lines and in the preview."""
+        """Return the description that plans, progress lines and previews show."""
         return f"{self.action} ({self.reason})" if self.reason else self.action
 
 
 class Interruption(Step):
-    """A step during which its first member may not serve."""
+    """A step during which its first member may be unavailable."""
 
 
 class UpdateFirewall(Step):
@@ -51,7 +51,7 @@ class EnableUnits(Step):
 
 
 class RepairOwner(Step):
-    """Gives the files of running members to the user etcd. Restarts nothing."""
+    """Makes the etcd user the owner of the files of running members. Restarts nothing."""
 
     template = "give the user etcd its files on {names}"
 
@@ -68,7 +68,7 @@ class Bootstrap(Step):
 class SwitchFileSet(Step):
     """Switches members that were never healthy to another file set, all at the same time.
 
-    Restarts those that run.
+    Running members are restarted.
     """
 
     template = "switch {names} to the desired revision"
@@ -81,7 +81,7 @@ class Start(Step):
 
 
 class RestartFrozen(Start):
-    """Kills frozen members and starts them. Each host checks again that its member is frozen."""
+    """Kills and restarts frozen members. Each host first rechecks that its member is frozen."""
 
     template = "restart {names}"
 
@@ -89,7 +89,7 @@ class RestartFrozen(Start):
 class RecordMembers(Step):
     """Waits until all members are healthy, then writes their identity.
 
-    From then on they are `existing`.
+    From then on, their initial cluster state is `existing`.
     """
 
     template = "record {names} after a health check"
@@ -115,21 +115,21 @@ class Downgrade(Step):
 
 
 class CancelDowngrade(Step):
-    """Cancels etcd's own downgrade."""
+    """Cancels a downgrade that is enabled in etcd."""
 
     template = "cancel the downgrade to etcd {step.minor}"
-    minor: str  # its target
+    minor: str  # the target of the downgrade
 
 
 class FinishVersionChange(Step):
-    """Waits until etcd has changed the data of all members to the minor version that they run."""
+    """Waits until etcd has migrated the data of all members to the minor version that they run."""
 
     template = "wait until all data have the version {step.minor}"
     minor: str
 
 
 class Pause(Step):
-    """Ends the run, until the user has checked the changed members and raises `pause_after`."""
+    """Stops the run so that the user can check the changed members and increase `pause_after`."""
 
     template = "pause: {names} wait until pause_after is raised or removed"
 
@@ -142,7 +142,7 @@ class Roll(Interruption):
 
     @property
     def action(self) -> str:
-        """The text without the reason."""
+        """The description of the step, without the reason."""
         name = self.members[0]
         if not self.restarted:
             return f"update {name} without a restart"
@@ -152,13 +152,13 @@ class Roll(Interruption):
 
 
 class DisarmAlarms(Step):
-    """Disarms alarms whose causes have ended."""
+    """Disarms alarms whose causes are resolved."""
 
     template = "disarm the alarms"
 
 
 class RenewCertificates(Step):
-    """Switches running members that do not answer to other certificates.
+    """Switches running but unresponsive members to new certificates.
 
     All switch at the same time, and without a restart.
     """
@@ -169,7 +169,7 @@ class RenewCertificates(Step):
 class RemoveMember(Interruption):
     """Removes a member from the cluster.
 
-    Before that, leadership moves, and etcd stops if the quorum allows it.
+    First moves leadership away, and stops etcd if quorum allows it.
     """
 
     template = "remove {names}"
@@ -177,13 +177,13 @@ class RemoveMember(Interruption):
 
 
 class ArchiveData(Step):
-    """Stops etcd, and gives the data and identity of a removed member a name with the date."""
+    """Stops etcd, and renames the data and identity of a removed member to dated names."""
 
     has_data: bool = True
 
     @property
     def action(self) -> str:
-        """The text without the reason."""
+        """The description of the step, without the reason."""
         if self.has_data:
             return f"archive the data of {self.members[0]}"
         return f"remove the former identity of {self.members[0]}"
@@ -214,7 +214,7 @@ class RecordNewMember(Step):
 
 
 class ReplaceMember(Step):
-    """What Pulumi does with a member before the rollout. Only a preview has this step."""
+    """Describes what Pulumi does to a member before the rollout. Used only in previews."""
 
     template = "{names} {step.words}"
     words: str
@@ -226,12 +226,12 @@ class Refusal(Record):
     problem: str
     fix: Fix
     issues: tuple[HealthIssue, ...] = ()  # of the members that the fix says to repair
-    # Another operation of the same run may remove the reason, and needs the lock for this.
+    # Another operation in the same run may resolve the problem, and needs the lock to do so.
     retryable: bool = False
 
     @property
     def words(self) -> str:
-        """The problem, the health issues, and the fix."""
+        """The full message: the problem, the health issues and the fix."""
         return problem_with_fix(self._reason, self.fix)
 
     @property
@@ -244,11 +244,11 @@ class Refusal(Record):
         return "\n".join([self.problem, *group_by_text(texts)]) + "\n"
 
     def error(self) -> RefusalError:
-        """The error that ends a command with this refusal."""
+        """Return the exception that makes a command fail with this refusal."""
         return RefusalError(self._reason, *self.fix, issues=self.issues, retryable=self.retryable)
 
     def __str__(self) -> str:
-        """The words."""
+        """Return the full message."""
         return self.words
 
 
@@ -256,14 +256,14 @@ Plan = tuple[Step, ...]
 
 
 def plan_json(steps: Plan | Refusal) -> str:
-    """The plan or the refusal as JSON."""
+    """Serialize a plan or a refusal as JSON."""
     if isinstance(steps, Refusal):
         return error_json(steps.error())
     return json.dumps({"steps": [str(step) for step in steps]}, indent=2)
 
 
 def error_json(error: OperationError) -> str:
-    """The text and the fix of an error as JSON."""
+    """Serialize an error's message, fix and health issues as JSON."""
     issues = [
         issue.model_dump(mode="json", include={"member", "words", "fix"}) for issue in error.issues
     ]

@@ -1,4 +1,4 @@
-"""What goes on while a host is unreachable, what is refused, and the ways out. Pure."""
+"""Decides what can continue while a host is unreachable, and builds the fix options. Pure."""
 
 from collections.abc import Collection
 
@@ -28,7 +28,7 @@ ALLOW_INTERRUPTION = "--allow-interruption"
 
 
 def can_leave_out(seen: Observation, desired: Desired) -> bool:
-    """Whether the unreachable members are voters, and all others are a healthy quorum."""
+    """Return whether all unreachable members are voters and the others are a healthy quorum."""
     entries = [listed_entry(seen, desired, name) for name in seen.why_unreachable]
     if not all(entry and not entry.learner for entry in entries) or leaving_urls(seen, desired):
         return False
@@ -36,12 +36,12 @@ def can_leave_out(seen: Observation, desired: Desired) -> bool:
 
 
 def has_spare_member(seen: Observation, desired: Desired) -> bool:
-    """Whether the members whose hosts answer are a quorum also while one of them pauses."""
+    """Return whether the reachable members keep quorum while one of them is interrupted."""
     return len(seen.hosts) > quorum_of(len(desired.members))
 
 
 def left_out_text(seen: Observation) -> str:
-    """What a run says that has gone on without these hosts."""
+    """Return the message that reports which unreachable hosts a run skipped."""
     return (
         f"these hosts are unreachable, and were left out: {seen.unreachable_text}. "
         "The next 'pulumi up' that reaches them brings them up to date."
@@ -49,12 +49,12 @@ def left_out_text(seen: Observation) -> str:
 
 
 def left_out_warning(seen: Observation, desired: Desired) -> str:
-    """The same with the fix."""
+    """Return the message about skipped hosts, followed by the fix."""
     return problem_with_fix(left_out_text(seen), unreachable_fix(seen, desired, again=False))
 
 
 def refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if the host of a member of an existing cluster is unreachable."""
+    """Return a refusal if any member's host is unreachable."""
     if not seen.unreachable:
         return None
     issues = issues_blocking_quorum(seen, desired)
@@ -65,9 +65,9 @@ def refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
 def ways_while_unreachable(
     seen: Observation, desired: Desired, names: Collection[str], issues: Collection[HealthIssue]
 ) -> Fix:
-    """All ways out while these hosts are unreachable. A restore is the last one.
+    """Return all fix options for these unreachable hosts, with a restore last.
 
-    `issues` are those of `issues_blocking_quorum`.
+    `issues` is the result of `issues_blocking_quorum`.
     """
     ways = unreachable_fix(seen, desired, names)
     if issues:
@@ -76,7 +76,7 @@ def ways_while_unreachable(
 
 
 def _ways_to_accept_writes(seen: Observation, desired: Desired) -> Fix:
-    """The ways out of a full database that do not wait for the hosts, each with its cost."""
+    """Return the option that makes a full database writable without the unreachable hosts."""
     if not cluster_alarms(seen) or not can_leave_out(seen, without_quota(desired)):
         return ()
     if ended_alarms(seen, desired):
@@ -94,9 +94,9 @@ def _ways_to_accept_writes(seen: Observation, desired: Desired) -> Fix:
 
 
 def issues_blocking_quorum(seen: Observation, desired: Desired) -> list[HealthIssue]:
-    """The issues after whose repair the reachable members have quorum.
+    """Return the health issues whose repair would give the reachable members quorum.
 
-    None if there is quorum, or no such repair.
+    The list is empty if the cluster has quorum, or if no repair can restore it.
     """
     if seen.has_quorum or not can_repairs_bring_quorum(seen, desired):
         return []

@@ -1,7 +1,7 @@
 """Decides whether the stack may give up hosts, before any resource changes. Pure.
 
-A member with data leaves its host only while a recorded member that stays has quorum, and no
-restore is unfinished.
+A member with data may leave its host only if a recorded member that stays has quorum, and no
+restore is in progress.
 """
 
 from collections.abc import Collection
@@ -30,7 +30,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def refuse_departed(seen: Observation, desired: Desired, then: Action = UP) -> Refusal | None:
-    """The refusal if members that have left the configuration are still needed."""
+    """Return a refusal if members that were removed from the configuration are still needed."""
     if seen.departed is None:
         return None
     if holders := _data_holders(seen.departed, desired):
@@ -41,14 +41,14 @@ def refuse_departed(seen: Observation, desired: Desired, then: Action = UP) -> R
 def refuse_replaced_data(
     seen: Observation, desired: Desired, names: Collection[str]
 ) -> Refusal | None:
-    """The refusal if the data on the machines of these members are still needed."""
+    """Return a refusal if the data on these members' machines is still needed."""
     holders = [name for name in _data_holders(seen, desired) if name in names]
     set_back = [set_back_action(desired.target(name)) for name in holders]
     return _refuse_loss(holders, (*set_back, UP), seen) if holders else None
 
 
 def with_departed_hosts(seen: Observation) -> Observation:
-    """One observation with the hosts of the whole roster that answer."""
+    """Return an observation of all reachable hosts, including those of removed members."""
     return Observation(hosts=(*seen.hosts, *(seen.departed.hosts if seen.departed else ())))
 
 
@@ -82,7 +82,10 @@ def _refuse_loss(holders: list[str], keep: tuple[Action, ...], seen: Observation
 def _refuse_blind_bootstrap(
     departed: Observation, seen: Observation, desired: Desired
 ) -> Refusal | None:
-    """A run that was killed can have bootstrapped a cluster that the stack does not know."""
+    """Return a refusal if a bootstrap is due while hosts of removed members are unreachable.
+
+    A killed run may have bootstrapped a cluster there that the stack does not know about.
+    """
     silent = tuple(host.name for host in departed.unreachable if not host.has_other_host_key)
     if not silent or desired.known_cluster or desired.adopt or seen.has_member_files:
         return None

@@ -1,4 +1,4 @@
-"""The steps with which a member joins a running cluster, or joins it again. Pure."""
+"""Plans how a member joins or rejoins a running cluster. Pure."""
 
 from collections.abc import Callable, Collection
 
@@ -42,18 +42,18 @@ from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
 from etcd_cluster.operations.state.unreachable import unreachable_fix
 
 REBUILT = "its `rebuild` has changed"
-# A further reason, of a feature, why the member with this name may not join.
+# An additional check, supplied by a feature, that can refuse the join of the named member.
 JoinRule = Callable[[Observation, Desired, str], Refusal | None] | None
 
 
 def plan_join(
     seen: Observation, desired: Desired, name: str, rule: JoinRule = None
 ) -> Plan | Refusal:
-    """The steps until the member is a recorded voter.
+    """Plan the steps that make the member a recorded voter.
 
-    None if it is one already, or if no member was ever recorded. A failed member is removed before
-    its replacement is added. Members join one at a time, and each step is planned only if the other
-    members keep their quorum.
+    The plan is empty if it already is one, or if no member was ever recorded. A failed member is
+    removed before its replacement is added. Members join one at a time, and each step is planned
+    only if the other members keep their quorum.
     """
     if not seen.identities:
         return ()
@@ -97,7 +97,7 @@ def _has_joined(host: ObservedHost, entry: Entry) -> bool:
 
 
 def _is_initial_member(host: ObservedHost) -> bool:
-    """Whether its data are from the bootstrap, and not recorded yet.
+    """Return whether the host has data from the bootstrap but is not recorded yet.
 
     One step records all initial members at once.
     """
@@ -106,7 +106,7 @@ def _is_initial_member(host: ObservedHost) -> bool:
 
 
 def refuse_moved(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if a member has another peer URL in the member list than in the configuration.
+    """Return a refusal if a member's peer URL differs between etcd and the configuration.
 
     If it were treated as a new member, it would lose data that the cluster needs.
     """
@@ -119,7 +119,7 @@ def refuse_moved(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def refuse_renamed(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if a peer URL has another name in the configuration.
+    """Return a refusal if a peer URL has a different member name in the configuration.
 
     etcd identifies members by their peer URL.
     """
@@ -133,10 +133,10 @@ def refuse_renamed(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def _refuse_foreign_data(seen: Observation, desired: Desired, name: str) -> Refusal | None:
-    """The refusal if the host has data that this program did not create for this cluster."""
+    """Return a refusal if the host has data that this program did not create for this cluster."""
     host = seen[name]
     if host.token is None:
-        # Data on a data volume are the member's own, from before its machine was recreated.
+        # Data on a data volume is the member's own, from before its machine was recreated.
         is_foreign = host.data and not desired.target(name).data_volume
     else:
         tokens = {identity.token for other, identity in seen.identities.items() if other != name}
@@ -154,7 +154,7 @@ def _refuse_minor_of_newcomer(seen: Observation, desired: Desired, name: str) ->
 def refuse_weak_join(
     seen: Observation, desired: Desired, name: str, returning: Collection[str] = ()
 ) -> Refusal | None:
-    """The refusal if the cluster could lose its quorum when the member joins.
+    """Return a refusal if the cluster could lose its quorum when the member joins.
 
     A member may join while another one is down, if the healthy members are a majority of the larger
     cluster. If every unhealthy member blocked a join, several lost members would wait for each
@@ -179,7 +179,7 @@ def _learners(seen: Observation, desired: Desired) -> frozenset[str]:
 
 
 def _removal_steps(seen: Observation, desired: Desired) -> Plan:
-    """Removes failed members, and learners that are not in the configuration any more.
+    """Plan the removal of failed members and of learners that are no longer configured.
 
     etcd allows one learner at a time, so such a learner blocks the next one.
     """
@@ -199,7 +199,7 @@ def _removal_steps(seen: Observation, desired: Desired) -> Plan:
 
 
 def _join_steps(seen: Observation, desired: Desired, name: str) -> Plan:
-    """The steps that are left for this member."""
+    """Plan the remaining steps of this member's join."""
     host = seen[name]
     members = (name,)
     entry = listed_entry(seen, desired, name)
@@ -230,13 +230,13 @@ def _why_join_begins_again(
 
 
 def rejoin_steps(host: ObservedHost, entry: Entry, reason: str) -> Plan:
-    """The steps with which a member leaves, and joins again without data."""
+    """Plan to remove a member and add it again without data."""
     remove = RemoveMember(members=(host.name,), peer_url=entry.peer_url, reason=reason)
     return (remove, *_newcomer_steps(host))
 
 
 def _newcomer_steps(host: ObservedHost) -> Plan:
-    """All steps of a member that is not in the member list."""
+    """Plan the whole join of a member that is not in the member list."""
     members = (host.name,)
     steps = (
         AddLearner(members=members),

@@ -1,4 +1,4 @@
-"""The steps with which a member leaves a running cluster. Pure."""
+"""Plans how a member leaves a running cluster. Pure."""
 
 from etcd_cluster.operations.plan.members import membership_refusals
 from etcd_cluster.operations.plan.questions import (
@@ -27,10 +27,7 @@ from etcd_cluster.operations.state.unreachable import bring_back_way
 def plan_leave(
     seen: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
 ) -> Plan | Refusal:
-    """The steps until the member is removed and its data are archived.
-
-    The other members keep their quorum.
-    """
+    """Plan to remove the member and archive its data, provided that the others keep quorum."""
     if refusal := _refuse_unseen_cluster(seen, desired, name):
         return refusal
     if why_nothing_to_leave(seen, desired, name):
@@ -54,9 +51,10 @@ def plan_leave(
 def is_left_to_plan(
     seen: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
 ) -> bool:
-    """Whether Pulumi can take nothing from this member. Then its successor's join removes it.
+    """Return whether `leave` can be skipped because Pulumi deletes no data of this member.
 
-    Without quorum, the stack must not forget a silent host: it can come back with its data.
+    The join of its successor then removes it. Without quorum, the stack must not forget an
+    unreachable host, which may come back with its data.
     """
     if name in seen.reached:
         return not seen[name].has_member_files
@@ -67,7 +65,7 @@ def is_left_to_plan(
 
 
 def why_nothing_to_leave(seen: Observation, desired: Desired, name: str) -> str:
-    """Why the member does not have to leave a cluster; empty if it does."""
+    """Return why the member has no cluster to leave, or "" if it must leave."""
     if name in seen.foreign_hosts(desired.token_prefix, desired.known_cluster):
         return f"{name} {FOREIGN}"
     if not _is_cluster_seen(seen, name):
@@ -88,12 +86,12 @@ def _other_recorded_members(seen: Observation, name: str) -> set[str]:
 
 
 def _is_cluster_seen(seen: Observation, name: str) -> bool:
-    """Whether a host has quorum, or another host has the identity of a member."""
+    """Return whether a host has quorum, or another host has the identity of a member."""
     return seen.has_quorum or bool(_other_recorded_members(seen, name))
 
 
 def _was_removed(seen: Observation, name: str) -> bool:
-    """Whether the host of a member that is not listed still has the token of this cluster."""
+    """Return whether the host of an unlisted member still has this cluster's token."""
     host = seen.reached.get(name)
     if host is None or host.token is None:
         return False
@@ -101,7 +99,7 @@ def _was_removed(seen: Observation, name: str) -> bool:
 
 
 def _refuse_unseen_cluster(seen: Observation, desired: Desired, name: str) -> Refusal | None:
-    """The refusal if only unreachable hosts could show a cluster that needs the member."""
+    """Return a refusal if no cluster is visible, but unreachable hosts may be running one."""
     unreachable = {other: reason for other, reason in seen.why_unreachable.items() if other != name}
     if not unreachable or _is_cluster_seen(seen, name):
         return None
@@ -112,8 +110,8 @@ def _refuse_unseen_cluster(seen: Observation, desired: Desired, name: str) -> Re
 def _refuse_removal(
     seen: Observation, desired: Desired, name: str, entry: Entry, notes: MemberNotes
 ) -> Refusal | None:
-    # Without a preview, only this check stops a member from leaving
-    # that could not join again with its new release.
+    # Without a preview, only this check prevents the removal of a member that could not rejoin with
+    # its new release.
     if notes.returning:
         refusal = refuse_other_minor(seen, desired, name, notes.returning)
         if refusal:
@@ -126,7 +124,7 @@ def _refuse_removal(
 def _refuse_weak_leave(
     seen: Observation, desired: Desired, name: str, notes: MemberNotes
 ) -> Refusal | None:
-    """The refusal if the cluster could lose its quorum without this voter.
+    """Return a refusal if the cluster could lose its quorum without this voter.
 
     A voter that is down may leave if the healthy members are a majority of the rest:
     the cluster is safer without it.
@@ -149,7 +147,7 @@ def _refuse_weak_leave(
 
 
 def _issues_before_leave(seen: Observation, desired: Desired, name: str) -> list[HealthIssue]:
-    """The issues of all other members, and that of this member if it may still vote."""
+    """Return the health issues of all other members, and of this one if it may still vote."""
     may_vote = name not in seen.reached
     if not may_vote and is_down(seen[name]):
         # Members with a full database still vote, and get a larger quota only after this repair.

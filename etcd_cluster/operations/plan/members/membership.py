@@ -1,4 +1,4 @@
-"""The steps that make the member list of a running cluster match the configuration. Pure."""
+"""Plans the steps that make a running cluster's member list match the configuration. Pure."""
 
 from etcd_cluster.operations.plan.lost_quorum import restore_ways
 from etcd_cluster.operations.plan.members import membership_refusals
@@ -12,7 +12,7 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
 def plan_membership(seen: Observation, desired: Desired, rule: JoinRule = None) -> Plan | Refusal:
-    """The steps that replace lost members, add new ones, and remove others, in this order."""
+    """Plan to replace lost members, add new ones and remove unconfigured ones, in this order."""
     if not seen.has_quorum:
         return _refuse_lost_data(seen, desired) or ()
     joins = plan_joins(seen, desired, *seen.reached, rule=rule)
@@ -30,7 +30,7 @@ def plan_membership(seen: Observation, desired: Desired, rule: JoinRule = None) 
 def plan_joins(
     seen: Observation, desired: Desired, *names: str, rule: JoinRule = None
 ) -> Plan | Refusal:
-    """The steps with which these members join, one at a time."""
+    """Plan the joins of these members, one at a time."""
     steps: list[Step] = []
     first_refusal: Refusal | None = None
     for name in _join_order(seen, desired, names):
@@ -46,7 +46,7 @@ def plan_joins(
 
 
 def _join_order(seen: Observation, desired: Desired, names: tuple[str, ...]) -> list[str]:
-    """Members that were added before come first, also if they are not among `names`."""
+    """Return the members in join order: first those already added, even if not in `names`."""
     entries = {name: listed_entry(seen, desired, name) for name in seen.reached}
     # etcd allows one learner at a time.
     ranked = sorted((not entry.learner, name) for name, entry in entries.items() if entry)
@@ -58,7 +58,7 @@ def _join_order(seen: Observation, desired: Desired, names: tuple[str, ...]) -> 
 
 
 def _plan_removals(seen: Observation, desired: Desired) -> tuple[RemoveMember, ...] | Refusal:
-    """Removes members that are not configured, if all members that stay are healthy."""
+    """Plan to remove unconfigured members. Refuse unless all remaining members are healthy."""
     urls = leaving_urls(seen, desired)
     leaving = [entry for entry in seen.member_list if entry.peer_url in urls]
     if not leaving:
@@ -76,7 +76,7 @@ def _plan_removals(seen: Observation, desired: Desired) -> tuple[RemoveMember, .
 
 
 def _refuse_lost_data(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if a host has no data. Without quorum, the cluster cannot replace its member."""
+    """Return a refusal if a host has no data, since a cluster without quorum cannot replace it."""
     lost = names_of(host for host in seen.hosts if not host.data)
     if not lost:
         return None
@@ -85,10 +85,10 @@ def _refuse_lost_data(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def refuse_minority(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if the cluster cannot get quorum without members that are not configured.
+    """Return a refusal if the cluster needs unconfigured members to regain quorum.
 
-    Without quorum, only the firewalls show who the members are.
-    They can be outdated, so other causes come first.
+    Without quorum, only the firewalls show who the members are. They can be outdated, so other
+    causes are checked first.
     """
     if seen.has_quorum or any(map(is_down, seen.hosts)):
         return None
@@ -101,5 +101,5 @@ def refuse_minority(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def _may_be_learner(host: ObservedHost) -> bool:
-    """If etcd does not answer, only the identity shows that the member is a voter."""
+    """Return whether the member may be a learner. If etcd is down, an identity proves a voter."""
     return host.status.learner if host.status else host.identity is None

@@ -1,4 +1,4 @@
-"""Every refusal to let a member join, leave or stop: the danger, the member, and the fix."""
+"""Builds the refusals for members that may not join, leave or stop."""
 
 from collections.abc import Collection, Iterable, Mapping
 
@@ -32,7 +32,8 @@ from etcd_cluster.operations.state.fixes import (
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
 from etcd_cluster.operations.state.observed import Unreachable
 
-# Machines are replaced before the plan starts, so only a run without this change repairs others.
+# Machines are replaced before the plan starts, so other members can be repaired only by a run
+# without this change.
 REPAIR_FIRST = way(
     RevertKeys(),
     UP,
@@ -41,14 +42,14 @@ REPAIR_FIRST = way(
 
 
 def unreachable_newcomer(host: Unreachable, fix: Fix) -> Refusal:
-    """The host of a new member is unreachable."""
+    """Refuse a join because the new member's host is unreachable."""
     return refusal(f"{host.name} cannot join: {host.problem} ({host.reason}).", *fix)
 
 
 def joining_unseen_cluster(
     name: str, unreachable_text: str, bring_back: Way, stack: str
 ) -> Refusal:
-    """The stack has a cluster, and no reachable host belongs to it."""
+    """Refuse a join because no reachable host belongs to the stack's cluster."""
     return refusal(
         f"{name} cannot join yet: no reachable host belongs to this stack's cluster, "
         f"and these hosts are unreachable: {unreachable_text}.",
@@ -59,7 +60,7 @@ def joining_unseen_cluster(
 
 
 def joining_without_quorum(name: str, issues: Iterable[HealthIssue], restore: Fix) -> Refusal:
-    """Hosts of an existing cluster answer, but the cluster has no quorum."""
+    """Refuse a join because the cluster has no quorum."""
     problem = (
         f"{name} cannot join: the cluster has no quorum, and without quorum it cannot add a member."
     )
@@ -67,7 +68,7 @@ def joining_without_quorum(name: str, issues: Iterable[HealthIssue], restore: Fi
 
 
 def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
-    """Too few of the other members are healthy."""
+    """Refuse a join because too few of the other members are healthy."""
     problem = (
         f"{name} cannot join: "
         f"the cluster with {name} needs more healthy members for quorum than there are now."
@@ -81,9 +82,9 @@ def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
 
 
 def joining_with_another_minor(name: str, wanted: Version, running: Collection[Version]) -> Refusal:
-    """One run would change the minor version and the members.
+    """Refuse a join with a different minor version than the other members run.
 
-    The previous configuration may have that release too, for example in a paused upgrade.
+    The previous configuration may already have that release, for example in a paused upgrade.
     """
     minors = sorted({version.minor for version in running})
     newest = max(running)
@@ -100,7 +101,7 @@ def joining_with_another_minor(name: str, wanted: Version, running: Collection[V
 def lost_without_quorum(
     names: Iterable[str], issues: Iterable[HealthIssue], restore: Fix
 ) -> Refusal:
-    """Members without their data, in a cluster that cannot replace them."""
+    """Return the refusal for members that lost their data in a cluster without quorum."""
     members = tuple(sorted(names))
     problem = (
         f"the data of {comma_list(members)} are missing, "
@@ -113,7 +114,7 @@ def lost_without_quorum(
 
 
 def only_a_minority_configured(removed: Collection[str], restore: Fix) -> Refusal:
-    """The members that are `removed` from the configuration are gone, and quorum needs them."""
+    """Return the refusal for a cluster that has no quorum without the `removed` members."""
     return refusal(
         f"the cluster has no quorum without {comma_list(removed)}, "
         "which the configuration does not have any more. "
@@ -123,7 +124,7 @@ def only_a_minority_configured(removed: Collection[str], restore: Fix) -> Refusa
 
 
 def removing_from_a_weak_cluster(names: Iterable[str], issues: Iterable[HealthIssue]) -> Refusal:
-    """Members would be removed while a member that stays is unhealthy."""
+    """Refuse to remove members while a remaining member is unhealthy."""
     return after_repair(
         f"{comma_list(names)} cannot be removed yet: "
         "members that stay are unhealthy, and the cluster could lose its quorum.",
@@ -134,7 +135,7 @@ def removing_from_a_weak_cluster(names: Iterable[str], issues: Iterable[HealthIs
 def leaving_unseen_cluster(
     name: str, unreachable: Mapping[str, str], bring_back: Way, stack: str
 ) -> Refusal:
-    """An unreachable host may belong to a cluster that needs the member."""
+    """Refuse a leave because unreachable hosts may run a cluster that needs the member."""
     reasons = "; ".join(f"{other}: {reason}" for other, reason in sorted(unreachable.items()))
     return refusal(
         f"{name} cannot leave yet: no reachable host reports a cluster, "
@@ -149,7 +150,7 @@ def leaving_unseen_cluster(
 def leaving_without_quorum(
     member: DesiredMember, others: Iterable[str], issues: Iterable[HealthIssue], stack: str
 ) -> Refusal:
-    """Hosts of an existing cluster answer, but the cluster has no quorum."""
+    """Refuse a leave because the cluster has no quorum."""
     return refusal(
         f"{member.name} cannot leave: the cluster of {comma_list(others)} has no quorum, "
         "and without quorum it cannot remove a member.",
@@ -162,7 +163,7 @@ def leaving_without_quorum(
 def leaving_a_weak_cluster(
     member: DesiredMember, absent: Collection[str], issues: Iterable[HealthIssue]
 ) -> Refusal:
-    """Another member is missing or unhealthy."""
+    """Refuse a leave because another member is missing or unhealthy."""
     problem = (
         f"{member.name} cannot leave yet: "
         "other members are missing or unhealthy, and the cluster could lose its quorum."
@@ -171,13 +172,13 @@ def leaving_a_weak_cluster(
         HealthIssue(member=other, words="the member is not in the cluster at the moment")
         for other in sorted(absent)
     ]
-    # Pulumi begins all replacements of a run at once, so the absent ones may join in a moment.
+    # Pulumi starts all replacements of a run at once, so the absent members may join shortly.
     issues = _without_journals([*missing, *issues])
     return refusal(problem, _postpone_way(member), issues=issues, retryable=bool(absent))
 
 
 def leaving_last(member: DesiredMember) -> Refusal:
-    """No other voter answers."""
+    """Refuse a leave because no other voter responds."""
     name = member.name
     snapshot = ByHand(task="take_snapshot", words="take a snapshot")
     return refusal(
@@ -191,7 +192,7 @@ def leaving_last(member: DesiredMember) -> Refusal:
 def stopping_needed_member(
     name: str, size: int, healthy: int, issues: Iterable[HealthIssue]
 ) -> Refusal:
-    """The cluster loses its quorum without the member."""
+    """Refuse to stop a member that the cluster needs for quorum."""
     problem = (
         f"{name} cannot be stopped: {healthy} of the other members are healthy, "
         f"but a cluster of {size} needs {quorum_of(size)} for quorum."
@@ -204,7 +205,7 @@ def stopping_needed_member(
 
 
 def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: str) -> Refusal:
-    """No reachable host reports a quorum, but there may be one."""
+    """Refuse to stop a member because a quorum may exist, though no reachable host reports it."""
     return _without_quorum(
         f"{name} cannot be stopped: "
         f"no reachable host reports a cluster, but a cluster may need {name}.",
@@ -216,28 +217,31 @@ def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: 
 
 
 def _without_quorum(problem: str, issues: Iterable[HealthIssue], *ways: Way) -> Refusal:
-    """A refusal with these ways. Before them comes the repair of members, if that can help."""
+    """Build a refusal with these fix options, preceded by member repairs if they can help."""
     if repairable := _without_journals(filter(_can_bring_vote, issues)):
         return after_repair(problem, repairable, *ways)
     return refusal(problem, *ways)
 
 
 def _can_bring_vote(issue: HealthIssue) -> bool:
-    """Whether the fix of this issue helps a cluster without quorum.
+    """Return whether fixing this issue helps a cluster regain quorum.
 
-    Members without a fix only report that they have no leader.
-    A host with a new key has no data, so it cannot vote.
+    Members without a fix only report that they have no leader. A host with a new SSH host key has
+    no data, so it cannot vote.
     """
     return bool(issue.fix) and not issue.has_other_host_key
 
 
 def _without_journals(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
-    """Each of the issues once, without its journal."""
+    """Return the issues without duplicates and without their journal excerpts."""
     return tuple(dict.fromkeys(issue.without_journal() for issue in issues))
 
 
 def _status_way(stack: str) -> Way:
-    """A member that leaves or stops lacks the whole configuration, so it cannot name a restore."""
+    """Return the fix option to run `status`, which shows how to restore the cluster.
+
+    The commands that remove or stop a member lack the full configuration, so they cannot show that.
+    """
     return way(
         Command(arguments=("status",), stack=stack),
         when="a majority of the members is lost for good",
@@ -246,6 +250,9 @@ def _status_way(stack: str) -> Way:
 
 
 def _postpone_way(member: DesiredMember) -> Way:
-    """A member leaves its machine before the plan starts, so only another run repairs others."""
+    """Return the fix option that reverts this member's change, to repair the others first.
+
+    A member leaves its machine before the plan starts, so the repair needs a separate run.
+    """
     note = f"That run repairs the cluster, or shows how to. Change {member.name} again after it."
     return way(set_back_action(member), UP, note=note)

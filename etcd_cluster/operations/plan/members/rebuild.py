@@ -1,7 +1,7 @@
-"""Rebuilds healthy members, after all other steps. Any other rebuild is a join. Pure.
+"""Plans the rebuild of healthy members, after all other steps. Other rebuilds are joins. Pure.
 
-The trigger of a membership keeps the `rebuild` with which it was created. A member that gets its
-data with another number has that in /opt/etcd/rebuild.
+The trigger of a membership keeps the `rebuild` value with which it was created. A member that gets
+its data under a different value records that value in /opt/etcd/rebuild.
 """
 
 from etcd_cluster.operations.plan.members.join import REBUILT, rejoin_steps
@@ -15,7 +15,7 @@ from etcd_cluster.operations.state.rebuilds import is_rebuild_due, last_rebuild
 
 
 def plan_rebuilds(seen: Observation, desired: Desired) -> Plan:
-    """The steps of one member after the other. The steps before them make all members healthy."""
+    """Plan the due rebuilds, one member at a time. Earlier steps make all members healthy."""
     steps: list[Step] = []
     for host in seen.hosts_with_quorum:
         entry = listed_entry(seen, desired, host.name)
@@ -25,7 +25,7 @@ def plan_rebuilds(seen: Observation, desired: Desired) -> Plan:
 
 
 def refuse_rebuild_of_only_member(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if no other member would have the data."""
+    """Return a refusal if the only member is to be rebuilt, which would lose all data."""
     [name, *others] = desired.names
     if others or name not in seen.reached or not is_rebuild_due(seen[name], desired):
         return None

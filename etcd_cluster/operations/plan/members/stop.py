@@ -1,6 +1,6 @@
 """Checks whether a cluster keeps its quorum without a member. Pure.
 
-`healthy_urls` has the client URLs of the healthy members.
+In this module, `healthy_urls` contains the client URLs of the healthy members.
 """
 
 from collections.abc import Collection, Iterable
@@ -16,7 +16,7 @@ from etcd_cluster.operations.state.member_list import leaving_urls
 from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Entry, Observation
 
-SMALL_CLUSTER = 2  # a cluster of so many voters loses its quorum whenever one of them stops
+SMALL_CLUSTER = 2  # up to this many voters, stopping any one of them loses quorum
 
 
 def refuse_stop(
@@ -26,9 +26,9 @@ def refuse_stop(
     healthy_urls: Collection[str],
     notes: MemberNotes = NO_NOTES,
 ) -> Refusal | None:
-    """The refusal if the cluster loses its quorum without this member, or cuts another one off.
+    """Return a refusal if stopping this member would lose quorum or isolate another member.
 
-    None otherwise, and always in a cluster of one or two members.
+    A cluster of one or two members is exempt.
     """
     own_url = desired.member(name).client_url
     if not (desired.known_cluster or seen.identities or seen.statuses):
@@ -41,7 +41,7 @@ def refuse_stop(
     size = len(voter_urls)
     if own_url not in voter_urls or _is_small(size, desired, notes):
         return None
-    # Without any healthy member, the health request failed. That does not show that it is dead.
+    # If no member is healthy, the health request itself failed, and this member may be alive.
     is_dead = name not in seen.reached and bool(healthy_urls) and own_url not in healthy_urls
     healthy_others = len(voter_urls.intersection(healthy_urls) - {own_url})
     if is_dead or healthy_others >= quorum_of(size):
@@ -52,7 +52,7 @@ def refuse_stop(
 
 
 def can_stop(entry: Entry, entries: Collection[Entry], healthy_urls: Collection[str]) -> bool:
-    """Whether this member is healthy, and the other healthy members are a quorum."""
+    """Return whether this voter is healthy and the other healthy voters form a quorum."""
     voter_urls = _voter_urls(entries)
     healthy_voters = voter_urls.intersection(healthy_urls)
     if entry.client_url not in healthy_voters:
@@ -61,7 +61,7 @@ def can_stop(entry: Entry, entries: Collection[Entry], healthy_urls: Collection[
 
 
 def healthy_client_urls(seen: Observation, desired: Desired) -> frozenset[str]:
-    """The client URLs of voters with quorum, and of members that leave and have not failed."""
+    """Return the client URLs of voters with quorum, and of leaving members that still respond."""
     voters = [host for host in seen.hosts_with_quorum if host.status and not host.status.learner]
     urls = {desired.member(host.name).client_url for host in voters}
     leaving = set(leaving_urls(seen, desired)) - set(seen.failed)
@@ -80,13 +80,13 @@ def _is_seen_down(seen: Observation, name: str) -> bool:
 def _is_small(voters: int, desired: Desired, notes: MemberNotes) -> bool:
     if voters == 1:
         return True
-    # Two voters with a third configured member are no small cluster: the third is about to join.
+    # Two voters with a third configured member do not count as small: the third is about to join.
     has_few_configured = len(desired.members) <= SMALL_CLUSTER and not notes.export_error
     return voters <= SMALL_CLUSTER and has_few_configured
 
 
 def _is_join_expected(desired: Desired, voter_urls: Collection[str]) -> bool:
-    """Whether a member on an existing host may join in the same run, so that a retry can help.
+    """Return whether a member on an existing host may join in this run, so a retry can help.
 
     A new VM does not count: it may wait for the machine of the member that stops.
     """
@@ -95,7 +95,7 @@ def _is_join_expected(desired: Desired, voter_urls: Collection[str]) -> bool:
 
 
 def _issues_of_others(name: str, seen: Observation, desired: Desired) -> list[HealthIssue]:
-    """The health issues with a fix, of the other members whose hosts were checked."""
+    """Return the fixable health issues of the other members whose hosts were checked."""
     return [
         issue
         for issue in health_issues(seen, desired)
@@ -104,7 +104,7 @@ def _issues_of_others(name: str, seen: Observation, desired: Desired) -> list[He
 
 
 def _refuse_stop_unseen(name: str, seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if no host reports a quorum. None if too many members are down for a quorum."""
+    """Return a refusal if a quorum may exist although no reachable host reports one."""
     size = len(desired.members)
     may_vote = [other for other in desired.names if not _is_seen_down(seen, other)]
     if size <= SMALL_CLUSTER or len(may_vote) < quorum_of(size):

@@ -1,4 +1,4 @@
-"""Starts or repairs members that do not answer, before anything else changes. Pure."""
+"""Plans to start or repair unresponsive members, before anything else changes. Pure."""
 
 from collections.abc import Collection
 
@@ -18,7 +18,7 @@ from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
 
 
 def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
-    """Whether a member of the cluster is stopped, and has the desired file set and its data."""
+    """Return whether the member is stopped, and has its data and the desired file set."""
     host = seen[target.name]
     if host.unit.is_started or host.read_only or is_outdated(host, target):
         return False
@@ -26,7 +26,7 @@ def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> boo
 
 
 def plan_starts(seen: Observation, desired: Desired) -> Plan:
-    """The repairs that need no new files, so that they can come before a join of a new machine."""
+    """Plan the starts and repairs that need no new files, so they can precede a join."""
     reached = reached_members(seen, desired)
     if stopped := names_of(target for target in reached if can_start(seen, desired, target)):
         return (Start(members=stopped, reason="not running"),)
@@ -34,7 +34,7 @@ def plan_starts(seen: Observation, desired: Desired) -> Plan:
 
 
 def down_and_outdated(seen: Observation, desired: Desired) -> list[str]:
-    """The members of the cluster that are down and have another file set than the desired one."""
+    """Return the members that are down, have their data and are not on the desired file set."""
     return [
         name
         for name in outdated_members(seen, desired)
@@ -44,7 +44,7 @@ def down_and_outdated(seen: Observation, desired: Desired) -> list[str]:
 
 
 def plan_start_outdated(seen: Observation, down: Collection[str]) -> Plan:
-    """The step that starts these members without a health check.
+    """Plan to start these members without a health check.
 
     They cannot become healthy before the others are back.
 
@@ -61,9 +61,9 @@ def plan_start_outdated(seen: Observation, down: Collection[str]) -> Plan:
 
 
 def plan_frozen_restart(seen: Observation, desired: Desired) -> Plan:
-    """The step for frozen members. They do not vote, so it needs no quorum, and may bring it.
+    """Plan to restart frozen members with their current file set, as after a crash.
 
-    They keep their file set, as after a crash.
+    They do not vote, so the restart needs no quorum and may restore it.
     """
     frozen = tuple(
         name
@@ -74,10 +74,10 @@ def plan_frozen_restart(seen: Observation, desired: Desired) -> Plan:
 
 
 def plan_owner_repair(seen: Observation, desired: Desired) -> Plan:
-    """The step for members that cannot open their files.
+    """Plan to start members that fail because their files have the wrong owner.
 
-    This program repairs the owner when it starts a member, and systemd never does. The step comes
-    before every step that needs healthy members, because these may need the quorum that it brings.
+    This program repairs the owner when it starts a member, but systemd does not. The step comes
+    before all steps that need healthy members, because those may need the quorum that it restores.
     """
     failed = tuple(
         name
@@ -90,13 +90,12 @@ def plan_owner_repair(seen: Observation, desired: Desired) -> Plan:
 
 
 def members_to_renew(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """The running members that do not answer and need only other certificates.
+    """Return the running but unresponsive members that need only new certificates.
 
-    Members with expired certificates still vote over connections that are open, and a restart would
-    end this. If their certificates were changed one at a time, no member would pass its health
-    check. Without quorum these are all running members with other certificates than desired,
-    because then the expired ones cannot be told from the others. If too few members are left for a
-    quorum, no certificate helps.
+    Members with expired certificates still vote over open connections, which a restart would close.
+    If their certificates were changed one at a time, no member would pass its health check. Without
+    quorum, the expired ones cannot be told from the others, so all running members with outdated
+    certificates are returned. If too few members are left for a quorum, renewal does not help.
     """
     outdated = outdated_members(seen, desired)
     renewable = tuple(name for name in outdated if _can_renew(seen[name], desired.target(name)))
@@ -106,7 +105,7 @@ def members_to_renew(seen: Observation, desired: Desired) -> tuple[str, ...]:
 
 
 def _has_member_data(seen: Observation, desired: Desired, name: str) -> bool:
-    """Whether the host has the data of the member in the member list."""
+    """Return whether the host has the data of the member that is in etcd's member list."""
     host = seen[name]
     if not host.data:
         return False
@@ -119,12 +118,12 @@ def _has_member_data(seen: Observation, desired: Desired, name: str) -> bool:
 
 
 def _has_untested_file_set(host: ObservedHost) -> bool:
-    """Whether neither its current nor its running file set is the last good one."""
+    """Return whether neither the current nor the running file set is the last good one."""
     return host.last_good is None or host.last_good not in {host.current, host.running}
 
 
 def _can_renew(host: ObservedHost, target: DesiredMember) -> bool:
-    """Whether the member runs, and can switch to the desired file set without a restart."""
+    """Return whether the member is running and can switch file sets without a restart."""
     return host.unit.is_started and host.restart == target.revision.restart
 
 

@@ -1,9 +1,8 @@
-"""The steps of a minor version change besides restarts. Pure.
+"""Plans the steps of a minor version change other than the restarts. Pure.
 
-All members need data of the same version.
-
-The steps depend only on what members report in their status, so a killed run needs no notes. A
-downgrade that is not configured is cancelled: an upgrade to 3.7 begins one for its raft snapshots.
+All members need data of the same version. The steps depend only on the status that members report,
+so a killed run needs no saved progress. A downgrade that is not configured is cancelled: an upgrade
+to 3.7 starts one for its raft snapshots.
 """
 
 from collections.abc import Collection
@@ -18,7 +17,7 @@ WITHOUT_DATA_VERSION = {"", "3.5"}  # minor versions that do not report the vers
 
 
 def downgrade_target(seen: Observation) -> str:
-    """The minor version of etcd's enabled downgrade; empty if no downgrade is enabled."""
+    """Return the target minor version of etcd's enabled downgrade, or "" if none is enabled."""
     for status in seen.statuses.values():
         if status.downgrade:
             return minor_version(status.downgrade)
@@ -26,10 +25,10 @@ def downgrade_target(seen: Observation) -> str:
 
 
 def steps_before_join(seen: Observation) -> Plan:
-    """Cancels an enabled downgrade, in which a new member of any version does not start.
+    """Plan to cancel an enabled downgrade, during which no new member can start.
 
-    See `allowedVersionRange` in etcdserver/cluster_util.go. The data keep the earlier version as
-    long as one member runs it, so the restarts can go on afterwards.
+    See `allowedVersionRange` in etcdserver/cluster_util.go. The data keeps the earlier version as
+    long as one member runs it, so the restarts can continue afterwards.
     """
     serving = Observation(hosts=tuple(seen.hosts_with_quorum))
     target = downgrade_target(serving)
@@ -40,7 +39,7 @@ def steps_before_join(seen: Observation) -> Plan:
 
 
 def steps_before_restarts(seen: Observation, desired: Desired, unhealthy: Collection[str]) -> Plan:
-    """The step before any member switches to another release; at most one."""
+    """Plan the step, if any, that must run before a member switches to another release."""
     names = desired.names
     wanted = _desired_minor(desired)
     running = _running_minors(seen)
@@ -64,7 +63,7 @@ def steps_before_restarts(seen: Observation, desired: Desired, unhealthy: Collec
 
 
 def steps_after_restarts(seen: Observation, desired: Desired) -> Plan:
-    """The step after all members have switched; none if the minor version stays the same."""
+    """Plan the wait for the data migration after a minor version change, if there is one."""
     wanted = _desired_minor(desired)
     if wanted in WITHOUT_DATA_VERSION or _running_minors(seen) <= {wanted}:
         return ()
@@ -72,10 +71,10 @@ def steps_after_restarts(seen: Observation, desired: Desired) -> Plan:
 
 
 def _are_data_migrated(seen: Observation, wanted: str) -> bool:
-    """Whether the data have the running minor version, or no step has to wait for that.
+    """Return whether the data has the running minor version, or no step must wait for that.
 
-    Another minor version can only start on data of the running version. The data of new members
-    reach this version within seconds, so only a change of the version waits for them.
+    Another minor version can start only on data of the running version. The data of new members
+    reaches this version within seconds, so only a version change waits for it.
     """
     running = _running_minors(seen)
     if running <= WITHOUT_DATA_VERSION or _data_minors(seen) <= running:
@@ -93,6 +92,6 @@ def _data_minors(seen: Observation) -> set[str]:
 
 
 def _desired_minor(desired: Desired) -> str:
-    """The desired minor version of all members; empty if it is not known yet."""
+    """Return the desired minor version of all members, or "" if it is not known yet."""
     minor = minor_version(desired.members[0].revision.version)
     return minor if minor.replace(".", "").isdigit() else ""

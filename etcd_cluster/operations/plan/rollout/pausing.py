@@ -1,4 +1,4 @@
-"""Pauses a change after its first members, until `pause_after` is raised or removed. Pure."""
+"""Pauses a change after its first members, until `pause_after` is increased or removed. Pure."""
 
 from collections.abc import Sequence
 
@@ -7,7 +7,7 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 def paused_members(desired: Desired, restarts: Sequence[str]) -> set[str]:
-    """The members that wait for `pause_after`. `restarts` has all that must restart, in order.
+    """Return the members that `pause_after` holds back, out of the ordered `restarts`.
 
     If a majority runs the desired file set, no member waits.
     So a pause never delays a return to the previous file set.

@@ -1,4 +1,4 @@
-"""Plans the steps for a cluster whose members were recorded as healthy before. Pure, and total."""
+"""Plans the steps for a cluster with recorded members. Pure, with a result for every input."""
 
 from collections.abc import Collection, Iterable
 
@@ -62,12 +62,12 @@ from etcd_cluster.operations.state.links import unlinked_members
 from etcd_cluster.operations.state.member_list import has_new_cluster_id, without_unreachable
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
-# Log entries that a new leader may be behind the newest member. It applies them within moments.
+# How many log entries a new leader may lag behind the newest member. It applies them quickly.
 MAX_ENTRIES_BEHIND = 1000
 
 
 def plan_rollout(seen: Observation, desired: Desired, rule: JoinRule) -> Plan | Refusal:
-    """The steps from the running cluster to the desired one; none if they are the same."""
+    """Plan the steps from the running cluster to the desired one; none if they match."""
     planned = _plan_changes(seen, desired, rule)
     if isinstance(planned, Refusal) or seen.unreachable:
         return planned
@@ -133,7 +133,7 @@ def _plan_changes(seen: Observation, desired: Desired, rule: JoinRule) -> Plan |
 def _plan_without_unreachable(
     seen: Observation, desired: Desired, refusal: Refusal
 ) -> Plan | Refusal:
-    """The steps of the other members, if none of them has to stop. Otherwise the refusal."""
+    """Plan for the reachable members if none has to stop. Otherwise return the refusal."""
     is_recorded = all(map(_is_recorded, seen.hosts)) and not _plan_new_ids(seen, desired)
     if not is_recorded or not can_leave_out(seen, desired) or plan_rebuilds(seen, desired):
         return refusal
@@ -172,7 +172,7 @@ def _refuse_change_without_quorum(seen: Observation, desired: Desired) -> Refusa
 def refuse_damaged(
     seen: Observation, desired: Desired, besides: Collection[str] = ()
 ) -> Refusal | None:
-    """The refusal if a member cannot read its data."""
+    """Return a refusal if a member that is not in `besides` has damaged data."""
     issues = []
     for host in seen.hosts:
         cause = damage_cause(host, seen)
@@ -182,20 +182,20 @@ def refuse_damaged(
 
 
 def _refuse_read_only(seen: Observation, desired: Desired) -> Refusal | None:
-    """Return the refusal if a member is down on a host that no step can change."""
+    """Return a refusal if a member is down on a read-only host, which no step can change."""
     issues = [issue_of(host, cause) for host in seen.hosts if (cause := read_only_cause(host))]
     return refusals.needs_repair(issues, restore_ways(seen, desired)) if issues else None
 
 
 def _plan_new_ids(seen: Observation, desired: Desired) -> Plan:
-    """Records the IDs of members that were restored from a snapshot, before any member changes."""
+    """Plan to record the new IDs of members that were restored from a snapshot."""
     if any(map(has_new_cluster_id, seen.hosts)):
         return (RecordMembers(members=desired.names, reason="restored from a snapshot"),)
     return ()
 
 
 def _plan_file_sets(seen: Observation, desired: Desired) -> Plan:
-    """The steps until all started members are healthy and recorded with the desired file set."""
+    """Plan the steps that leave all started members healthy and on the desired file set."""
     all_members = desired.names
     reached = names_of(reached_members(seen, desired))
     unhealthy = unhealthy_members(seen, desired)
@@ -234,14 +234,17 @@ def _plan_file_sets(seen: Observation, desired: Desired) -> Plan:
 
 
 def _interrupted_members(seen: Observation, desired: Desired, among: Collection[str]) -> set[str]:
-    """Those that an interrupted run has left on a new file set. Only Roll can roll them back."""
+    """Return the members left on a new file set by an interrupted run. Only Roll reverts them."""
     targets = [target for target in reached_members(seen, desired) if target.name in among]
     hosts = [seen[one.name] for one in targets if has_unrecorded_file_set(seen[one.name], one)]
     return {host.name for host in hosts if host.last_good}
 
 
 def _plan_rollbacks(seen: Observation, desired: Desired) -> Plan:
-    """A change of members waits for healthy ones. So this repair does not wait for that change."""
+    """Plan Roll steps for members that keep failing after an interrupted change.
+
+    A membership change waits for healthy members, so this repair must not wait for that change.
+    """
     failing = [
         host.name for host in seen.hosts if host.unit.has_failed and not damage_cause(host, seen)
     ]
@@ -250,7 +253,7 @@ def _plan_rollbacks(seen: Observation, desired: Desired) -> Plan:
 
 
 def _is_recorded(host: ObservedHost) -> bool:
-    """Whether the step RecordMembers has written both of its files on this host."""
+    """Return whether the RecordMembers step has written both of its files on this host."""
     is_existing = host.initial is not None and host.initial.state == "existing"
     return host.identity is not None and is_existing
 
@@ -262,7 +265,7 @@ def _paused_members(seen: Observation, desired: Desired) -> set[str]:
 
 
 def _needs_restart(seen: Observation, desired: Desired, name: str) -> bool:
-    """Whether the member restarts when it switches to the desired file set."""
+    """Return whether the member must restart to switch to the desired file set."""
     host = seen[name]
     if not host.unit.is_started or host.status is None:
         return True
@@ -272,7 +275,7 @@ def _needs_restart(seen: Observation, desired: Desired, name: str) -> bool:
 def _roll_steps(
     seen: Observation, desired: Desired, names: Iterable[str], unhealthy: Collection[str]
 ) -> Plan:
-    """Rolls one member at a time. Before the leader restarts, leadership moves."""
+    """Plan to roll these members one at a time, moving leadership before the leader restarts."""
     order = restart_order(seen, names, unhealthy)
     steps: list[Step] = []
     for name in order:
@@ -288,12 +291,12 @@ def _roll_steps(
 
 
 def restart_order(seen: Observation, names: Iterable[str], unhealthy: Collection[str]) -> list[str]:
-    """Unhealthy members first, then followers, the leader last."""
+    """Sort the members for a restart: unhealthy ones first, then followers, then the leader."""
     return sorted(names, key=lambda name: (name not in unhealthy, seen[name].is_leader, name))
 
 
 def plan_leader_move(seen: Observation, name: str, unhealthy: Collection[str]) -> Plan:
-    """The step before this member stops; none if it does not lead, or no other member can."""
+    """Plan to move leadership away from this member, if it leads and has a successor."""
     if not seen[name].is_leader:
         return ()
     successor = new_leader(seen, name, unhealthy)
@@ -301,9 +304,9 @@ def plan_leader_move(seen: Observation, name: str, unhealthy: Collection[str]) -
 
 
 def new_leader(seen: Observation, name: str, unhealthy: Collection[str]) -> str | None:
-    """The first healthy other member that has no broken link, and is not behind.
+    """Return the first other healthy member that has no broken link and is not lagging.
 
-    Hosts are not read at the same instant.
+    A small lag is tolerated, because the hosts are not read at the same instant.
     """
     healthy = seen.statuses.keys() - {name, *unhealthy}
     candidates = [other for other in healthy if not unlinked_members(seen, other)]

@@ -30,7 +30,7 @@ SNAPSHOTS = f"{paths.ROOT}/snapshots"
 
 
 def refuse_release(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if the cluster cannot change from the running release to the desired one."""
+    """Return a refusal if the cluster cannot change from the running release to the desired one."""
     running = _running_versions(seen)
     # Members that leave may be unhealthy: they are removed first.
     tolerant = copy_with(desired, leaving_urls=leaving_urls(seen, desired))
@@ -69,7 +69,7 @@ def _ways_around(obstacle: Obstacle, wanted: Version, running: Collection[Versio
 def _refuse_full_disk(
     seen: Observation, desired: Desired, running: Collection[Version]
 ) -> Refusal | None:
-    """The refusal if the leader has no space for the snapshot before another minor version."""
+    """Return a refusal if the leader lacks space for the snapshot before a minor version change."""
     wanted = _desired_version(desired.members[0])
     if wanted is None or downgrade_target(seen) == wanted.minor:
         return None
@@ -94,10 +94,10 @@ def _refuse_full_disk(
 def refuse_other_minor(
     seen: Observation, desired: Desired, name: str, release: str = ""
 ) -> Refusal | None:
-    """The refusal if a new member has another minor version than the cluster.
+    """Return a refusal if a new member has a different minor version than the cluster.
 
-    The cluster rejects an earlier version, and a later one needs the checks of an upgrade first.
-    Without `release`, the release of the member's file set counts.
+    The cluster rejects an earlier version, and a later one needs the upgrade checks first.
+    `release` defaults to the release of the member's file set.
     """
     running = [version for other, version in _running_versions(seen).items() if other != name]
     wanted = _parse_version(release or desired.target(name).revision.version)
@@ -107,7 +107,7 @@ def refuse_other_minor(
 
 
 def refuse_minor_during_bootstrap(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if the data of an unfinished bootstrap are from another minor version.
+    """Return a refusal if the data of an unfinished bootstrap is from another minor version.
 
     Such a bootstrap switches all members at once, without the checks of an upgrade or a downgrade.
     """
@@ -121,7 +121,7 @@ def refuse_minor_during_bootstrap(seen: Observation, desired: Desired) -> Refusa
 
 
 def first_of_minor(seen: Observation, target: DesiredMember) -> str:
-    """The new minor version, if this member is the first to run it; empty otherwise."""
+    """Return the new minor version if this member is the first to run it, else ""."""
     wanted = _desired_version(target)
     if wanted is None:
         return ""
@@ -131,7 +131,7 @@ def first_of_minor(seen: Observation, target: DesiredMember) -> str:
 
 
 def rollback_obstacle(seen: Observation, name: str, previous: str | None) -> str:
-    """Why a member cannot go back from a later release to the previous one; empty if it can.
+    """Return why a member cannot roll back to the `previous` release, or "" if it can.
 
     Seconds after the last member runs another minor version, etcd changes the cluster and all data
     to this version. It does not wait for our health check. The previous binary cannot read either
@@ -155,19 +155,19 @@ def rollback_obstacle(seen: Observation, name: str, previous: str | None) -> str
 
 
 def is_minor_upgrade(previous: str | None, wanted: str) -> bool:
-    """Whether the desired release has a later minor version than the previous one."""
+    """Return whether the desired release has a later minor version than the previous one."""
     return _is_later_minor(_parse_version(wanted), _release_version(previous))
 
 
 def _is_later_minor(version: Version | None, other: Version | None) -> bool:
-    """False if one of them is not known."""
+    """Return whether `version` has a later minor than `other`; False if either is unknown."""
     if version is None or other is None:
         return False
     return version.minor_number > other.minor_number
 
 
 def _member_hosts(seen: Observation) -> list[ObservedHost]:
-    """Hosts with a recorded member, without hosts that have only files of a removed member."""
+    """Return the hosts of recorded members, except those whose member was removed."""
     listed_ids = {entry.id for entry in seen.member_list}
     return [
         seen[name]
@@ -177,7 +177,7 @@ def _member_hosts(seen: Observation) -> list[ObservedHost]:
 
 
 def _running_versions(seen: Observation) -> dict[str, Version]:
-    """The versions that are known, by member."""
+    """Return the running version of each member for which it is known."""
     versions = {}
     for host in _member_hosts(seen):
         if version := _running_version(host):
@@ -186,14 +186,14 @@ def _running_versions(seen: Observation) -> dict[str, Version]:
 
 
 def _running_version(host: ObservedHost) -> Version | None:
-    """The version that the member runs, or runs after its next start."""
+    """Return the version that the member runs, or will run after its next start."""
     if host.status:
         return _parse_version(host.status.version)
     return _release_version(host.release)
 
 
 def _release_version(directory: str | None) -> Version | None:
-    """The version in the name of a release directory on a host."""
+    """Parse the version from the name of a release directory on a host."""
     return _parse_version((directory or "").partition("-")[0])
 
 
