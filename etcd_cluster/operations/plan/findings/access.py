@@ -1,4 +1,4 @@
-"""Clients and tools that etcd does not let in. Pure."""
+"""Reports clients and tools to which etcd denies access. Pure."""
 
 from collections.abc import Iterator
 
@@ -20,7 +20,7 @@ UNMANAGED = (
 
 
 def access_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:
-    """Rejected certificates, denied ones, and an authentication that no run manages."""
+    """Yield findings for rejected clients, denied certificates and unmanaged authentication."""
     for client in seen.rejected:
         words = f"this client cannot connect: {client}"
         yield ClusterFinding(kind="rejected_client", words=words, fix=(NEW_FILES,))
@@ -34,7 +34,7 @@ def access_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFind
 
 
 def denied_users(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """The certificates of the stack that cannot do their work."""
+    """Return the sorted users of the stack's certificates that lack the needed permissions."""
     users = [tools_user(name) for name, inspection in seen.inspections.items() if inspection.denied]
     observed = seen.authentication
     if observed and observed.accounts and observed.is_enabled:

@@ -1,4 +1,4 @@
-"""Certificates of members, and authorities, that are due. Pure."""
+"""Reports member certificates and CAs that are due for renewal. Pure."""
 
 from collections.abc import Iterator
 from datetime import datetime
@@ -15,7 +15,10 @@ LEAVES = ("peer", "server", "tools")
 
 
 def due_certificates(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:
-    """Only a command has the times for renewal. `pulumi up` renews, and warns of authorities."""
+    """Yield findings for member certificates and CAs that are due for renewal.
+
+    Only CLI commands set the renewal periods. `pulumi up` renews, and warns about CAs, by itself.
+    """
     replace_former = way(SetKey(key="adopted_certificates", value="replace"), UP)
     if ends := _ends_before(seen, LEAVES, desired.renew_clients.total_seconds()):
         yield ClusterFinding(
@@ -37,7 +40,7 @@ def due_certificates(seen: Observation, desired: Desired) -> Iterator[ClusterFin
 
 
 def _ends_before(seen: Observation, names: tuple[str, ...], seconds: float) -> dict[str, datetime]:
-    """For each member, its first one of these certificates that ends within this time."""
+    """Return each member's earliest expiry among these certificates, if within `seconds`."""
     ends = {}
     for member, inspection in sorted(seen.inspections.items()):
         own = [end for name, end in inspection.certificates.items() if name in names]

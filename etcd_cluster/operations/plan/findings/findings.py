@@ -1,7 +1,7 @@
-"""The one list of findings, which `status`, `pulumi preview` and `pulumi up` print. Pure.
+"""Collects the findings that `status`, `pulumi preview` and `pulumi up` print. Pure.
 
-With the health issues and the plan, it answers four questions: does the cluster serve, is it as
-configured, will it come back after a boot, and has it been well?
+Together with the health issues and the plan, they answer four questions: is the cluster serving,
+does it match the configuration, will it survive a reboot, and has it been healthy recently?
 """
 
 from collections.abc import Iterable, Iterator
@@ -25,8 +25,8 @@ from etcd_cluster.operations.state.space import space_warnings
 
 
 def findings(seen: Observation, desired: Desired) -> tuple[ClusterFinding, ...]:
-    """All that needs attention, also if nothing is changed or refused."""
-    # The hosts of another stack are a refusal. What is wrong on them is a matter of that stack.
+    """Return everything that needs attention, even if the plan has no step or refusal."""
+    # Hosts of another stack cause a refusal. Their problems are for that stack to report.
     own_clusters = (desired.known_cluster, desired.restored_cluster)
     own = seen.without_inspections(seen.foreign_hosts(desired.token_prefix, *own_clusters))
     return (
@@ -49,7 +49,7 @@ def findings(seen: Observation, desired: Desired) -> tuple[ClusterFinding, ...]:
 
 
 def is_trouble(finding: ClusterFinding) -> bool:
-    """Whether the cluster is not well with it."""
+    """Return whether the finding is a problem that affects the verdict, not just a notice."""
     return finding.kind in get_args(Trouble)
 
 

@@ -1,4 +1,4 @@
-"""What would keep a member from coming back after a boot or a restart. Pure."""
+"""Reports what would prevent a member from returning after a reboot or a restart. Pure."""
 
 from collections.abc import Iterator
 
@@ -15,10 +15,10 @@ FSTAB = "/etc/fstab"
 
 
 def changed_files(seen: Observation) -> Iterator[ClusterFinding]:
-    """Files that somebody has edited on a host. The plan installs those that are missing."""
+    """Yield a finding for each host with edited files. The plan handles missing files."""
     for name, inspection in seen.inspections.items():
         host = seen.reached.get(name)
-        if not host or not inspection.changed or not host.status:  # then its health issue has them
+        if not host or not inspection.changed or not host.status:  # already in its health issue
             continue
         files_were = "these files were" if len(inspection.changed) > 1 else "this file was"
         yield ClusterFinding(
@@ -30,7 +30,7 @@ def changed_files(seen: Observation) -> Iterator[ClusterFinding]:
 
 
 def boot_findings(seen: Observation) -> Iterator[ClusterFinding]:
-    """Findings for running members that would not serve after a reboot."""
+    """Yield findings for running members that would not serve after a reboot."""
     for host in running_members(seen):
         if inspection := seen.inspections.get(host.name):
             for kind, words, fix in _problems(host, inspection):

@@ -1,4 +1,4 @@
-"""Findings that stop a run. Pure."""
+"""Turns findings into refusals. Pure."""
 
 from collections.abc import Collection, Iterable
 
@@ -12,7 +12,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def refuse_findings(problem: str, found: Iterable[ClusterFinding]) -> Refusal | None:
-    """The refusal that ends when these findings of members are repaired; None without any."""
+    """Return a refusal that asks to repair these findings, or None if none concerns a member."""
     issues = [
         HealthIssue(member=name, words=finding.words.partition(": ")[2], fix=finding.fix)
         for finding in found
@@ -22,7 +22,7 @@ def refuse_findings(problem: str, found: Iterable[ClusterFinding]) -> Refusal | 
 
 
 def refuse_reboots(seen: Observation, names: Collection[str]) -> Refusal | None:
-    """The refusal if one of these members would not come back, or clients lack another one."""
+    """Return a refusal if these members would not survive a reboot, or another's port is closed."""
     found = [one for one in boot_findings(seen) if one.members[0] in names]
     found += [one for one in client_port_findings(seen) if set(one.members) != set(names)]
     return refuse_findings("a reboot would take a member from its clients.", found)

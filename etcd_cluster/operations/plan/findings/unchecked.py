@@ -1,4 +1,4 @@
-"""Checks that could not run. "Not checked" is never "well". Pure."""
+"""Reports checks that could not run, so that they never count as passed. Pure."""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -26,7 +26,7 @@ WAIT = way(Wait(until="the next check"), when="the host was only busy")
 
 
 def unchecked_findings(seen: Observation) -> Iterator[ClusterFinding]:
-    """A finding for each probe that has failed. Hosts with the same reason share one."""
+    """Yield a finding for each failed probe, grouping hosts that have the same reason."""
     names_by_words = defaultdict(list)
     for name, probe, reason in sorted(_failures(seen)):
         if name not in seen.why_unreachable:  # then its health issue has the reason

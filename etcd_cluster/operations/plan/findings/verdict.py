@@ -1,4 +1,4 @@
-"""Decides whether a cluster is well, for `status` and for the end of every change. Pure."""
+"""Decides whether a cluster is healthy, for `status` and after every change. Pure."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -39,17 +39,17 @@ TROUBLES = {
 
 @dataclass(frozen=True, kw_only=True)
 class Verdict:
-    """All that follows from one inspected observation."""
+    """The state, health issues, findings and plan derived from one inspected observation."""
 
     state: str  # one line
     issues: Mapping[str, HealthIssue]  # by member
     findings: tuple[ClusterFinding, ...]
     preview: Preview
-    problems: tuple[str, ...]  # why the cluster is not well, in a few words each
+    problems: tuple[str, ...]  # short reasons why the cluster needs attention
 
 
 def judge_cluster(seen: Observation, desired: Desired) -> Verdict:
-    """The verdict on a cluster whose hosts were inspected."""
+    """Return the verdict on a cluster whose hosts were inspected."""
     issues = _issues_by_member(seen, desired)
     found = findings(seen, desired)
     planned = preview(seen, desired)
@@ -67,7 +67,7 @@ def judge_cluster(seen: Observation, desired: Desired) -> Verdict:
 
 
 def verdict_text(verdict: Verdict, desired: Desired) -> str:
-    """The last words of a command that changes a cluster."""
+    """Return the closing message of a command that changes a cluster."""
     if not verdict.problems:
         return f"{desired.cluster} is well: {verdict.state}"
     return (
@@ -77,9 +77,10 @@ def verdict_text(verdict: Verdict, desired: Desired) -> str:
 
 
 def code_after_change(problems: Sequence[str]) -> int:
-    """The exit code of a typed command that has done its work.
+    """Return the exit code of a user's command that completed its work.
 
-    Other problems can be what the person has asked for: a pause, or a member that is left out.
+    Only a closed client port is an error. Other problems may be what the user asked for, such as a
+    pause or a skipped member.
     """
     return NOT_WELL if CLOSED_PORT in problems else 0
 
@@ -93,7 +94,10 @@ def _member_problems(seen: Observation, issues: Mapping[str, HealthIssue]) -> It
 
 
 def _issues_by_member(seen: Observation, desired: Desired) -> dict[str, HealthIssue]:
-    """Checks the voters apart: while a member joins, the member list is not the desired one."""
+    """Return the health issue of each unhealthy member, by name.
+
+    Voters are checked separately: while a member joins, the member list is not the desired one.
+    """
     voters = only_voters(seen, desired)
     others = without_members(seen, desired, frozenset(voters.names))
     issues = [*health_issues(seen, voters), *health_issues(seen, others)]

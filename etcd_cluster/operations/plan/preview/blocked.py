@@ -1,4 +1,4 @@
-"""Shows in the preview why `pulumi up` could not replace machines or members. Pure.
+"""Predicts in the preview why `pulumi up` could not replace machines or members. Pure.
 
 Pulumi replaces them before the plan starts. The commands that do this check the same rules again.
 But by then, other members may have left or stopped.
@@ -27,7 +27,7 @@ from etcd_cluster.operations.state.observed import Entry, Observation
 def refuse_replacements(
     seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Refusal | None:
-    """The first refusal, if the `recreated` members get new machines and the `joining` join."""
+    """Return the first refusal for recreating the `recreated` machines and adding `joining`."""
     return (
         refuse_renamed(seen, desired)
         or _refuse_new_address(seen, desired, {*recreated} - {*joining})
@@ -41,8 +41,8 @@ def refuse_replacements(
 def may_prepare_restore(seen: Observation, desired: Desired, recreated: Collection[str]) -> bool:
     """Return whether `pulumi up --skip-preview` must install its files although it is refused.
 
-    A restore gets its hosts, SSH credentials and files only from such a run. That run may not
-    replace a machine that answers, and may not write to the host of another member or stack.
+    A restore gets its hosts, SSH credentials and files only from such a run. That run must not
+    replace a reachable machine, or write to the host of another member or stack.
     """
     has_existed = desired.known_cluster or seen.identities
     needs_restore = restoring_members(seen) or (has_existed and not seen.has_quorum)
@@ -53,7 +53,7 @@ def may_prepare_restore(seen: Observation, desired: Desired, recreated: Collecti
 def _refuse_new_address(
     seen: Observation, desired: Desired, staying: Collection[str]
 ) -> Refusal | None:
-    """The refusal if a recreated machine has another address than the member on its disks."""
+    """Return a refusal if a recreated machine would change the address of its existing member."""
     listed_urls = {
         entry.name: entry.peer_url
         for entry in seen.member_list
@@ -65,7 +65,7 @@ def _refuse_new_address(
 def _refuse_other_minors(
     seen: Observation, desired: Desired, joining: Collection[str]
 ) -> Refusal | None:
-    """The refusal if a joining member has another minor version.
+    """Return a refusal if a joining member has a different minor version than the cluster.
 
     If it left first, it could not join again.
     """
@@ -78,7 +78,7 @@ def _refuse_other_minors(
 def _refuse_stops(
     seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Refusal | None:
-    """The refusal if the cluster needs a member whose machine is replaced.
+    """Return a refusal if the cluster cannot spare a member whose machine is replaced.
 
     Machines are replaced one at a time.
     """
@@ -100,7 +100,7 @@ def _refuse_stops(
 
 
 def _with_voter(seen: Observation, member: Member) -> Observation:
-    """The same observation, with the member in the member list."""
+    """Return a copy of the observation with this member listed as a voter."""
     entry = Entry(
         id="",
         name=member.name,
@@ -119,7 +119,7 @@ def _with_voter(seen: Observation, member: Member) -> Observation:
 def _refuse_first_leave(
     seen: Observation, desired: Desired, joining: Collection[str]
 ) -> Refusal | None:
-    """The refusal if the first member that leaves and joins again may not leave.
+    """Return a refusal if the first of the members that must leave and rejoin may not leave.
 
     The others leave after it is back.
     """
@@ -127,7 +127,7 @@ def _refuse_first_leave(
     rejoining = sorted(set(joining) - newcomers)
     if not rejoining:
         return None
-    # A member that answers cannot leave before one that does not.
+    # A responsive member cannot leave before an unresponsive one.
     first = min(rejoining, key=lambda name: name in seen.statuses)
     planned = plan_early_leave(seen, without_members(seen, desired, newcomers), first)
     return planned if isinstance(planned, Refusal) else None
@@ -136,7 +136,7 @@ def _refuse_first_leave(
 def _refuse_first_join(
     seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Refusal | None:
-    """The refusal if a new member may not join: the plan repairs unhealthy members only later."""
+    """Return a refusal if a new member may not join before the plan repairs unhealthy members."""
     newcomers = unlisted_members(seen, desired, joining)
     if not newcomers or not seen.has_quorum:
         return None

@@ -1,4 +1,4 @@
-"""Refuses a new port for metrics that a host does not have free. Pure."""
+"""Refuses a new metrics port that is already in use on a host. Pure."""
 
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
@@ -8,7 +8,10 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def refuse_taken_port(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if a member would not start. Without a preview, that member is rolled back."""
+    """Return a refusal if another process uses the new metrics port on any host.
+
+    The member would fail to start. Without a preview, it is rolled back instead.
+    """
     holders = [
         f"{inspection.metrics_holder} on {name}"
         for name, inspection in seen.inspections.items()

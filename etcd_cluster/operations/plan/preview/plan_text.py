@@ -1,4 +1,4 @@
-"""A plan in words: as a list for programs, and in one line or one step a line for people. Pure."""
+"""Formats a plan as a list, as a single line, or with one step per line. Pure."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -15,7 +15,7 @@ class PlanText:
     effect: str = ""
 
     def after(self, first_steps: Sequence[str]) -> "PlanText":
-        """The plan with these steps before its own."""
+        """Return a copy of the plan with `first_steps` prepended."""
         return PlanText((*first_steps, *self.steps), self.effect)
 
     @property
@@ -41,7 +41,7 @@ NO_STEPS = PlanText()
 
 
 def with_first_files(steps: tuple[str, ...], clients: Sequence[str]) -> PlanText:
-    """The plan for machines that do not exist yet, and then that for the clients with hosts."""
+    """Return the plan text for machines yet to be created, plus the delivery of client files."""
     if clients:
         steps += (f"write the files of these clients on their hosts: {', '.join(clients)}",)
     return PlanText(steps)

@@ -61,9 +61,9 @@ class Preview(Record):
     plan: PlanText | None = Field(default=None, exclude=True)
     stops_service: bool = Field(default=False, exclude=True)
     refusal: str = ""
-    blind: str = ""  # the unreachable hosts, and then `plan` has only the steps that go on
+    blind: str = ""  # the unreachable hosts; if set, `plan` has only the steps that can still run
     blind_problem: str = Field(default="these hosts are unreachable", exclude=True)
-    # The fix as text, if `refusal` does not have it, and `pulumi up` alone is not enough.
+    # The fix as text, if `refusal` does not include it and `pulumi up` alone is not enough.
     advice: str = ""
     fix: Fix = ()  # what to do now; none if nothing is left to do
 
@@ -81,11 +81,11 @@ def preview(
     joining: Collection[str] = (),
     explain: Explain = lambda step: step,
 ) -> Preview:
-    """The state of the cluster, and what `pulumi up` does with it.
+    """Return the state of the cluster and what `pulumi up` would do to it.
 
-    Pulumi creates the machines of the `recreated` members, so these machines need not answer.
-    The `joining` members join. If they are members already, they leave first.
-    `explain` gives a step its reason.
+    Pulumi creates the machines of the `recreated` members, so they need not be reachable. The
+    `joining` members join, and leave first if they are already members. `explain` adds the reason
+    to a step.
     """
     if members_to_take_over(seen, desired) and not seen.mixed_up:
         return _preview_adoption(seen, desired)
@@ -120,13 +120,13 @@ def preview(
         advice = _describe_fixes(issues).rstrip()
         return copy_with(result, advice=advice, fix=(way(repair_action(issues)),))
     fix = _ways_to_continue(steps, seen, desired) or _way_for_clients(seen, desired)
-    if not fix and seen.broken_links:  # the warning about them has the text
+    if not fix and seen.broken_links:  # a separate warning prints the text
         fix = (way(repair_links_action(seen.broken_links)),)
     return copy_with(result, fix=fix)
 
 
 def _way_for_clients(seen: Observation, desired: Desired) -> Fix:
-    """The warning about this host has the text."""
+    """Return the fix for the first client problem. A separate warning prints its text."""
     return next((problem.fix for problem in client_warnings(seen, desired)), ())
 
 
@@ -170,7 +170,7 @@ def _preview_unreachable(
 def _plan_with_clients(
     seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Plan | Refusal:
-    """The plan of the rollout. Before it, `leave` takes replaced members from the clients."""
+    """Plan the rollout, assuming that `leave` removed replaced members from client endpoints."""
     if not recreated and not joining:
         return _plan_after_replacements(seen, desired, joining)
     planned = _plan_after_replacements(seen, without_client_hosts(desired), joining)
@@ -183,7 +183,7 @@ def _plan_with_clients(
 def _plan_after_replacements(
     seen: Observation, desired: Desired, joining: Collection[str]
 ) -> Plan | Refusal:
-    """The plan for the members whose hosts answer."""
+    """Plan for the reachable members, assuming that Pulumi has done its replacements."""
     reached = with_only(desired, seen.reached)
     # A member that joins again gets new data first, so its previous errors do not count.
     rejoining = [copy_with(host, journal="") for host in seen.hosts if host.name in joining]
@@ -191,7 +191,7 @@ def _plan_after_replacements(
     planned = plan(expected, reached)
     if not isinstance(planned, Refusal) or not seen.has_quorum:
         return planned
-    # A member that is down and joins again is no reason for a refusal: Pulumi replaces it before.
+    # A rejoining member that is down causes no refusal, because Pulumi replaces it first.
     down = [host for host in rejoining if host.data and host.status is None]
     if not down:
         return planned
@@ -206,7 +206,7 @@ def _without_steps_of_pulumi(
     recreated: Collection[str],
     joining: Collection[str],
 ) -> Plan:
-    """Replacing the machine of a member does what the plan would do for this member."""
+    """Remove the steps that Pulumi makes unnecessary by replacing a member's machine."""
     replaced_urls = {desired.member(name).peer_url for name in recreated}
     replaced_urls.update(_moving_members(seen, desired, joining))
 
@@ -221,7 +221,7 @@ def _without_steps_of_pulumi(
 def _describe_replacements(
     seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> list[Step]:
-    """What Pulumi does before the plan starts, one member at a time."""
+    """Return steps that describe what Pulumi does to each member before the plan starts."""
     moving = sorted(_moving_members(seen, desired, joining).values())
     changes = [(name, "leaves its previous host") for name in moving]
     for name in sorted({*recreated, *joining}):
@@ -240,7 +240,7 @@ def _describe_replacements(
 def _moving_members(
     seen: Observation, desired: Desired, joining: Collection[str]
 ) -> dict[str, str]:
-    """The members that move to another host and keep their name, by their previous peer URL."""
+    """Return the names of the members that move to another host, by their previous peer URL."""
     return {
         entry.peer_url: entry.name
         for entry in seen.member_list
@@ -251,19 +251,19 @@ def _moving_members(
 def _issues_for_a_person(
     seen: Observation, desired: Desired, replaced: Collection[str]
 ) -> list[HealthIssue]:
-    """The issues that no step ends: the host has a known fault, or etcd ends again and again."""
+    """Return the health issues that no step fixes: known host faults and repeated crashes."""
     faulty = {host.name for host in seen.hosts if known_cause(host, seen) or host.unit.has_failed}
     faulty.difference_update(replaced)
     return [issue for issue in health_issues(seen, desired) if issue.member in faulty and issue.fix]
 
 
 def _describe_fixes(issues: Iterable[HealthIssue]) -> str:
-    """A line for each way. The state has the problems."""
+    """Return one line per fix option. The problems are omitted, since the state shows them."""
     return "".join(f"{issue.member}: {way_out}\n" for issue in issues for way_out in issue.fix)
 
 
 def _ways_to_continue(steps: Plan, seen: Observation, desired: Desired) -> Fix:
-    if not steps and seen.awaits_restore:  # the warning about the backups has the text
+    if not steps and seen.awaits_restore:  # the backup warning prints the text
         restore = restore_command(desired, "--from", "latest")
         # Clients may have written since the hosts last tried a backup.
         return (way(restore, when="you need the data of the previous cluster", loses_data=True),)

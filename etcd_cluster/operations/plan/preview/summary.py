@@ -1,4 +1,4 @@
-"""The state of a cluster in one line, and its plan in words. Pure."""
+"""Summarizes the state of a cluster and its plan as text. Pure."""
 
 from collections.abc import Sequence
 
@@ -23,7 +23,7 @@ GONE = "etcd does not answer, and the member is not in the configuration"
 
 
 def describe_cluster(seen: Observation, desired: Desired) -> str:
-    """The name of the cluster, its state, and the health issues of its members."""
+    """Return one line with the cluster's name, its state and its members' health issues."""
     parts = [f"{desired.cluster}: {health_summary(seen, desired)}"]
     if seen.has_member_files:
         parts += _voter_problems(seen, desired)
@@ -33,7 +33,7 @@ def describe_cluster(seen: Observation, desired: Desired) -> str:
 
 
 def health_summary(seen: Observation, desired: Desired) -> str:
-    """The state of the cluster in one line: number of healthy members, leader, version of etcd."""
+    """Return one line with the number of healthy members, the leader and the etcd version."""
     if any(host.has_other_etcd and not host.status for host in seen.hosts) and not seen.identities:
         return "the hosts have an etcd that this stack does not run"
     if not seen.has_member_files and not seen.has_quorum:
@@ -59,7 +59,7 @@ def health_summary(seen: Observation, desired: Desired) -> str:
 
 
 def only_voters(seen: Observation, desired: Desired) -> Desired:
-    """The desired state without learners, and without members that have not joined yet."""
+    """Return the desired state without learners and members that have not joined yet."""
     if not seen.member_list:
         return desired
     learners = _listed_members(seen, desired, learner=True)
@@ -67,20 +67,20 @@ def only_voters(seen: Observation, desired: Desired) -> Desired:
 
 
 def _listed_members(seen: Observation, desired: Desired, *, learner: bool) -> frozenset[str]:
-    """The configured members that the member list has as learners, or as voters."""
+    """Return the configured members that etcd lists as learners, or else those listed as voters."""
     urls = {entry.peer_url for entry in seen.member_list if entry.learner == learner}
     return frozenset(member.name for member in desired.voters if member.peer_url in urls)
 
 
 def _voters(seen: Observation, desired: Desired) -> frozenset[str]:
-    """The configured members that have a vote now. Without a member list, these are all."""
+    """Return the configured members that currently vote, or all of them without quorum."""
     if not seen.has_quorum:
         return frozenset(desired.names)
     return _listed_members(seen, desired, learner=False)
 
 
 def _voter_problems(seen: Observation, desired: Desired) -> list[str]:
-    """A line for each voter that is not healthy."""
+    """Return a line for each unhealthy voter."""
     joined = only_voters(seen, desired)
     lost = _voters(seen, desired).difference(names_of(joined.members))
     problems = [f"{name}: the data are missing" for name in sorted(lost)]
@@ -91,13 +91,13 @@ def _voter_problems(seen: Observation, desired: Desired) -> list[str]:
 
 
 def describe_steps(steps: Sequence[Step], size: int) -> PlanText:
-    """All steps, and how the restarts affect the cluster."""
+    """Return the text of all steps, and of how the restarts affect availability."""
     texts = tuple(text for step in steps for text in step.texts)
     return PlanText(texts, _effect_of_restarts(size) if any(map(_is_restart, steps)) else "")
 
 
 def stops_service(steps: Sequence[Step], size: int) -> bool:
-    """Whether the cluster has no quorum during one of these steps."""
+    """Return whether the cluster loses quorum during one of these steps."""
     return size - 1 < quorum_of(size) and any(map(_is_restart, steps))
 
 
@@ -118,7 +118,7 @@ def _effect_of_restarts(size: int) -> str:
 
 
 def pause_message(desired: Desired, names: Sequence[str]) -> str:
-    """The message while the change is paused."""
+    """Return the message that a change is paused and these members are waiting."""
     problem = (
         f"{desired.cluster} is paused: {comma_list(names)} wait. "
         "Check the members that were changed."
@@ -127,7 +127,7 @@ def pause_message(desired: Desired, names: Sequence[str]) -> str:
 
 
 def ways_to_unpause(desired: Desired) -> Fix:
-    """The ways out of a pause."""
+    """Return the fix options that continue or undo a paused change."""
     note = f"A value above {desired.pause_after} continues too, and pauses again."
     return (
         way(RemoveKey(key="pause_after"), UP, when="you want to continue", note=note),
