@@ -1,4 +1,4 @@
-"""The differences between the users of etcd and the desired ones, as steps. Pure."""
+"""Plans the steps that turn etcd's current users into the desired ones. Pure."""
 
 from collections.abc import Iterable
 
@@ -30,7 +30,7 @@ ROOT_USER = DesiredUser(name=ROOT, has_all=True)
 def plan_grants(
     accounts: Accounts, desired: Desired, passwordless: Iterable[str] = ()
 ) -> list[GiveRights]:
-    """The steps until every desired user exists, and has at least its rights."""
+    """Plan the steps that create missing users and grant missing permissions."""
     users = (ROOT_USER, *desired.users)
     grants = [_plan_grant(accounts, user) for user in users]
     renewals = [plan_renewal(user) for user in users if user.name in passwordless]
@@ -38,7 +38,7 @@ def plan_grants(
 
 
 def plan_renewal(user: DesiredUser) -> GiveRights:
-    """Adds the user again: etcd neither adds a password to a user, nor removes one."""
+    """Plan to delete and recreate a user, because etcd cannot add or remove a user's password."""
     requests = [f"user delete -- {user.name}", _add_user(user)]
     requests += [f"user grant-role -- {user.name} {role}" for role in _desired_roles(user)]
     words = f"set the password of {user.name}"
@@ -48,13 +48,16 @@ def plan_renewal(user: DesiredUser) -> GiveRights:
 def plan_passwords(
     observed: ObservedAccounts, desired: Desired
 ) -> list[ChangePassword | DropPassword]:
-    """The steps until only the desired passwords work. Each is one request: no user is missing."""
+    """Plan the steps after which only the desired passwords work.
+
+    Each step is a single request, so the user never disappears.
+    """
     changes = [
         ChangePassword(user=name, words=f"set the password of {name}", requests=_passwd(name))
         for name in observed.wrong_passwords
         if name not in observed.passwordless
     ]
-    # With their former certificates, the clients of an adopted cluster may need these passwords.
+    # Clients of an adopted cluster may need these passwords while they use former certificates.
     drops = [
         DropPassword(user=name, words=f"take from {name} its password", requests=_passwd(name))
         for name in (() if desired.adopt else observed.stray_passwords)
@@ -69,9 +72,9 @@ def _passwd(name: str) -> tuple[str]:
 def plan_revocations(
     accounts: Accounts, desired: Desired, *, deletes_others: bool = False
 ) -> list[TakeRights]:
-    """The steps until no desired user has other rights, and removed ones are deleted.
+    """Plan the steps that revoke extra permissions and delete removed users.
 
-    Users that the configuration never had stay, unless `deletes_others` is set.
+    Users that were never in the configuration are kept, unless `deletes_others` is set.
     """
     revocations = [_plan_revocation(accounts, user) for user in desired.users]
     unwanted = accounts.own_users - {user.name for user in desired.users}
@@ -100,7 +103,7 @@ def _plan_grant(accounts: Accounts, user: DesiredUser) -> GiveRights | None:
         one for one in _desired_roles(user) if one not in accounts.users.get(user.name, ())
     ]
     requests = []
-    # The role comes first, because it marks the user as one of this program.
+    # The role comes first, because it marks the user as managed by this program.
     if role in new_roles and role not in accounts.roles:
         requests.append(f"role add -- {role}")
     requests += [_grant_permission(role, permission) for permission in missing]
@@ -141,7 +144,7 @@ def _plan_revocation(accounts: Accounts, user: DesiredUser) -> TakeRights | None
 
 
 def plan_deletion(accounts: Accounts, name: str) -> TakeRights:
-    """Deletes the user and its own role."""
+    """Plan the deletion of a user and of its own role."""
     requests = [f"user delete -- {name}"] if name in accounts.users else []
     if own_role(name) in accounts.roles:
         requests.append(f"role delete -- {own_role(name)}")
@@ -163,7 +166,10 @@ def _grant_permission(role: str, permission: Permission) -> str:
 
 
 def _revoke_permission(role: str, permission: Permission) -> str:
-    """No argument can have the byte 0. As a key it becomes an empty word, as etcdctl expects."""
+    """Return the etcdctl arguments that revoke a permission.
+
+    Arguments cannot contain a NUL byte. A NUL key becomes an empty argument, as etcdctl expects.
+    """
     if permission.end == NO_END:
         return f"role revoke-permission --from-key -- {role} {permission.key}"
     return f"role revoke-permission -- {role} {permission.key} {permission.end}".rstrip()

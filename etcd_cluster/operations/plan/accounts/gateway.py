@@ -1,7 +1,7 @@
-"""Keeps rights away from the common names of server certificates while the gateway is on. Pure.
+"""Keeps the common names of server certificates unprivileged while the gateway is on. Pure.
 
-The gateway connects to its member with the server certificate. etcd gives a request without a login
-and without the header Accept the rights of that common name.
+The gateway connects to its member with the server certificate. etcd grants the permissions of that
+common name to any request that has neither credentials nor an Accept header.
 """
 
 import shlex
@@ -22,14 +22,17 @@ REASON = "clients of the gateway get its rights without a login"
 
 
 def open_users(observed: ObservedAccounts | None, desired: Desired) -> list[str]:
-    """The users whose rights every client of the gateway has now."""
+    """Return the users whose permissions every gateway client currently gets."""
     if observed is None or not (observed.is_enabled and observed.has_gateway):
         return []
     return _served_users(observed, desired)
 
 
 def plan_served_deletions(observed: ObservedAccounts, desired: Desired) -> list[TakeRights]:
-    """Deletes these users, also before the gateway is turned on, unless a client may need them."""
+    """Plan to delete the users that the gateway exposes, unless a client may need them.
+
+    This also applies if the gateway is about to be enabled.
+    """
     if observed.accounts is None or not (observed.has_gateway or desired.gateway_users):
         return []
     return [
@@ -40,7 +43,7 @@ def plan_served_deletions(observed: ObservedAccounts, desired: Desired) -> list[
 
 
 def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | None:
-    """The refusal if adopted members would get the gateway while such a user must stay."""
+    """Return a refusal if enabling the gateway on adopted members would expose a needed user."""
     if observed.has_gateway or not (desired.adopt and desired.gateway_users):
         return None
     needed = _needed_users(observed, desired)
@@ -68,7 +71,7 @@ def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | No
 def gateway_findings(
     observed: ObservedAccounts | None, desired: Desired
 ) -> Iterator[ClusterFinding]:
-    """One, if there are open users."""
+    """Yield a finding if the gateway exposes the permissions of any user."""
     if names := open_users(observed, desired):
         words = (
             f"every client of the gateway has the rights of {comma_list(names)} without a login, "
@@ -78,7 +81,7 @@ def gateway_findings(
 
 
 def gateway_fix(observed: ObservedAccounts | None, desired: Desired) -> Fix:
-    """What ends the rights of the open users; nothing if there are none."""
+    """Return the fix for users that the gateway exposes; empty if there are none."""
     if observed is None or not open_users(observed, desired):
         return ()
     if desired.authentication is None:
@@ -92,7 +95,10 @@ def gateway_fix(observed: ObservedAccounts | None, desired: Desired) -> Fix:
 
 
 def _release_ways(needed: list[str], desired: Desired) -> Iterator[Way]:
-    """A takeover needs the user. The role marks it as one that this program may delete after it."""
+    """Yield the option to mark these users as deletable, unless one of them is configured.
+
+    A takeover still needs the user. Adding its role lets this program delete it afterwards.
+    """
     if _configured_names(desired).isdisjoint(needed):
         commands = [f"'etcdctl role add {shlex.quote(own_role(name))}'" for name in needed]
         words = f"run {' and '.join(commands)} as the user root of etcd"
@@ -109,11 +115,11 @@ def _configured_names(desired: Desired) -> set[str]:
 
 
 def _served_users(observed: ObservedAccounts, desired: Desired) -> list[str]:
-    """The served common names that have rights, or get some."""
+    """Return the common names of server certificates that have, or will get, permissions."""
     if observed.accounts is None:
         return []
     configured = _configured_names(desired)
-    # A member that joins, or that gets a certificate of this stack, serves its name.
+    # A member that joins or gets a certificate from this stack uses its name as the common name.
     coming = set(desired.names) - configured if desired.authentication else set()
     names = coming.union(observed.served)
     return sorted(names.difference(observed.accounts.without_rights(names - configured)))
@@ -125,7 +131,10 @@ def _needed_users(observed: ObservedAccounts, desired: Desired) -> list[str]:
 
 
 def _may_be_needed(name: str, observed: ObservedAccounts, desired: Desired) -> bool:
-    """If members share one certificate, their clients often have it too. etcd does not show it."""
+    """Return whether a client may depend on the user with this common name.
+
+    If members share one certificate, their clients often use it too, and etcd does not report that.
+    """
     if name in _configured_names(desired):
         return True
     is_released = observed.accounts is not None and name in observed.accounts.own_users

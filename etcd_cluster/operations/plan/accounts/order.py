@@ -1,7 +1,8 @@
-"""Places the steps for etcd's users in a plan. Pure.
+"""Inserts the steps for etcd's users into a plan. Pure.
 
-Rights are given before other steps can hand files to a client. They are taken, and authentication
-is turned on, after all other steps: until then, clients and tools may have their previous files.
+Permissions are granted before other steps can deliver files to a client. They are revoked, and
+authentication is enabled, after all other steps: until then, clients and tools may still use their
+previous files.
 """
 
 from collections.abc import Iterable, Iterator
@@ -37,7 +38,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def with_account_steps(plan: Plan | Refusal, seen: Observation, desired: Desired) -> Plan | Refusal:
-    """The plan with the steps for the users; the same if the observation does not have them."""
+    """Add the steps for etcd's users to the plan, if the observation includes the users."""
     observed = seen.authentication
     if isinstance(plan, Refusal) or observed is None or desired.authentication is None:
         return plan
@@ -45,7 +46,7 @@ def with_account_steps(plan: Plan | Refusal, seen: Observation, desired: Desired
         observed = ObservedAccounts(accounts=Accounts())
     if observed.accounts is None:
         return (*plan, CompareAccounts()) if plan else refuse_unread(observed)
-    # A cluster that needs a repair may not answer for long, and the repair needs no user.
+    # A cluster that needs repair may not respond for long, and the repair needs no user.
     reachable = without_unreachable(seen, desired)
     is_settled = not (health_issues(seen, reachable) or members_to_take_over(seen, desired))
     refused = refuse_enabling(observed, desired) or refuse_gateway(observed, desired)
@@ -58,7 +59,7 @@ def with_account_steps(plan: Plan | Refusal, seen: Observation, desired: Desired
 
 
 def plan_restored_accounts(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """The steps until healthy members with restored data have exactly the desired users."""
+    """Plan the steps that give a restored, healthy cluster exactly the desired users."""
     observed = seen.authentication
     if observed is None or desired.authentication is None:
         return ()
@@ -73,7 +74,7 @@ def plan_restored_accounts(seen: Observation, desired: Desired) -> Plan | Refusa
 def _plan_changes(
     observed: ObservedAccounts, accounts: Accounts, desired: Desired, *, is_restore: bool
 ) -> tuple[Plan, Plan]:
-    """The steps that lock no client out, and those that can."""
+    """Return the steps that cannot lock a client out, and the steps that can."""
     if not desired.authentication:
         return (DisableAuthentication(),) if observed.is_enabled else (), ()
     deletions = plan_served_deletions(observed, desired)
@@ -83,7 +84,7 @@ def _plan_changes(
     revocations = [step for step in revocations if step.user not in deleted]
     if observed.is_enabled:
         return opening, (*revocations, *account_changes.plan_passwords(observed, desired))
-    # In a snapshot, any user can have a password that other people know. And etcd deletes root
+    # Any user in a snapshot may have a password that other people know. Also, etcd can delete root
     # only now, while authentication is off.
     renewals = [
         account_changes.plan_renewal(user)
@@ -94,7 +95,7 @@ def _plan_changes(
 
 
 def refuse_unread(observed: ObservedAccounts) -> Refusal:
-    """The refusal if the next step depends on users that etcd has not listed."""
+    """Return the refusal for a failure to read etcd's users, which the next step depends on."""
     problem = f"the users of etcd cannot be read: {observed.complaint}."
     if observed.is_denied:
         return refusal(f"{problem} No host has a tools certificate for root.", DISABLE_AS_ROOT)
@@ -102,7 +103,7 @@ def refuse_unread(observed: ObservedAccounts) -> Refusal:
 
 
 def watch_reminders(steps: Iterable[Step]) -> Iterator[str]:
-    """A warning if these steps take rights from clients that may be connected."""
+    """Yield a warning if these steps revoke permissions of clients that may be connected."""
     kinds = set(map(type, steps))
     if kinds & {TakeRights, DropPassword, EnableAuthentication} and Bootstrap not in kinds:
         yield OPEN_WATCHES

@@ -1,6 +1,6 @@
 """Decides when a run must read etcd's users again. Pure.
 
-Each question about a user or a role is an entry in etcd's log. So the number of reads must not grow
+Every query about a user or a role adds an entry to etcd's log, so the number of reads must not grow
 with the number of steps.
 """
 
@@ -17,17 +17,17 @@ from etcd_cluster.operations.plan.steps import (
     UpdateFirewall,
 )
 
-# They change no user, and a user that has changed since the last read does not make them wrong.
+# These steps change no user, and remain correct if a user has changed since the last read.
 Unrelated = ClientStep | MoveLeader | RecordMembers | Roll | UpdateFirewall
 
 
 def begins_unrelated(planned: Plan | Refusal) -> bool:
-    """Whether the users of an earlier read are enough before the first step, and after it."""
+    """Return whether the first step neither changes nor depends on etcd's users."""
     return not isinstance(planned, Refusal) and bool(planned) and isinstance(planned[0], Unrelated)
 
 
 def next_steps(planned: Plan) -> Plan:
-    """The first step. If it changes a user, also those of its kind that follow it."""
+    """Return the steps to run next: the first, or all leading user changes of the same type."""
     first = planned[0]
     if not isinstance(first, ChangeUser):
         return (first,)

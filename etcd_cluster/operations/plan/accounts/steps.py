@@ -11,7 +11,7 @@ class AccountStep(Step):
 
 
 class ChangeUser(AccountStep):
-    """Changes one user and its role. After an interruption, the next plan has what is left."""
+    """Changes one user and its role. After an interruption, the next plan does the rest."""
 
     template = "{step.words}"
     user: str
@@ -20,11 +20,11 @@ class ChangeUser(AccountStep):
 
 
 class GiveRights(ChangeUser):
-    """Adds a user or rights."""
+    """Adds a user or grants permissions."""
 
 
 class TakeRights(ChangeUser):
-    """Removes rights, or a user."""
+    """Revokes permissions or deletes a user."""
 
 
 class DropPassword(TakeRights):
@@ -32,30 +32,30 @@ class DropPassword(TakeRights):
 
 
 class ChangePassword(ChangeUser):
-    """Sets a password, and brings it to the hosts of the client at once.
+    """Sets a password, and immediately delivers it to the client's hosts.
 
-    etcd has one password for each user. So if a host fails, all get the previous one again.
+    etcd has one password per user, so if one host fails, all are reverted to the previous password.
     """
 
     updates: tuple[UpdateClient, ...] = ()
 
     @property
     def action(self) -> str:
-        """The text without the reason."""
+        """The description of the step, without the reason."""
         return ", then ".join([self.words, *map(str, self.updates)])
 
     @property
     def texts(self) -> tuple[str, ...]:
-        """The entries of the step in a printed plan: each host has its own."""
+        """The entries of the step in a printed plan: one for the password and one per host."""
         *others, last = (self.words, *map(str, self.updates))
         return (*others, f"{last} ({self.reason})" if self.reason else last)
 
 
 class EnableAuthentication(AccountStep):
-    """Turns authentication on, and off again unless the tools of all hosts work with it."""
+    """Enables authentication, and disables it again if the tools on any host fail with it."""
 
     template = "turn authentication on"
-    # These come first: while authentication is off, no login shows whether a password is right.
+    # These run first: while authentication is off, a password cannot be verified by logging in.
     renewals: tuple[GiveRights, ...] = ()
 
 
@@ -66,6 +66,6 @@ class DisableAuthentication(AccountStep):
 
 
 class CompareAccounts(AccountStep):
-    """Stands for the steps that are known only when etcd answers. It is never the first step."""
+    """A placeholder for steps that are known only once etcd responds. Never the first step."""
 
     template = "make authentication and the users match the configuration"

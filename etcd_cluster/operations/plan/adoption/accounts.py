@@ -20,7 +20,7 @@ TURN_OFF = SetKey(key="authentication", value="false")
 def refuse_former_accounts(
     seen: Observation, desired: Desired, formers: Mapping[str, FormerEtcd]
 ) -> Refusal | None:
-    """The refusal if the configuration does not fit the users of the cluster to adopt."""
+    """Return a refusal if the configuration does not match the users of the cluster to adopt."""
     is_enabled = any(former.has_authentication for former in formers.values())
     if is_enabled and desired.authentication is None:
         name_clients = ByHand(task="name_clients", words="write each client with its `access`")
@@ -47,7 +47,7 @@ def refuse_former_accounts(
 
 
 def password_warnings(observed: ObservedAccounts | None, desired: Desired) -> Iterator[str]:
-    """A warning while an adopted cluster keeps passwords that the configuration does not have."""
+    """Yield a warning if an adopted cluster has passwords that are not in the configuration."""
     if observed and observed.stray_passwords and desired.adopt:
         yield (
             f"the former passwords of these users still work, from every client: "
@@ -57,9 +57,10 @@ def password_warnings(observed: ObservedAccounts | None, desired: Desired) -> It
 
 
 def refuse_enabling(observed: ObservedAccounts, desired: Desired) -> Refusal | None:
-    """etcd does not report the common names of its clients, so nothing shows who needs a user.
+    """Return a refusal if enabling authentication could lock out an adopted cluster's clients.
 
-    If this program has added users, the cluster has had authentication with these clients.
+    etcd does not report its clients' common names, so it is unknown who needs a user. If this
+    program has added users before, these clients have already worked with authentication.
     """
     had_users = observed.accounts is not None and bool(observed.accounts.own_users)
     if not (desired.adopt and desired.authentication) or observed.is_enabled or had_users:

@@ -1,4 +1,4 @@
-"""Judges an adoption with the whole configuration, for `init`, a preview and `pulumi up`. Pure."""
+"""Checks an adoption against the whole configuration, for `init`, previews and `up`. Pure."""
 
 import math
 from collections.abc import Iterable, Mapping
@@ -30,7 +30,7 @@ LATER = "You can change this after the adoption."
 
 
 def judge_adoption(cluster: FormerCluster, desired: Desired, spec: ClusterSpec) -> list[Refusal]:
-    """All reasons why this configuration does not adopt the cluster; none if it does."""
+    """Return all refusals that prevent this configuration from adopting the cluster."""
     refusals = refusals_before_installation(cluster.seen, desired)
     running = {
         name: former
@@ -50,7 +50,7 @@ def judge_adoption(cluster: FormerCluster, desired: Desired, spec: ClusterSpec) 
 
 
 def refuse_member_names(formers: Iterable[FormerEtcd]) -> Refusal | None:
-    """The refusal if no configuration can have the names of these members."""
+    """Return a refusal if the cluster has member names that the configuration does not allow."""
     names = {name for former in formers for name, _, _ in former.members if name}
     invalid = sorted(name for name in names if not is_member_name(name))
     if not invalid:

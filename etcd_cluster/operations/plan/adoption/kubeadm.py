@@ -1,4 +1,4 @@
-"""What the kubelet and kubeadm can do to a member that is adopted on one of their nodes. Pure."""
+"""Detects how the kubelet and kubeadm can harm a member adopted on a Kubernetes node. Pure."""
 
 from collections.abc import Iterator
 
@@ -12,7 +12,7 @@ SAFE_RESET = "kubeadm reset --skip-phases=remove-etcd-member"
 
 
 def manifest_obstacles(process: FormerProcess) -> Iterator[tuple[str, str, str]]:
-    """The task, the problem and the instruction, if the pod does not end with its manifest."""
+    """Yield (task, problem, instruction) if copies of the manifest would keep the pod running."""
     if process.manifest_copies:
         yield (
             "move_manifest_copies",
@@ -22,7 +22,7 @@ def manifest_obstacles(process: FormerProcess) -> Iterator[tuple[str, str, str]]
 
 
 def reset_warnings(seen: Observation) -> Iterator[str]:
-    """A warning for each directory that has the data of members, and that kubeadm empties."""
+    """Yield a warning for each directory with member data that `kubeadm reset` would empty."""
     for place in sorted({host.reset_directory for host in seen.hosts} - {""}):
         names = comma_list(host.name for host in seen.hosts if host.reset_directory == place)
         yield (

@@ -1,4 +1,4 @@
-"""Describes a cluster that this stack has not started, and the configuration to adopt it. Pure."""
+"""Describes a cluster that this stack did not start, and the effects of adopting it. Pure."""
 
 from collections.abc import Iterator, Mapping
 
@@ -6,17 +6,17 @@ from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.state.adoption.former_etcd import KEPT, FormerCertificate, FormerEtcd
 
-OLDEST_MINOR, NEXT_MINOR = "3.4", "3.5"  # the takeover of the first is the upgrade to the second
+OLDEST_MINOR, NEXT_MINOR = "3.4", "3.5"  # taking over 3.4 also upgrades it to 3.5
 
 
 def minor_for_takeover(version: str) -> str:
-    """The minor version with which a member of this version is taken over."""
+    """Return the minor version with which a member of this version is taken over."""
     minor = minor_version(version)
     return NEXT_MINOR if minor == OLDEST_MINOR else minor
 
 
 def describe_formers(formers: Mapping[str, FormerEtcd]) -> str:
-    """What runs on each host."""
+    """Describe the former etcd on each host: version, IDs, data paths and certificates."""
     lines = []
     for name, former in formers.items():
         process = former.process
@@ -48,7 +48,7 @@ def _certificate_text(certificate: FormerCertificate) -> str:
 
 
 def describe_takeovers(formers: Mapping[str, FormerEtcd]) -> str:
-    """What the takeover does on each host, and what changes for all of them."""
+    """Describe the effects of the takeover on each host and on the whole cluster."""
     lines = [f"{name}: {'; '.join(_effects(former))}." for name, former in formers.items()]
     versions = {minor_version(former.version) for former in formers.values()}
     if OLDEST_MINOR in versions:

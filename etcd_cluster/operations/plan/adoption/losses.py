@@ -1,4 +1,4 @@
-"""What a running cluster offers to its clients, and the configuration does not keep. Pure."""
+"""Finds features that clients of a running cluster would lose in an adoption. Pure."""
 
 import json
 from collections.abc import Iterable, Iterator, Mapping
@@ -25,14 +25,14 @@ from etcd_cluster.operations.state.fixes import UP, ByHand, way
 
 
 class Loss(NamedTuple):
-    """One thing that the adoption ends."""
+    """One feature of the former cluster that the adoption would remove."""
 
     name: str  # for `adopt_without`
     meaning: str
     to_keep: str = ""  # empty: no configuration keeps it
 
     def __str__(self) -> str:
-        """Two lines of the refusal."""
+        """Return the two lines that describe this loss in a refusal."""
         advice = f"To keep it, {self.to_keep}." if self.to_keep else "It cannot be kept."
         return f"  {self.name}: {self.meaning}.\n    {advice}"
 
@@ -49,15 +49,15 @@ MEANINGS = {
 
 
 def refuse_losses(spec: ClusterSpec, formers: Mapping[str, FormerEtcd]) -> Refusal | None:
-    """The refusal until the configuration keeps each thing, or gives it up by name."""
+    """Return a refusal unless each feature is kept by the configuration or in `adopt_without`."""
     return _refuse(spec, _losses(spec, formers))
 
 
 def refuse_lost_names(spec: ClusterSpec, cluster: FormerCluster) -> Refusal | None:
-    """The same for names alone, before members give up their former certificates."""
+    """Return a refusal if replacing the former certificates would drop a name in them."""
     formers = {}
     for name, former in cluster.formers.items():
-        if former.server:  # the record of version 0.3.0 has no DNS names
+        if former.server:  # version 0.3.0 recorded no DNS names
             server = copy_with(former.server, names=former.server.names or cluster.seen[name].names)
             formers[name] = copy_with(former, server=server)
     of_members = (_name_losses(spec, former, formers) for former in formers.values())
@@ -121,7 +121,10 @@ def _metrics_losses(spec: ClusterSpec, former: FormerEtcd, member: Member) -> It
 def _name_losses(
     spec: ClusterSpec, former: FormerEtcd, formers: Mapping[str, FormerEtcd]
 ) -> Iterator[Loss]:
-    """Members often share one certificate. Then each name is needed only where it leads."""
+    """Yield the names in the former server certificate that the new certificates would lack.
+
+    Members often share one certificate, so a name is required only on the member it points to.
+    """
     owners = name_owners(former)
     for name in served_names(former):
         owner = owners.get(name)
@@ -141,11 +144,14 @@ def _next_names(spec: ClusterSpec, member: str) -> list[str]:
 
 
 def _option_losses(spec: ClusterSpec, options: Options) -> Iterator[Loss]:
-    """The value of an unknown option is not printed: it can be a secret."""
+    """Yield the former options that the configuration does not keep.
+
+    The values of unknown options are not printed, because they may be secret.
+    """
     expressed = settings.former_settings(options)
     extra = settings.former_extra(options, spec.release.version.minor)
     differing = settings.differing_settings(options, spec.etcd_settings)
-    # A written value is a decision, and a lower limit has a refusal of its own.
+    # An explicit value is the user's decision, and a lower limit has its own refusal.
     settled = {*spec.settings.model_fields_set, *settings.LIMITS}
     for name in offered_options(options):
         if name in expressed:

@@ -15,14 +15,14 @@ from etcd_cluster.operations.state.adoption.urls import (
 
 
 def served_names(former: FormerEtcd) -> list[str]:
-    """Those in its server certificate that other hosts can use."""
+    """Return the names and addresses in the server certificate that other hosts can use."""
     listed = (*former.server.names, *former.server.addresses) if former.server else ()
     names = {name.removesuffix(".") for name in listed} - ALL_ADDRESSES
     return sorted(name for name in names if not is_loopback(name))
 
 
 def is_valid_name(name: str) -> bool:
-    """Whether the certificates of a stack can have this name."""
+    """Return whether this name is allowed in the certificates of a stack."""
     try:
         parse_served_name(name)
     except Malformed:
@@ -31,7 +31,7 @@ def is_valid_name(name: str) -> bool:
 
 
 def name_owners(former: FormerEtcd) -> Mapping[str, str]:
-    """The member of each name and address that the member list has for only one."""
+    """Map each name and address that belongs to exactly one listed member to that member."""
     members: dict[str, set[str]] = {}
     for member, peer_urls, client_urls in former.members:
         names = [member.lower(), *map(host_of, split_urls(f"{peer_urls},{client_urls}"))]
@@ -41,5 +41,5 @@ def name_owners(former: FormerEtcd) -> Mapping[str, str]:
 
 
 def peer_addresses(former: FormerEtcd, peer_urls: str) -> list[str]:
-    """The addresses of the member with these peer URLs."""
+    """Return the addresses of the member with these peer URLs."""
     return [address for url in split_urls(peer_urls) for address in addresses_of(former, url)]

@@ -1,4 +1,4 @@
-"""Why one etcd cannot be taken over as it runs, and the way that works. Pure."""
+"""Finds what prevents the takeover of one running etcd, and how to fix it. Pure."""
 
 import re
 import shlex
@@ -22,9 +22,9 @@ ONE_AT_A_TIME = "and restart the members one at a time"
 
 
 class AdoptionObstacle(NamedTuple):
-    """A reason, and what removes it."""
+    """A problem that prevents a takeover, and the instruction that resolves it."""
 
-    task: str  # a fixed name for programs
+    task: str  # a stable, machine-readable name
     problem: str
     instruction: str
 
@@ -39,7 +39,7 @@ IGNORED_CERTIFICATES = AdoptionObstacle(
 
 
 def find_obstacles(former: FormerEtcd, member: Member, clock: float) -> list[AdoptionObstacle]:
-    """The reasons why this etcd cannot become this member. None follows from another one."""
+    """Return the independent problems that prevent taking over this etcd as `member`."""
     now = datetime.fromtimestamp(clock, UTC)
     of_requests = (
         list(_tls_obstacles(former))

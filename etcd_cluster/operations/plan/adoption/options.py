@@ -1,4 +1,4 @@
-"""Sorts the options of a former etcd by what the takeover does with them. Pure."""
+"""Classifies the options of a former etcd by how the takeover treats them. Pure."""
 
 from collections.abc import Mapping
 
@@ -7,7 +7,7 @@ from etcd_cluster.etcd.options.reserved import OWN_KEYS
 
 Options = Mapping[str, str]
 
-# A former etcd must run without these first. Only that shows that members and data can.
+# The former etcd must first run without these, to prove that its members and data work that way.
 BLOCKING = (
     "client-crl-file",
     "peer-crl-file",
@@ -26,7 +26,7 @@ BLOCKING = (
     "force-new-cluster",
     "peer-skip-client-san-verification",
 )
-# This program writes its own values. They are compared on their own, or no client notices them.
+# This program sets these itself. They are either compared separately or invisible to clients.
 REPLACED = {
     "name", "data-dir", "wal-dir", "config-file", "unsupported-arch",
     "listen-client-urls", "listen-peer-urls", "listen-metrics-urls", "advertise-client-urls",
@@ -36,9 +36,9 @@ REPLACED = {
     "compact-hash-check-enabled", "strict-reconfig-check", "pre-vote", "max-snapshots", "logger",
     "initial-corrupt-check",
 }  # fmt: skip
-# On a member that has data.
+# Prefixes of options that have no effect on a member that already has data.
 WITHOUT_EFFECT = ("initial-advertise-", "initial-cluster", "discovery", "proxy")
-# With these values, an option is the same as none.
+# Setting an option to one of these values is the same as omitting it.
 DEFAULTS = {
     "auth-token": {"simple"},
     "auth-token-ttl": {"300"},
@@ -68,12 +68,12 @@ DEFAULTS = {
 
 
 def is_on(text: str) -> bool:
-    """Whether an option with this value is switched on."""
+    """Return whether this option value means "enabled"."""
     return text.lower() not in {"false", "f", "0", ""}
 
 
 def chosen_options(options: Options) -> dict[str, str]:
-    """The options and feature gates that are no defaults, with one name in all versions."""
+    """Return the non-default options and feature gates, under version-independent names."""
     named = dict(options)
     for switch in filter(None, named.pop("feature-gates", "").split(",")):
         gate, _, value = switch.strip().partition("=")
@@ -83,12 +83,12 @@ def chosen_options(options: Options) -> dict[str, str]:
 
 
 def blocking_options(options: Options) -> list[str]:
-    """Those that the configuration can neither keep nor give up."""
+    """Return the options that must be removed from the former etcd before an adoption."""
     chosen = chosen_options(options)
     return [name for name in BLOCKING if is_on(chosen.get(name, ""))]
 
 
 def offered_options(options: Options) -> list[str]:
-    """Those that the configuration has to keep or give up. An unknown option is one of them."""
+    """Return the options that the configuration must keep or give up, including unknown ones."""
     names = chosen_options(options).keys() - {*BLOCKING, *REPLACED}
     return sorted(name for name in names if not name.startswith(WITHOUT_EFFECT))

@@ -1,7 +1,7 @@
-"""Decides how an adopted cluster gets the certificates of its stack. Pure, and total.
+"""Decides the phases in which an adopted cluster gets its stack's certificates. Pure.
 
-These are the phases of a rotation. But the stack has no key of the former authorities, so clients
-need their new files before members get theirs: `check` comes before `sign`.
+These are the phases of a rotation, and every input has a result. But the stack lacks the private
+keys of the former CAs, so clients need their new files before members do: `check` precedes `sign`.
 """
 
 from collections.abc import Collection
@@ -16,9 +16,9 @@ PAGE = manual_page("adoption")
 def next_adoption_phase(
     last: Rotation, *, replace: bool, revoked: bool, new_clients: bool = False
 ) -> Rotation:
-    """The phase after the last one that was completed. Without `replace`, it is `trust`.
+    """Return the phase that follows `last`. Without `replace` or a revocation, it is `trust`.
 
-    `new_clients`: clients may be connected that the last phase `check` did not accept.
+    `new_clients` means that clients may be connected that the last `check` phase did not accept.
     """
 
     def phase(name: Phase, *, revoked: bool = False, attempt: int = 0) -> Rotation:
@@ -37,7 +37,7 @@ def next_adoption_phase(
 
 
 def describe_adoption_phase(now: Rotation, quiet: str) -> str:
-    """What this run does after the phase `trust`. `quiet` is limits.quiet as text."""
+    """Describe what this run does in a phase after `trust`. `quiet` is limits.quiet as text."""
     again = "After this run, run 'pulumi up' again for the next phase"
     match now.phase:
         case "check":
@@ -65,9 +65,9 @@ def describe_adoption_phase(now: Rotation, quiet: str) -> str:
 
 
 def former_certificates_warning(expires: datetime, folder: str, *, by_hand: bool) -> str:
-    """The warning in each run of the phase `trust`. `folder` has the files of the clients.
+    """Return the warning that every run prints during the `trust` phase.
 
-    `by_hand`: a client has no hosts in the configuration.
+    `folder` contains the client files. `by_hand` means that some client has no configured hosts.
     """
     files = f"give every client its new files from {folder} and restart it, " if by_hand else ""
     return (
@@ -80,7 +80,7 @@ def former_certificates_warning(expires: datetime, folder: str, *, by_hand: bool
 
 
 def adoption_verdict(obstacles: Collection[str], accepted: Collection[str], folder: str) -> str:
-    """The result of the phase `check`."""
+    """Return the message that reports the result of the `check` phase."""
     if obstacles:
         lines = "".join(f"\n  {line}" for line in obstacles)
         return (

@@ -1,4 +1,4 @@
-"""The configuration that fits a running cluster, for `init` and for the first preview. Pure."""
+"""Proposes a configuration that matches a running cluster, for `init` and previews. Pure."""
 
 import json
 from collections.abc import Collection, Mapping
@@ -31,7 +31,7 @@ Keys = dict[str, Any]  # a part of the configuration
 
 
 def adoption_keys(formers: Collection[FormerEtcd], members: Mapping[str, Keys]) -> Keys:
-    """These members with their names, and the other keys that keep what needs no decision."""
+    """Return `members` and the other configuration keys that need no decision by the user."""
     shared = _shared_names(formers)
     named = dict(members)
     for former in formers:
@@ -53,7 +53,7 @@ def adoption_keys(formers: Collection[FormerEtcd], members: Mapping[str, Keys]) 
 
 
 def _settings(formers: Collection[FormerEtcd]) -> Keys:
-    """If members differ, the highest limit counts."""
+    """Return `settings` that match the former options, with the highest limit of any member."""
     settings: Keys = {}
     for former in formers:
         settings |= differing_settings(former.process.options, with_profile(KUBERNETES, Settings()))
@@ -91,7 +91,7 @@ def _endpoint_name(former: FormerEtcd) -> str:
 
 
 def configuration_lines(formers: Collection[FormerEtcd], desired: Desired) -> list[str]:
-    """The keys that adopt the cluster of these members, as they stand below `config:`."""
+    """Return the YAML lines that adopt this cluster, indented to go under `config:`."""
     [former, *_] = formers
     lines = [f'  {NAMESPACE}:adopt: "{former.cluster_id}"']
     for key, value in adoption_keys(formers, _listed_members(former, desired)).items():
@@ -101,7 +101,7 @@ def configuration_lines(formers: Collection[FormerEtcd], desired: Desired) -> li
 
 
 def members_lines(former: FormerEtcd, desired: Desired) -> list[str]:
-    """The key `members` for this cluster, with the logins that the configuration has."""
+    """Return the YAML lines of `members` for this cluster, with the configured SSH settings."""
     return _key_lines("members", _listed_members(former, desired))
 
 

@@ -1,4 +1,4 @@
-"""Why a cluster is not adopted. All of this is known before the first member stops. Pure."""
+"""Builds the refusals of an adoption. All are checked before the first member stops. Pure."""
 
 from collections.abc import Iterable, Mapping
 
@@ -72,7 +72,7 @@ Formers = Mapping[str, FormerEtcd]
 
 
 def refuse_other_etcd(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if hosts have an etcd that no stack runs: what it is, and how to adopt it."""
+    """Return a refusal if hosts run an etcd that no stack manages, with advice on adopting it."""
     formers = {
         name: former for name, former in former_etcds(seen).items() if seen[name].has_other_etcd
     }
@@ -105,7 +105,7 @@ def refuse_other_etcd(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def refuse_unfinished_takeover(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal of other changes while a member is between its former etcd and this program."""
+    """Return a refusal if the takeover of a member was interrupted."""
     names = [host.name for host in seen.hosts if unfinished_takeover(host, desired)]
     if not names:
         return None
@@ -115,7 +115,7 @@ def refuse_unfinished_takeover(seen: Observation, desired: Desired) -> Refusal |
 def refuse_adopted_by_other(
     seen: Observation, desired: Desired, foreign: tuple[str, ...]
 ) -> Refusal | None:
-    """The refusal if another stack has adopted the cluster of this one from these hosts."""
+    """Return a refusal if another stack has adopted this stack's cluster on these hosts."""
     is_adopted = any(ADOPTED in (seen[name].token or "") for name in foreign)
     if not is_adopted or desired.known_cluster not in seen.cluster_ids:
         return None
@@ -132,7 +132,7 @@ def refuse_adopted_by_other(
 
 
 def adoption_ways(theirs: Observation, desired: Desired) -> Fix:
-    """The way to adopt the cluster of another stack, if these of its hosts show that it runs."""
+    """Return the fix option to adopt another stack's cluster, if `theirs` shows it is healthy."""
     obstacle = (
         _refuse_begun_restore(theirs)
         or _refuse_two_minors({name: status.version for name, status in theirs.statuses.items()})
@@ -146,7 +146,7 @@ def adoption_ways(theirs: Observation, desired: Desired) -> Fix:
 
 
 def takeover_refusals(seen: Observation, desired: Desired) -> list[Refusal]:
-    """Why the next member may not be taken over. No reason follows from another one."""
+    """Return the independent refusals that prevent the takeover of the next member."""
     formers = former_etcds(seen)
     first = (
         _refuse_pause(desired)
@@ -199,7 +199,7 @@ def _refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def _ways_without(seen: Observation, names: tuple[str, ...], *, when: str) -> Fix:
-    """The way that adopts the cluster without these members, if the others have quorum."""
+    """Return the option to adopt the cluster without these members, if the rest has quorum."""
     if not any(host.has_quorum for host in seen.hosts if host.name not in names):
         return ()
     words = f"remove {comma_list(names)} from the cluster with 'etcdctl member remove'"
@@ -242,7 +242,7 @@ def _refuse_other_cluster(desired: Desired, formers: Formers) -> Refusal | None:
 
 
 def refuse_obstacles(seen: Observation, desired: Desired, formers: Formers) -> Refusal | None:
-    """The refusal if one of these etcds cannot be taken over as it runs."""
+    """Return a refusal if one of these etcd processes cannot be taken over in its current setup."""
     obstacles = [
         (name, obstacle)
         for name, former in formers.items()
@@ -309,7 +309,7 @@ def _has_configured_members(former: FormerEtcd, desired: Desired) -> bool:
 
 
 def _refuse_two_minors(versions: Mapping[str, str]) -> Refusal | None:
-    """The refusal if no release can take over all these members."""
+    """Return a refusal if no single release can take over all of these versions."""
     if len(set(map(look.minor_for_takeover, versions.values()))) <= 1:
         return None
     running = "; ".join(group_by_text(versions.items()))
@@ -321,7 +321,7 @@ def _refuse_two_minors(versions: Mapping[str, str]) -> Refusal | None:
 
 
 def refuse_release(desired: Desired, formers: Formers) -> Refusal | None:
-    """The refusal if the desired release cannot take over one of these etcds."""
+    """Return a refusal if the desired release cannot take over one of the former members."""
     wanted = Version.parse(desired.members[0].revision.version)
     for name, former in formers.items():
         running = Version.parse(former.version.partition("-")[0])
@@ -342,7 +342,7 @@ def _refuse_unhealthy(seen: Observation, desired: Desired) -> Refusal | None:
     issues = health_issues(seen, desired)
     problems = [(issue.member, issue.words) for issue in issues]
     for name, status in seen.statuses.items():
-        # The usual plan tolerates what it can repair. The takeover repairs nothing.
+        # The normal plan tolerates problems that it can repair, but a takeover repairs nothing.
         reported = [*status.errors, *(["a downgrade"] if status.downgrade else [])]
         if reported and all(issue.member != name for issue in issues):
             problems.append((name, f"etcd reports {'; '.join(reported)}"))
@@ -359,14 +359,14 @@ def _refuse_unhealthy(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def refuse_new_host(seen: Observation, desired: Desired, name: str) -> Refusal | None:
-    """The refusal if a member has to join on a host that has no former certificates."""
+    """Return a refusal if a member must join on a host that has no former certificates."""
     if not desired.adopt or own_takeover(seen[name], desired):
         return None
     return no_former_certificates((name,))
 
 
 def no_former_certificates(names: tuple[str, ...]) -> Refusal:
-    """Members still use the certificates of the adopted cluster, and nobody can sign another."""
+    """Return the refusal for members that cannot join while the former certificates are in use."""
     later = f"Then replace the certificates ({PAGE}). Members can join after the phase 'sign'."
     return refusal(
         f"{comma_list(names)} cannot join: {ONLY_TAKEN_OVER}.",
@@ -378,7 +378,7 @@ def no_former_certificates(names: tuple[str, ...]) -> Refusal:
 def refuse_restore_on_new_hosts(
     seen: Observation, desired: Desired, names: Iterable[str]
 ) -> Refusal | None:
-    """The refusal if a restore needs former certificates on a host that has none."""
+    """Return a refusal if a restore needs former certificates on a host that has none."""
     new = tuple(name for name in names if desired.adopt and not own_takeover(seen[name], desired))
     if not new:
         return None

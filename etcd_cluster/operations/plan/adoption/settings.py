@@ -33,11 +33,11 @@ def _size(text: str) -> str:
 
 
 def _duration(text: str) -> str:
-    """A file has nanoseconds, and a flag has a unit."""
+    """Add a unit to a duration in nanoseconds, as a config file has it. Flags have a unit."""
     return f"{int(text) // 10**6}ms" if text.isdigit() else text
 
 
-# The key of `settings` for each option, and its value as the configuration has it.
+# For each etcd option: its key in `settings`, and the function that converts its value.
 KEYS: Mapping[str, tuple[str, Callable[[str], object]]] = {
     "heartbeat-interval": ("heartbeat_interval", _milliseconds),
     "election-timeout": ("election_timeout", _milliseconds),
@@ -60,7 +60,7 @@ KEYS: Mapping[str, tuple[str, Callable[[str], object]]] = {
 
 
 def former_settings(options: Options) -> dict[str, tuple[str, object]]:
-    """The key of `settings` and its value, for each option that the configuration can express."""
+    """Map each option that `settings` can express to its key and value there."""
     options = chosen_options(options)
     keys = dict(KEYS)
     keys[RETENTION] = ("auto_compaction", partial(_compaction, options))
@@ -75,7 +75,7 @@ def former_settings(options: Options) -> dict[str, tuple[str, object]]:
 
 
 def former_extra(options: Options, minor: str) -> dict[str, tuple[str, str]]:
-    """The name and the value in `settings.extra`, for each option that it can keep."""
+    """Map each option that `settings.extra` can keep to its name and value there."""
     chosen = chosen_options(options)
     extra = {}
     for offered in offered_options(options):
@@ -89,7 +89,7 @@ def former_extra(options: Options, minor: str) -> dict[str, tuple[str, str]]:
 
 
 def differing_settings(options: Options, settings: Settings) -> dict[str, object]:
-    """The keys of `settings` that need another value for etcd to work as it does now."""
+    """Return the keys and values that `settings` needs to match the former options."""
     values = dict(former_settings(options).values())
     parsed = _parse(values)
     return {
@@ -98,12 +98,12 @@ def differing_settings(options: Options, settings: Settings) -> dict[str, object
 
 
 def has_no_quota(options: Options) -> bool:
-    """Whether the database can grow without a limit."""
+    """Return whether the database can grow without a limit."""
     return options.get(QUOTA, "").startswith("-")
 
 
 def lowered_limits(options: Options, settings: Settings) -> dict[str, object]:
-    """The limits that are lower in `settings` than in the former etcd, with their former values."""
+    """Return the limits that `settings` would lower, with their former values."""
     former = {**_etcd_defaults(), **differing_settings(options, Settings())}
     limits = {key: former[key] for key in LIMITS}
     parsed = _parse(limits)
@@ -113,7 +113,7 @@ def lowered_limits(options: Options, settings: Settings) -> dict[str, object]:
 
 
 def _etcd_defaults() -> dict[str, object]:
-    """For these limits, the defaults of this program are those of etcd."""
+    """Return etcd's defaults for the limits, which are also this program's defaults."""
     defaults = Settings()
     return {
         "quota": format_size(defaults.quota),

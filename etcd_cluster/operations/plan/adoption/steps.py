@@ -4,23 +4,24 @@ from etcd_cluster.operations.plan.steps import Interruption, Step
 
 
 class TakeOver(Interruption):
-    """Restarts one member with the release, the unit and the user of this program.
+    """Restarts one member with this program's release, systemd unit and user.
 
-    It keeps its data and its certificates, and is given back if its health check fails.
+    The member keeps its data and certificates. If its health check fails, the former etcd is
+    started again.
     """
 
     after_snapshot: bool = False
-    is_final: bool = False  # the data of all members get a version that the former etcd cannot read
+    is_final: bool = False  # migrates all data to a version that the former etcd cannot read
 
     @property
     def action(self) -> str:
-        """The text without the reason."""
+        """The description of the step, without the reason."""
         snapshot = " after a snapshot" if self.after_snapshot else ""
         return f"take over {self.members[0]}{snapshot}"
 
 
 class GiveBack(Step):
-    """Starts the former etcd of a member again, with the data as they are now."""
+    """Starts the former etcd of a member again, with the current data."""
 
     template = "give {names} back to its former etcd"
 

@@ -1,8 +1,9 @@
-"""Plans the takeover of a running cluster that this stack has not bootstrapped. Pure, and total.
+"""Plans the takeover of a running cluster that this stack did not bootstrap. Pure.
 
-A takeover first records its stage on the host. The next run finishes a stage `begun` or `returning`
-before anything else. The token of an adopted cluster has `-adopted-`, so that the former stack does
-not accept the cluster by its ID. Former keys never leave their host.
+Every observation has a result. A takeover first records its stage on the host, and the next run
+finishes a `begun` or `returning` stage before anything else. The token of an adopted cluster
+contains `-adopted-`, so that the former stack does not accept the cluster by its ID. Former private
+keys never leave their host.
 """
 
 from etcd_cluster.etcd.versions import minor_version
@@ -25,7 +26,7 @@ INTERRUPTED = "its takeover was interrupted"
 
 
 def plan_adoption(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """The steps until this program runs all members. The usual plan follows them."""
+    """Plan the takeover of all remaining members. The normal plan follows afterwards."""
     if unfinished := _plan_unfinished(seen, desired):
         return unfinished
     if refusals := takeover_refusals(seen, desired):
@@ -51,7 +52,7 @@ def plan_adoption(seen: Observation, desired: Desired) -> Plan | Refusal:
 
 
 def refusals_before_installation(seen: Observation, desired: Desired) -> list[Refusal]:
-    """The refusals that the plan will have when Pulumi has installed the release."""
+    """Return the refusals that the plan will report once Pulumi has installed the release."""
     if not members_to_take_over(seen, desired):
         return []
     if unfinished := _plan_unfinished(seen, desired):
@@ -70,9 +71,9 @@ def _plan_peer_urls(seen: Observation, desired: Desired) -> list[Step]:
 
 
 def _plan_unfinished(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """The step for a member that a killed run has left between its former etcd and this program.
+    """Plan the step that finishes or reverts an interrupted takeover.
 
-    It needs no healthy cluster, because it stops no member that votes.
+    It does not need a healthy cluster, because it stops no member that is voting.
     """
     for host in seen.hosts:
         takeover = unfinished_takeover(host, desired)

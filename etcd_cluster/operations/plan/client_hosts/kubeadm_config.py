@@ -1,6 +1,6 @@
 """Compares the ConfigMap kubeadm-config with what the API servers use. Pure.
 
-kubeadm writes their manifests again from it, in `upgrade` and in `join`.
+`kubeadm upgrade` and `kubeadm join` regenerate the API server manifests from this ConfigMap.
 """
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
@@ -33,7 +33,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 @dataclass(frozen=True, kw_only=True)
 class ComparedConfig:
-    """The ConfigMap as one node has read it, and what that node needs in it."""
+    """The ConfigMap as read on one node, and the values that this node needs in it."""
 
     target: ClientTarget
     config: KubeadmConfig
@@ -44,9 +44,9 @@ class ComparedConfig:
 
 
 def compare_configs(seen: Observation, desired: Desired) -> list[ComparedConfig]:
-    """One for each Kubernetes cluster, and one for each client whose nodes all fail to read it.
+    """Return one comparison per Kubernetes cluster, and per client whose nodes all fail to read.
 
-    Nodes can differ in paths and in DNS names. The ConfigMap is current if it is right for one.
+    Nodes can differ in paths and DNS names. The ConfigMap is current if it matches any one node.
     """
     nodes = sorted(_compare_on_nodes(seen, desired), key=_rank)
     readers = {node.target.client.name for node in nodes if not node.config.problem}
@@ -63,7 +63,7 @@ def _rank(node: ComparedConfig) -> tuple[bool, bool]:
 
 
 def _compare_on_nodes(seen: Observation, desired: Desired) -> Iterator[ComparedConfig]:
-    """Only nodes that use the files of this stack, or will after their step."""
+    """Yield a comparison for each node that uses this stack's files, or will after its step."""
     urls = configured_urls(desired)
     steps = plan_updates(seen, desired, urls).steps
     restarting = {step.members[0] for step in steps if step.reload and not step.keeps_certificates}
@@ -105,7 +105,7 @@ def _difference(
 
 
 def plan_kubeadm_configs(seen: Observation, desired: Desired) -> Plan:
-    """The steps that follow those on the nodes."""
+    """Plan the updates of outdated ConfigMaps, which follow the steps on the nodes."""
     return tuple(
         UpdateKubeadmConfig(
             members=(node.target.name,), endpoints=node.endpoints, reason=node.difference
@@ -116,7 +116,7 @@ def plan_kubeadm_configs(seen: Observation, desired: Desired) -> Plan:
 
 
 def config_problem(node: ComparedConfig) -> ClientProblem | None:
-    """What a person must do for this ConfigMap, if anything."""
+    """Return the problem with this ConfigMap that the user must fix, if any."""
     client = node.target.client
     if client.update_kubeadm_config and node.config.problem:
         words = f"this ConfigMap cannot be read on {node.target.host.name}: {node.config.problem}"
@@ -138,26 +138,26 @@ def config_problem(node: ComparedConfig) -> ClientProblem | None:
 
 
 def config_problems(seen: Observation, desired: Desired) -> list[ClientProblem]:
-    """The same for all of them."""
+    """Return the problems with all ConfigMaps that the user must fix."""
     return list(filter(None, map(config_problem, compare_configs(seen, desired))))
 
 
 def config_fix(target: ClientTarget) -> Fix:
-    """The ways out if this node cannot read or write the ConfigMap."""
+    """Return the fix options for a node that cannot read or write the ConfigMap."""
     repair = ByHand(task="repair_node", words=f"repair this on {target.host.name}")
     remove = RemoveKey(key=client_key(target.client.name, "update_kubeadm_config"))
     return way(repair, UP), way(remove, UP, when="you keep the ConfigMap current yourself")
 
 
 def config_map_reminders(done: Collection[Step], seen: Observation, desired: Desired) -> list[str]:
-    """What is left to do if these steps have changed the flags of an API server."""
+    """Return reminders to edit the ConfigMap if these steps changed an API server's flags."""
     updates = [step for step in done if isinstance(step, UpdateClient)]
     changed = [step.members[0] for step in updates if MANIFEST in step.files]
     return uncompared_reminders(changed, seen, desired)
 
 
 def uncompared_reminders(names: Collection[str], seen: Observation, desired: Desired) -> list[str]:
-    """What these API servers need in their ConfigMap, if it was not compared."""
+    """Return reminders to edit the ConfigMaps of these API servers, if they were not compared."""
     compared = compare_configs(seen, desired)
     readers = {node.target.client.name for node in compared if not node.config.problem}
     reminders = {}

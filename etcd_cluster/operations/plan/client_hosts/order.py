@@ -1,7 +1,7 @@
-"""Puts the steps on the hosts of clients in their order with the steps of members. Pure.
+"""Orders the steps on client hosts relative to the steps on members. Pure.
 
-They come last, so that no client delays a repair, and a check sees the changed cluster. They come
-earlier only if a step of a member would lock a client out.
+Client steps come last, so that no client delays a repair and client checks see the changed cluster.
+They come earlier only if a member step would lock a client out.
 """
 
 from collections.abc import Callable, Collection, Sequence
@@ -57,7 +57,7 @@ from etcd_cluster.operations.state.observed import Entry, Observation
 def with_client_steps(
     planned: Plan | Refusal, seen: Observation, desired: Desired
 ) -> Plan | Refusal:
-    """The plan of the members, with the steps that make the hosts of clients current."""
+    """Add the steps that update client hosts to the plan for the members."""
     if not observed_pairs(seen, desired):
         return planned
     if isinstance(planned, Refusal):
@@ -67,7 +67,7 @@ def with_client_steps(
         return steps
     pause = first_place(steps, lambda step: isinstance(step, Pause))
     if any(isinstance(step, ClientStep) for step in steps[pause:]):
-        return steps  # the ConfigMap follows the nodes
+        return steps  # the ConfigMap is updated only after the nodes
     return (*steps[:pause], *plan_kubeadm_configs(seen, desired), *steps[pause:])
 
 
@@ -94,7 +94,7 @@ def _with_host_steps(planned: Plan, seen: Observation, desired: Desired) -> Plan
 def with_endpoint_steps(
     planned: Plan | Refusal, seen: Observation, desired: Desired
 ) -> Plan | Refusal:
-    """The plan of `leave`, after the steps that take the member from the endpoints of clients."""
+    """Prepend to a `leave` plan the steps that remove the member from the clients' endpoints."""
     if isinstance(planned, Refusal) or not (leaving := _serving_entries(planned, seen, desired)):
         return planned
     staying = [entry for entry in voting_entries(seen.member_list) if entry not in leaving]
@@ -107,18 +107,18 @@ def with_endpoint_steps(
 
 
 def plan_plain_endpoints(seen: Observation, desired: Desired) -> Plan:
-    """After a restore, the steps that take the lost members from clients that it did not stop."""
+    """Plan to remove lost members from the endpoints of clients that a restore did not stop."""
     updates = plan_updates(seen, with_only_endpoints(desired), configured_urls(desired))
     return tuple(step for step in updates.steps if ENDPOINTS in step.files)
 
 
 def client_problems(seen: Observation, desired: Desired) -> list[ClientProblem]:
-    """The hosts that are not current when the plan has ended."""
+    """Return the problems of client hosts that will still be outdated after the plan."""
     return plan_updates(seen, desired, configured_urls(desired)).problems
 
 
 def hosts_without_files(seen: Observation, desired: Desired) -> list[ClientProblem]:
-    """Those of them that may lose the cluster when members drop an authority."""
+    """Return the problems of hosts that lack new files and may be locked out by a CA removal."""
     lacking = {
         host.name
         for target, host in observed_pairs(seen, desired)
@@ -133,7 +133,7 @@ def _client_steps(seen: Observation, desired: Desired, endpoints: Sequence[str])
 
 
 def _with_other_trust(seen: Observation, desired: Desired) -> set[str]:
-    """The hosts that may not accept the members after their restart."""
+    """Return the hosts with an outdated CA bundle, which may reject the restarted members."""
     pairs = observed_pairs(seen, desired)
     return {
         host.name
@@ -143,7 +143,7 @@ def _with_other_trust(seen: Observation, desired: Desired) -> set[str]:
 
 
 def _with_dead_password(seen: Observation, desired: Desired) -> set[str]:
-    """The hosts that cannot log in, because etcd has their new password already."""
+    """Return the hosts that cannot log in because etcd already has their new password."""
     observed = seen.authentication
     if observed is None or not (observed.is_enabled and observed.has_gateway):
         return set()
@@ -155,7 +155,7 @@ def _with_dead_password(seen: Observation, desired: Desired) -> set[str]:
 
 
 def _with_ending_names(seen: Observation, desired: Desired) -> set[str]:
-    """The hosts that need the address of a member, before its certificate loses a name.
+    """Return the hosts that must switch to a member's address before it loses a DNS name.
 
     After an unfinished change, a client can still use the endpoints of its previous files.
     """
@@ -169,7 +169,7 @@ def _with_ending_names(seen: Observation, desired: Desired) -> set[str]:
 
 
 def _refuse_lost_names(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if a host keeps its endpoints, and has none that works with new certificates."""
+    """Return a refusal if new certificates would break all endpoints of a host we cannot update."""
     for problem in client_problems(seen, desired):
         known = _last_endpoints(problem.name, seen, desired)
         ending = ending_endpoints(known, seen, desired)
@@ -179,7 +179,7 @@ def _refuse_lost_names(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def _users_of(entries: Sequence[Entry], seen: Observation, desired: Desired) -> set[str]:
-    """The hosts that have the endpoint of such a member, or can get it back if a check fails."""
+    """Return the hosts that use these members as endpoints, or would after a rollback."""
     urls = {url for entry in entries for url in endpoints_of(entry, seen, desired)}
     return {
         host.name
@@ -189,7 +189,7 @@ def _users_of(entries: Sequence[Entry], seen: Observation, desired: Desired) -> 
 
 
 def _split_steps(steps: Plan, urgent: Collection[str], desired: Desired) -> tuple[Plan, Plan]:
-    """The steps of the clients with such a host, and all others.
+    """Split the steps into those for clients with an `urgent` host and all others.
 
     The hosts of one client keep their order, because one API server must be ready at all times.
     """
@@ -200,12 +200,12 @@ def _split_steps(steps: Plan, urgent: Collection[str], desired: Desired) -> tupl
 
 
 def first_place(planned: Plan, is_wanted: Callable[[Step], bool]) -> int:
-    """The place of the first such step, or the end of the plan."""
+    """Return the index of the first matching step, or the length of the plan."""
     return next((place for place, step in enumerate(planned) if is_wanted(step)), len(planned))
 
 
 def is_change(step: Step) -> bool:
-    """Whether the step begins a change of healthy members. Other steps repair the cluster."""
+    """Return whether the step starts a change to healthy members, as opposed to a repair."""
     if isinstance(step, Roll):
         return not step.reason
     return isinstance(step, MoveLeader | Downgrade | Pause)
@@ -232,7 +232,7 @@ def _with_steps_before_removal(
 
 
 def _serving_entries(planned: Plan, seen: Observation, desired: Desired) -> list[Entry]:
-    """The members that the plan removes while clients can use them. Any other one is a repair."""
+    """Return the members that the plan removes while they are still serving clients."""
     if not seen.client_hosts or any(status.errors for status in seen.statuses.values()):
         return []
     removals = [step for step in planned if isinstance(step, RemoveMember)]
@@ -241,7 +241,7 @@ def _serving_entries(planned: Plan, seen: Observation, desired: Desired) -> list
 
 
 def is_serving(entry: Entry, seen: Observation, desired: Desired) -> bool:
-    """Whether this voter answers clients."""
+    """Return whether this member is a voter that responds to clients."""
     if entry.learner:
         return False
     if entry.peer_url not in {member.peer_url for member in desired.voters}:
@@ -258,7 +258,7 @@ def _refuse_removal(
     seen: Observation,
     desired: Desired,
 ) -> Refusal | None:
-    """The refusal if a host keeps its endpoints, and has none that works afterwards."""
+    """Return a refusal if the removal would break all endpoints of a host we cannot update."""
     if desired.revokes_clients:
         return None
     for problem in problems:
@@ -277,7 +277,7 @@ def _last_endpoints(name: str, seen: Observation, desired: Desired) -> tuple[str
 
 
 def _plan_renewals(refusal: Refusal, seen: Observation, desired: Desired) -> Plan:
-    """Certificates expire also while the host of a member is away."""
+    """Plan client certificate renewals if the refusal is only about unreachable members."""
     if not seen.has_quorum or desired.revokes_clients or members_to_take_over(seen, desired):
         return ()
     unreachable = refuse_unreachable(seen, desired)

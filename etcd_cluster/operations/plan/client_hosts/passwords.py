@@ -1,4 +1,4 @@
-"""Keeps the password in etcd and the one on the hosts of its client the same. Pure."""
+"""Keeps each client's password in etcd in sync with the password on its hosts. Pure."""
 
 from collections.abc import Collection
 from itertools import takewhile
@@ -42,7 +42,7 @@ from etcd_cluster.operations.state.observed import Observation
 def with_passwords_on_hosts(
     planned: Plan | Refusal, seen: Observation, desired: Desired
 ) -> Plan | Refusal:
-    """The plan, without a step after which the host of a client could not log in."""
+    """Return the plan without the steps that would leave a client host unable to log in."""
     observed = seen.authentication
     if isinstance(planned, Refusal) or observed is None or not desired.authentication:
         return planned
@@ -81,7 +81,7 @@ def _refuse_lock_out(step: Step, seen: Observation, desired: Desired) -> Refusal
 def _refuse_for_host(
     step: Step, target: ClientTarget, problem: ClientProblem, desired: Desired
 ) -> Refusal | None:
-    """The refusal, unless this host has got what it needs in an earlier run."""
+    """Return a refusal if the step needs files that no earlier run delivered to this host."""
     last = target.last_delivered(desired)
     login = last.login if last else ""
     has_certificate = last and last.certificate == text_digest(target.texts[CERTIFICATE])
@@ -92,7 +92,7 @@ def _refuse_for_host(
         case DropPassword(user=user) if user == name and not has_certificate:
             return refuse_password_change(name, "gateway", problem)
         case EnableAuthentication() if PASSWORD in target.texts:
-            # Version 0.3.0 has recorded no login.
+            # Version 0.3.0 did not record `login`.
             has_files = has_certificate and login in {"", target.login}
             return None if has_files else refuse_missing_password(problem)
     return None
@@ -105,7 +105,7 @@ def _updates_of(client: str, steps: Plan, desired: Desired) -> list[UpdateClient
 
 
 def _without(step: Step, steps: Plan, desired: Desired) -> Plan:
-    """The plan without this step, the files for it, and the steps of members that follow them."""
+    """Remove this step, the delivery of its files and all later member steps from the plan."""
     held: Collection[Step] = [step]
     if isinstance(step, ChangePassword):
         held = [step, *filter(_has_password, _updates_of(step.user, steps, desired))]
@@ -115,7 +115,7 @@ def _without(step: Step, steps: Plan, desired: Desired) -> Plan:
 
 
 def _with_updates(step: ChangePassword, steps: Plan, seen: Observation, desired: Desired) -> Plan:
-    """The plan in which no other step comes between the password and its files."""
+    """Merge the delivery of the new password into `step`, so that nothing runs in between."""
     pairs = [
         (target, host)
         for target, host in observed_pairs(seen, desired)
@@ -134,7 +134,10 @@ def _with_updates(step: ChangePassword, steps: Plan, seen: Observation, desired:
 
 
 def password_notes(seen: Observation, desired: Desired) -> list[str]:
-    """A restore sets the newest password, also that of a failed run, and writes it to no host."""
+    """Return a note about hosts whose password differs from etcd's after a restore.
+
+    A restore sets the newest password, even that of a failed run, but delivers it to no host.
+    """
     passwords = desired_passwords(desired)
     names = [
         host.name

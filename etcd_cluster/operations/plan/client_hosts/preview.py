@@ -1,4 +1,4 @@
-"""The steps for clients around members that Pulumi replaces before the rollout. Pure."""
+"""Previews the client steps for members that Pulumi replaces before the rollout. Pure."""
 
 from collections.abc import Collection
 
@@ -16,7 +16,7 @@ from etcd_cluster.operations.state.observed import Entry, Observation
 
 
 def describe_leaving(seen: Observation, desired: Desired, joining: Collection[str]) -> list[str]:
-    """What `leave` does for clients. The `joining` members leave first, if they are members."""
+    """Describe the endpoint changes that `leave` makes for existing members in `joining`."""
     texts = []
     for entry in _leaving_entries(seen, desired, joining):
         urls = endpoints_of(entry, seen, desired)
@@ -29,7 +29,7 @@ def describe_leaving(seen: Observation, desired: Desired, joining: Collection[st
 def with_steps_after_leaving(
     planned: Plan, seen: Observation, desired: Desired, joining: Collection[str]
 ) -> Plan | Refusal:
-    """The plan of the rollout, for clients from which `leave` has taken these members."""
+    """Add client steps to the plan, assuming that `leave` removed these members' endpoints."""
     leaving = _leaving_entries(seen, desired, joining)
     for entry in leaving:
         removal = RemoveMember(members=(entry.name,), peer_url=entry.peer_url)

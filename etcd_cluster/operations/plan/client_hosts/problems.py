@@ -1,4 +1,4 @@
-"""Why the host of a client does not get all that it needs, and what to do about it. Pure."""
+"""Builds the problems and refusals for client hosts that cannot be fully updated. Pure."""
 
 from collections.abc import Collection
 from typing import Literal
@@ -36,32 +36,32 @@ NEW_LOGIN = (
 
 
 class ClientProblem(Record):
-    """One host that a run leaves as it is, wholly or in part."""
+    """The reason why a run leaves one client host wholly or partly unchanged, and the fix."""
 
     name: str
-    # `waits`: it follows after a repair. `by_hand`: a person keeps its files current.
+    # `waits`: the host is updated after a repair. `by_hand`: the user maintains its files.
     # `foreign`: it does not use this cluster.
     kind: Literal["waits", "by_hand", "foreign"] = "waits"
     words: str
     fix: Fix
 
     def __str__(self) -> str:
-        """The host, the problem and the fix."""
+        """Return the host, the problem and the fix."""
         return problem_with_fix(f"{self.name}: {self.words}", self.fix)
 
 
 def remove_host_way(target: ClientTarget, when: str = "the host is gone for good") -> Way:
-    """The way with which no run looks at this host any more."""
+    """Return the fix option that removes this client host from the configuration."""
     return way(RemoveKey(key=target.key), UP, when=when)
 
 
 def repair_action(target: ClientTarget, part: Literal["host", "client", "kubelet"]) -> RepairClient:
-    """The repair of this part of the host."""
+    """Return the action that repairs this part of the client host."""
     return RepairClient(client=target.client.name, host=target.host.name, part=part)
 
 
 def unreachable_client(target: ClientTarget, reason: str) -> ClientProblem:
-    """The host was not read."""
+    """Return the problem for an unreachable client host."""
     return ClientProblem(
         name=target.name,
         words=f"the host is unreachable, so its files and endpoints were not checked: {reason}",
@@ -70,7 +70,7 @@ def unreachable_client(target: ClientTarget, reason: str) -> ClientProblem:
 
 
 def unreadable_client(target: ClientTarget, reason: str) -> ClientProblem:
-    """The host answers, but has for example a link that root does not follow."""
+    """Return the problem for a host with unreadable files, such as a link root won't follow."""
     return ClientProblem(name=target.name, words=reason, fix=_repair_by_hand(target))
 
 
@@ -82,7 +82,7 @@ def _repair_by_hand(target: ClientTarget) -> Fix:
 def other_etcd(
     target: ClientTarget, host: ObservedClientHost, cluster_ids: Collection[str]
 ) -> ClientProblem:
-    """The client could lose its data if it got this cluster in the place of its own."""
+    """Return the problem for a client of another etcd, which could lose its data in a switch."""
     endpoints = f" ({comma_list(host.endpoints)})" if host.endpoints else ""
     key = client_key(target.client.name, "switch_to")
     when = "this cluster has the data that the client needs"
@@ -100,7 +100,7 @@ def other_etcd(
 
 
 def second_cluster(target: ClientTarget) -> ClientProblem:
-    """With the files of one cluster, the API server would lose the other one."""
+    """Return the problem for an API server that also uses its files for a second etcd cluster."""
     note = f"{manual_page('component')} has files that work for two clusters."
     return ClientProblem(
         name=target.name,
@@ -112,7 +112,7 @@ def second_cluster(target: ClientTarget) -> ClientProblem:
 
 
 def unusable_node(target: ClientTarget, problem: str) -> ClientProblem:
-    """No change of the API server could be made, or be checked."""
+    """Return the problem for a node whose API server cannot be changed or checked."""
     return ClientProblem(
         name=target.name,
         words=f"{problem}, so the API server is not changed",
@@ -121,7 +121,7 @@ def unusable_node(target: ClientTarget, problem: str) -> ClientProblem:
 
 
 def not_mounted(target: ClientTarget) -> ClientProblem:
-    """With the paths of the files in its flags, the API server would not start."""
+    """Return the problem for an API server whose pod does not mount the etcd client files."""
     mount = ByHand(
         task="mount_in_pod",
         words=f"add a hostPath volume for the directory {kubeadm.PKI} to {kubeadm.MANIFEST} on "
@@ -140,7 +140,7 @@ def not_mounted(target: ClientTarget) -> ClientProblem:
 
 
 def manifest_copies(target: ClientTarget, host: ObservedClientHost) -> ClientProblem:
-    """The API server could keep its flags, or run on, whatever happens to its manifest."""
+    """Return the problem for an API server that the kubelet can start from a manifest copy."""
     note = "The API server can restart then, so do this on one node at a time."
     return ClientProblem(
         name=target.name,
@@ -150,7 +150,7 @@ def manifest_copies(target: ClientTarget, host: ObservedClientHost) -> ClientPro
 
 
 def refuse_running_copies(nodes: Collection[tuple[ClientTarget, ObservedClientHost]]) -> Refusal:
-    """The refusal of a restore, which cannot stop these API servers."""
+    """Refuse a restore because manifest copies would keep these API servers running."""
     lines = "".join(f"{host.name}: {_copies_text(host)}.\n" for _, host in nodes)
     moves = [_move_copies_action(target, host) for target, host in nodes]
     return refusal(
@@ -170,7 +170,7 @@ def _move_copies_action(target: ClientTarget, host: ObservedClientHost) -> ByHan
 
 
 def no_kubelet(target: ClientTarget) -> ClientProblem:
-    """Nothing would start the API server again."""
+    """Return the problem for a node that has no running kubelet to restart the API server."""
     return ClientProblem(
         name=target.name,
         words="the unit kubelet does not run, so the API server cannot be restarted",
@@ -179,7 +179,7 @@ def no_kubelet(target: ClientTarget) -> ClientProblem:
 
 
 def not_working(target: ClientTarget, reason: str) -> ClientProblem:
-    """No check could pass, and this run has no files that could change that."""
+    """Return the problem for a broken client that this run has no files to repair."""
     return ClientProblem(
         name=target.name,
         words=reason,
@@ -188,7 +188,7 @@ def not_working(target: ClientTarget, reason: str) -> ClientProblem:
 
 
 def changed_files(target: ClientTarget) -> ClientProblem:
-    """A reload could end a client that works, and this run has no files for it."""
+    """Return the problem for files edited on the host, with which a reload could fail."""
     return ClientProblem(
         name=target.name,
         words="its files were changed on the host, and this step cannot repair them",
@@ -199,7 +199,7 @@ def changed_files(target: ClientTarget) -> ClientProblem:
 def last_ready(
     target: ClientTarget, others: Collection[tuple[ClientTarget, ObservedClientHost]]
 ) -> ClientProblem:
-    """The `others` are the API servers that are not ready."""
+    """Return the problem for the last ready API server. `others` are those that are not ready."""
     repairs = [
         repair_action(other, "host" if host.unreachable else "client") for other, host in others
     ]
@@ -216,7 +216,7 @@ def last_ready(
 
 
 def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal:
-    """The refusal if the client knows only members that leave, and cannot get others."""
+    """Refuse to remove the only members that a client knows, as it cannot be updated."""
     return refusal(
         f"{comma_list(leaving)} cannot leave: {problem.name} knows no other member, "
         f"and cannot get new endpoints now.\n{problem.name}: {problem.words}.",
@@ -226,7 +226,7 @@ def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal
 
 
 def refuse_lost_names(names: Collection[str], problem: ClientProblem) -> Refusal:
-    """The refusal if the client knows only names that the next certificates do not have."""
+    """Refuse to drop the only DNS names that a client knows, as it cannot be updated."""
     keep = ByHand(task="keep_names", words="add each of these names to `names` of its member")
     return refusal(
         f"the certificates cannot lose {comma_list(names)}: {problem.name} has no other endpoint, "
@@ -237,7 +237,7 @@ def refuse_lost_names(names: Collection[str], problem: ClientProblem) -> Refusal
 
 
 def refuse_missing_password(problem: ClientProblem) -> Refusal:
-    """The refusal if a client of the gateway cannot get the files with which it logs in."""
+    """Refuse to enable authentication, because a gateway client cannot get its credentials."""
     return refusal(
         f"authentication is not turned on: {problem.name} would be locked out without its "
         f"password and its new certificate.\n{problem.name}: {problem.words}.",
@@ -246,7 +246,7 @@ def refuse_missing_password(problem: ClientProblem) -> Refusal:
 
 
 def refuse_password_change(client: str, key: str, problem: ClientProblem) -> Refusal:
-    """The refusal if a host needs the present password. `key` has asked for its end."""
+    """Refuse to change a password that a host still needs. `key` is the edited client key."""
     revert = RevertKeys(keys=(client_key(client, key),))
     return refusal(
         f"the password of {client} is not changed: {problem.name} would be locked out "

@@ -1,8 +1,8 @@
 """Stops API servers for a restore, and starts them again. Pure.
 
-They stop after the restore has begun, and start before it ends, while the client ports are closed.
-So a run that is killed leaves stopped API servers only with an unfinished restore, which every
-command reports, and both ways out start them.
+They stop after the restore has started, and start before it ends, while the client ports are
+closed. So a killed run leaves API servers stopped only during an unfinished restore. Every command
+reports that state, and both finishing and aborting the restore start them again.
 """
 
 from collections.abc import Iterable, Sequence
@@ -19,7 +19,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def own_api_servers(seen: Observation, desired: Desired) -> dict[str, ApiServer]:
-    """The API servers on reachable hosts that use this cluster, by name."""
+    """Return the API servers on reachable hosts that use this cluster, by name."""
     return {
         host.name: host.api_server
         for _, host in observed_pairs(seen, desired)
@@ -28,7 +28,7 @@ def own_api_servers(seen: Observation, desired: Desired) -> dict[str, ApiServer]
 
 
 def refuse_manifest_copies(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal if an API server of this cluster would run on without its manifest."""
+    """Return a refusal if a manifest copy would keep an API server of this cluster running."""
     nodes = [
         (target, host)
         for target, host in observed_pairs(seen, desired)
@@ -40,9 +40,9 @@ def refuse_manifest_copies(seen: Observation, desired: Desired) -> Refusal | Non
 def plan_start(
     seen: Observation, desired: Desired, endpoints: Sequence[str]
 ) -> tuple[StartApiServers, ...]:
-    """The step for the API servers that a restore has stopped, if there are any.
+    """Plan to start the API servers that a restore stopped, if there are any.
 
-    One that switches to this cluster may have been stopped by a stack that is lost.
+    This includes those that switch to this cluster, which a lost stack may have stopped.
     """
     stopped = []
     for target, host in observed_pairs(seen, desired):
@@ -59,7 +59,7 @@ def _start_step(
 ) -> StartApiServers:
     members = tuple(names)
     known = [set(host.endpoints) for host in seen.client_hosts if host.name in members]
-    # This step has no way back, so it gives no host a name that is new there.
+    # This step cannot be rolled back, so it gives no host a DNS name that it does not use yet.
     common = set.intersection(*known)
     endpoints = named_endpoints(client_urls, common, seen, desired, adds_names=False)
     changes_endpoints = bool(endpoints) and any(urls != set(endpoints) for urls in known)
@@ -73,7 +73,10 @@ def _start_step(
 def with_api_server_steps(
     planned: Plan | Refusal, seen: Observation, desired: Desired
 ) -> Plan | Refusal:
-    """The plan of a restore or of `restore --abort`, whose last step opens the client ports."""
+    """Add the steps that stop and start API servers to a restore or `restore --abort` plan.
+
+    The last step of `planned` must be the one that opens the client ports.
+    """
     servers = own_api_servers(seen, desired)
     if isinstance(planned, Refusal) or not planned or not servers:
         return planned

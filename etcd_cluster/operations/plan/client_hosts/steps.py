@@ -1,4 +1,4 @@
-"""The steps on the hosts of clients. Their `members` are names of these hosts."""
+"""The steps on client hosts. In these steps, `members` contains the names of those hosts."""
 
 from typing import Literal
 
@@ -8,7 +8,7 @@ Reload = Literal["", "reload", "restart"]
 
 
 class UpdateClient(Step):
-    """Writes files on one host, and checks the client. If that fails, the previous files return."""
+    """Writes files on one host and checks the client. Restores the previous files on failure."""
 
     files: tuple[str, ...]
     endpoints: tuple[str, ...]  # of the client after this step
@@ -17,7 +17,7 @@ class UpdateClient(Step):
 
     @property
     def action(self) -> str:
-        """The text without the reason."""
+        """The description of the step, without the reason."""
         [name] = self.members
         if self.reload:
             return f"update {name} with a {self.reload}"
@@ -25,20 +25,20 @@ class UpdateClient(Step):
 
 
 class StopApiServers(Step):
-    """Moves the manifests of API servers away, and waits until their processes have ended."""
+    """Moves the manifests of API servers away, and waits until their processes have exited."""
 
     template = "stop {names}"
 
 
 class StartApiServers(Step):
-    """Moves these manifests back, and does not wait until the API servers are ready."""
+    """Moves the manifests of API servers back, without waiting until they are ready."""
 
     template = "start {names}"
     endpoints: tuple[str, ...] = ()  # none: each API server keeps its own
 
 
 class UpdateKubeadmConfig(Step):
-    """Gives kubeadm's ConfigMap these endpoints, and the paths of this node."""
+    """Writes these endpoints and this node's file paths to kubeadm's ConfigMap."""
 
     template = "update the ConfigMap kubeadm-config through {names}"
     endpoints: tuple[str, ...]

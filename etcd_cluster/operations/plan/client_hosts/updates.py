@@ -1,4 +1,4 @@
-"""Decides what each host of a client gets, and which host comes first. Pure."""
+"""Plans the update of each client host, and the order of the hosts. Pure."""
 
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
@@ -32,25 +32,28 @@ Pair = tuple[ClientTarget, ObservedClientHost]
 
 @dataclass
 class ClientUpdates:
-    """The steps in their order, and the hosts that are not current after them."""
+    """The update steps in order, and the problems of hosts that remain outdated."""
 
     steps: list[UpdateClient] = field(default_factory=list)
     problems: list[ClientProblem] = field(default_factory=list)
 
 
 def observed_pairs(seen: Observation, desired: Desired) -> list[Pair]:
-    """Each host of a client that the observation has, with its desired state."""
+    """Return (desired state, observed state) for each observed client host."""
     targets = client_targets(desired)
     return [(targets[host.name], host) for host in seen.client_hosts if host.name in targets]
 
 
 def configured_urls(desired: Desired) -> list[str]:
-    """All of them vote when a step for clients is the first one: joins come before it."""
+    """Return the client URLs of all configured members.
+
+    All of them are voters by the time a client step runs, because joins come first.
+    """
     return [member.client_url for member in desired.voters]
 
 
 def plan_updates(seen: Observation, desired: Desired, urls: Sequence[str]) -> ClientUpdates:
-    """What makes all hosts current with the endpoints for these client URLs."""
+    """Plan the updates that give all client hosts current files and these URLs as endpoints."""
     updates = ClientUpdates()
     pairs = sorted(observed_pairs(seen, desired), key=lambda pair: _turn(pair[1]))
     for target, host in pairs:
@@ -74,7 +77,7 @@ def plan_updates(seen: Observation, desired: Desired, urls: Sequence[str]) -> Cl
 def renewal_step(
     target: ClientTarget, host: ObservedClientHost, desired: Desired
 ) -> UpdateClient | None:
-    """Gives a client of this cluster its certificate and key. No API server restarts for them."""
+    """Return the step that renews a client's certificate and key without a restart, if any."""
     files = tuple(name for name in changed_texts(host, target) if name != CA)
     server = host.api_server
     if not files or host.needs_reload or not uses_this_cluster(host, desired):
@@ -95,12 +98,12 @@ def renewal_step(
 
 
 def may_switch(target: ClientTarget, seen: Observation) -> bool:
-    """Whether the client gets this cluster in the place of another etcd."""
+    """Return whether `switch_to` allows the client to move from another etcd to this cluster."""
     return bool(target.texts) and target.client.switch_to in seen.cluster_ids
 
 
 def _turn(host: ObservedClientHost) -> tuple[bool, bool]:
-    """An unfinished change comes first, then API servers that are not ready."""
+    """Return a sort key: unfinished changes first, then API servers that are not ready."""
     is_down = host.api_server is not None and not host.api_server.is_ready
     return not host.is_unchecked, not is_down
 
@@ -145,12 +148,12 @@ def _update(
 
 
 def _has_changed_files(host: ObservedClientHost) -> bool:
-    """A client can work with what it has read at its start, and not start again."""
+    """Return whether files were edited on the host, so that a running client may not restart."""
     return any(host.digest(name) != digest for name, digest in host.record.files.items())
 
 
 def _has_record(target: ClientTarget, host: ObservedClientHost) -> bool:
-    """Whether the configured check has passed with these files."""
+    """Return whether the configured check has passed with these files."""
     digests = {name: host.digest(name) for name in target.texts}
     has_files = digests.items() <= host.record.files.items()
     return has_files and host.record.check == text_digest(target.client.check)
@@ -159,7 +162,7 @@ def _has_record(target: ClientTarget, host: ObservedClientHost) -> bool:
 def _endpoint_files(
     target: ClientTarget, host: ObservedClientHost, endpoints: Sequence[str]
 ) -> tuple[str, ...]:
-    """The file with the endpoints, if it must be written. Their order does not count."""
+    """Return the file that holds the endpoints, if it must be written. Their order is ignored."""
     differs = set(host.endpoints) != set(endpoints)
     if not target.is_kubeadm:
         if not target.texts and not host.endpoints:
@@ -174,7 +177,7 @@ def _endpoint_files(
 def _why_check_is_hopeless(
     target: ClientTarget, host: ObservedClientHost, files: Collection[str]
 ) -> str:
-    """A client that does not work can start to work only with other files."""
+    """Return why the client's check is bound to fail, or "". Only new files can fix a client."""
     if target.texts and (files or host.is_unchecked):
         return ""
     if host.api_server and not host.api_server.is_ready:
@@ -185,7 +188,10 @@ def _why_check_is_hopeless(
 
 
 def _reload(target: ClientTarget, host: ObservedClientHost, files: Collection[str]) -> Reload:
-    """An API server reads its certificate and key for each connection, but ca.crt only once."""
+    """Return whether the client needs a reload, a restart or neither for these files.
+
+    An API server reads its certificate and key for each connection, but ca.crt only once.
+    """
     if not target.is_kubeadm:
         return "reload" if target.client.reload and (files or host.needs_reload) else ""
     if host.api_server is None:
@@ -203,7 +209,10 @@ def _restart_obstacle(
     pairs: Sequence[Pair],
     earlier: Collection[UpdateClient],
 ) -> ClientProblem | None:
-    """Each of the `earlier` steps leaves its API server ready, or ends the run."""
+    """Return the problem that prevents a restart of this API server, if any.
+
+    Each of the `earlier` steps either leaves its API server ready or fails the run.
+    """
     server = host.api_server
     if server and not server.has_kubelet:
         return problems.no_kubelet(target)
@@ -224,7 +233,7 @@ def _restart_obstacle(
 
 
 def _stays_ready(host: ObservedClientHost) -> bool:
-    """The kubelet is about to stop an API server that has other flags than its manifest."""
+    """Return whether the API server is ready and matches its manifest, so it keeps running."""
     server = host.api_server
     return server is not None and server.is_ready and server.runs_manifest
 
@@ -245,7 +254,7 @@ def _reason(
 def endpoint_changes(
     before: Collection[str], after: Collection[str], seen: Observation, desired: Desired
 ) -> list[str]:
-    """How the endpoints change, as part of the reason of a step."""
+    """Describe how the endpoints change, for the reason of a step."""
     served = {name for host in seen.hosts for name in host.names} - {"localhost"}
     has_names = any(member.endpoint_name for member in desired.voters)
     if has_names or not served.isdisjoint(map(host_in, before)):

@@ -1,4 +1,4 @@
-"""What a person must do for clients, because no step does it. Pure."""
+"""Collects the client problems that no step fixes and that the user must handle. Pure."""
 
 from etcd_cluster.operations.plan.client_hosts.kubeadm_config import config_problems
 from etcd_cluster.operations.plan.client_hosts.order import client_problems
@@ -9,10 +9,10 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def client_warnings(seen: Observation, desired: Desired) -> list[ClientProblem]:
-    """At most one for each host, and then those about kubeadm's ConfigMap."""
+    """Return at most one problem per client host, then the problems with kubeadm's ConfigMap."""
     problems = client_problems(seen, desired)
     if not desired.adopt and seen.foreign_hosts(desired.token_prefix, desired.known_cluster):
-        # The stack learns the authorities of the etcd on its hosts only with `adopt`.
+        # The stack learns the CAs of the etcd on its hosts only if `adopt` is set.
         problems = [problem for problem in problems if problem.kind != "foreign"]
     named = {problem.name for problem in problems}
     copies = [

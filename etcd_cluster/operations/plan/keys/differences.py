@@ -1,4 +1,4 @@
-"""How the keys of a source differ from those of the cluster, and what to write. Pure."""
+"""Compares the etcd keys of a source with those of the cluster, and batches the writes. Pure."""
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -14,7 +14,7 @@ MOST_OPERATIONS = 128  # etcd's default for one transaction
 MOST_BYTES = 1 << 20  # its default for one request is 1.5 MiB
 OVERHEAD = 64  # bytes that etcd stores with each key
 PAGE_WASTE = 2  # in the worst case, values fill half of their pages
-READ_BYTES = 4 << 20  # of the values that are in memory at one time
+READ_BYTES = 4 << 20  # limit for the values held in memory at one time
 
 Item = TypeVar("Item")
 
@@ -22,34 +22,34 @@ Item = TypeVar("Item")
 class KeyGroup(NamedTuple):
     """A row of the summary."""
 
-    namespace: str  # empty: no object of Kubernetes, or one without a namespace
+    namespace: str  # empty unless the keys belong to a Kubernetes namespace
     prefix: str  # for Kubernetes, the kind
 
 
 class Difference(NamedTuple):
-    """One key that is missing or changed. It has no value, so memory does not grow with them."""
+    """One missing or changed key. The value is not stored, to keep memory use low."""
 
     key: bytes
     state: KeyState
     size: int  # bytes of the key and its value in the source
     live_size: int
-    position: int  # two keys have no other key between them if this differs by 1
-    stored: kubernetes.StoredObject | None  # None: it is no object of Kubernetes
+    position: int  # keys are adjacent if their positions differ by 1
+    stored: kubernetes.StoredObject | None  # None if this is not a Kubernetes object
 
     @property
     def kind(self) -> bytes:
-        """The kind of the object; empty for another key."""
+        """The kind of the Kubernetes object; empty for any other key."""
         return self.stored.parts.kind if self.stored else b""
 
     @property
     def request_size(self) -> int:
-        """The bytes that it adds to a request or to its answer, at most."""
+        """The maximum number of bytes that this key adds to a request or its response."""
         return self.size + self.live_size + len(self.key) + OVERHEAD
 
 
 @dataclass
 class KeyComparison:
-    """All keys that were compared so far."""
+    """The counts and differences of the keys compared so far."""
 
     lists_keys: bool = True
     counts: defaultdict[KeyGroup, Counter[KeyState]] = field(
@@ -59,13 +59,13 @@ class KeyComparison:
     _position: int = 0
 
     def skip(self) -> None:
-        """Notes that other keys lie between the last key and the next one."""
+        """Record that other keys lie between the previous key and the next one."""
         self._position += 1
 
     def add(
         self, source: KeyValue, live: KeyValue | None, parts: kubernetes.ObjectKey | None
     ) -> None:
-        """Counts this key of the source."""
+        """Compare a source key with its live counterpart, and record the result."""
         state = key_state(source, live)
         self._position += 1
         self.counts[_group_of(source.key, parts)][state] += 1
@@ -89,12 +89,12 @@ class KeyComparison:
         return {group: counts for group, counts in groups if counts["missing"] or counts["changed"]}
 
     def to_write(self, *, overwrites: bool) -> list[Difference]:
-        """The keys to put back."""
+        """Return the missing keys, and also the changed ones if `overwrites` is set."""
         return [one for one in self.differences if overwrites or one.state == "missing"]
 
 
 def key_state(source: KeyValue, live: KeyValue | None) -> KeyState:
-    """A key with a lease belongs to a client that runs, so it is never written."""
+    """Classify a source key. Leased keys belong to running clients and are never written."""
     if source.lease or (live and live.lease):
         return "leased"
     if live is None:
@@ -111,12 +111,12 @@ def _group_of(key: bytes, parts: kubernetes.ObjectKey | None) -> KeyGroup:
 
 
 def objects_of(differences: Iterable[Difference]) -> dict[bytes, kubernetes.StoredObject]:
-    """The objects of Kubernetes among these keys."""
+    """Return the Kubernetes objects among these differences, by key."""
     return {one.key: one.stored for one in differences if one.stored}
 
 
 def request_size(differences: Iterable[Difference]) -> int:
-    """The bytes of a request with these keys, at most."""
+    """Return the maximum size in bytes of a request with these keys."""
     return sum(difference.request_size for difference in differences)
 
 
@@ -126,7 +126,7 @@ def batches(
     count_of: Callable[[Item], int] = lambda _: 1,
     most_bytes: int = MOST_BYTES,
 ) -> Iterator[list[Item]]:
-    """The items in their order, as many at a time as fit into one transaction."""
+    """Yield the items in order, in batches that each fit into one transaction."""
     batch: list[Item] = []
     size = count = 0
     for item in items:
@@ -143,7 +143,7 @@ def batches(
 
 
 def ranges_of(differences: Iterable[Difference]) -> list[KeyRange]:
-    """Few ranges that have these keys, and had no others at the comparison."""
+    """Return ranges that cover exactly these keys as of the comparison, merging adjacent ones."""
     ranges: list[KeyRange] = []
     following = None
     for difference in sorted(differences, key=lambda one: one.position):
@@ -154,6 +154,9 @@ def ranges_of(differences: Iterable[Difference]) -> list[KeyRange]:
 
 
 def size_after(differences: Sequence[Difference], *, file_size: int, used: int) -> int:
-    """The bytes that etcd compares with its quota, at most. It adds each request to its file."""
+    """Return an upper bound for the size that etcd checks against its quota after the writes.
+
+    etcd adds the size of each request to the size of its database file.
+    """
     written = sum(difference.size + OVERHEAD for difference in differences)
     return max(file_size, (used or file_size) + PAGE_WASTE * written) + min(written, MOST_BYTES)

@@ -1,4 +1,4 @@
-"""Leads to the backup that still has the keys: a deletion is often noticed late. Pure."""
+"""Points to earlier backups that may still have the keys, as deletions are noticed late. Pure."""
 
 from collections.abc import Sequence
 from datetime import UTC, datetime
@@ -11,13 +11,13 @@ SHOWN_BACKUPS = 5
 
 
 def backups_before(backup_id: str, history: Sequence[Backup]) -> tuple[Backup, ...]:
-    """The backups that were made before this one. A history has the newest one first."""
+    """Return the backups made before this one. `history` must be sorted newest first."""
     ids = [backup.id for backup in history]
     return tuple(history[ids.index(backup_id) + 1 :]) if backup_id in ids else ()
 
 
 def earlier_way(earlier: Sequence[Backup], choice: Sequence[str], stack: str) -> Way:
-    """What to try if a source lacks the keys that the arguments of `choice` name."""
+    """Return the fix option to try an earlier backup. `choice` has the key selection options."""
     when = "the keys were deleted before this source was made"
     if not earlier:
         return way(ByHand(task="choose_source", words="name an earlier one with --from"), when=when)
@@ -32,7 +32,7 @@ def earlier_way(earlier: Sequence[Backup], choice: Sequence[str], stack: str) ->
 
 
 def refuse_time(time: datetime, history: Sequence[Backup]) -> Refusal:
-    """The refusal of a time before the oldest backup."""
+    """Return the refusal for a `--from` time that is before the oldest backup."""
     oldest = history[-1]
     when = f"you want the oldest one, of {_minute(oldest.time)}"
     return Refusal(

@@ -1,6 +1,6 @@
-"""How Kubernetes stores its objects. Pure.
+"""Parses the keys and values under which Kubernetes stores its objects in etcd. Pure.
 
-A root is the `--etcd-prefix` of API servers, with a slash at its end.
+A root is the `--etcd-prefix` of the API servers, with a trailing slash.
 """
 
 import json
@@ -13,10 +13,10 @@ from etcd_cluster.operations.plan.keys.metadata import ObjectMetadata, OwnerRefe
 from etcd_cluster.operations.state.keys import KeyValue
 
 REGISTRY = b"/registry/"  # the default root
-# Below a root. `services` and the groups of custom resources have one more folder.
+# The key below a root. `services` and custom resource groups have an extra path segment.
 KEY = re.compile(rb"((?:(?:services|[^/]*\.[^/]*)/)?[^/]+)/(?:([^/]+)/)?([^/]+)", re.DOTALL)
 CONTROLLERS_LEASE = b"leases/kube-system/kube-controller-manager"
-# Kinds, by their folders.
+# Kinds, identified by their path in the key.
 NAMESPACES = b"namespaces"
 DEFINITIONS = b"apiextensions.k8s.io/customresourcedefinitions"
 ACCOUNTS = b"serviceaccounts"
@@ -57,7 +57,7 @@ class ObjectKey(NamedTuple):
     """The parts of the key of an object."""
 
     root: bytes
-    kind: bytes  # its folders
+    kind: bytes  # its path in the key
     namespace: bytes  # empty if it has none
     name: bytes
 
@@ -68,12 +68,12 @@ class ObjectKey(NamedTuple):
 
     @property
     def home(self) -> bytes:
-        """The name of the namespace that it is in, or that it is."""
+        """The object's namespace, or its own name if it is a namespace."""
         return self.name if self.kind == NAMESPACES else self.namespace
 
     @property
     def definition(self) -> bytes:
-        """The key of its CustomResourceDefinition; empty if Kubernetes itself has this kind."""
+        """The key of the object's CustomResourceDefinition; empty for a built-in kind."""
         group, _, plural = self.kind.partition(b"/")
         if b"." not in group or not plural or group in OWN_GROUPS:
             return b""
@@ -81,7 +81,7 @@ class ObjectKey(NamedTuple):
 
 
 class StoredForm(NamedTuple):
-    """What an API server needs to read some objects. If one is unreadable, their list fails."""
+    """The storage format of objects. One that an API server cannot read fails the whole list."""
 
     resource: bytes
     encryption: bytes  # the provider and the name of the key; empty: they are not encrypted
@@ -90,24 +90,24 @@ class StoredForm(NamedTuple):
 
 
 class StoredObject(NamedTuple):
-    """What a restore must know of an object in the source."""
+    """The facts that a restore needs about one object in the source."""
 
     parts: ObjectKey
     form: StoredForm
     metadata: ObjectMetadata  # empty if it is not readable
     is_readable: bool
     is_replaced: bool  # the live object of this name has another UID
-    is_transient: bool  # Kubernetes deletes it or creates it anew in its normal work
+    is_transient: bool  # Kubernetes routinely deletes or recreates it
     runs_again: bool
 
 
 def namespace_key(root: bytes, name: bytes) -> bytes:
-    """The key of the namespace itself."""
+    """Return the etcd key of a Namespace object."""
     return root + NAMESPACES + b"/" + name
 
 
 def parse_object_key(key: bytes, roots: Iterable[bytes]) -> ObjectKey | None:
-    """The parts of the key below the longest root; None if it is no key of Kubernetes."""
+    """Parse a key below the longest matching root. Return None if it is not a Kubernetes key."""
     for root in sorted(roots, key=len, reverse=True):
         if key.startswith(root) and (parts := KEY.fullmatch(key, len(root))):
             return ObjectKey(root, parts[1], parts[2] or b"", parts[3])
@@ -115,7 +115,7 @@ def parse_object_key(key: bytes, roots: Iterable[bytes]) -> ObjectKey | None:
 
 
 def possible_roots(key: bytes) -> list[bytes]:
-    """The folders below which this is the key of an object, the shortest first."""
+    """Return the roots under which this would be a valid object key, shortest first."""
     if not key.startswith(b"/"):
         return []
     ends = [slash.end() for slash in re.finditer(b"/", key)]
@@ -123,16 +123,16 @@ def possible_roots(key: bytes) -> list[bytes]:
 
 
 def is_like_object(value: bytes) -> bool:
-    """Whether an API server can have written this value."""
+    """Return whether this value looks like one that an API server wrote."""
     return value.startswith(BEGINNINGS) or (value.startswith(b"{") and b'"apiVersion"' in value)
 
 
 def possible_owner_keys(
     owner: OwnerReference, dependent: ObjectKey, samples: Iterable[ObjectKey]
 ) -> list[bytes]:
-    """The keys that the owner can have. `samples` has one object of each kind.
+    """Return the keys that the owner could have. `samples` contains one object of each kind.
 
-    A reference has the kind in the singular, and a key has it in the plural.
+    An owner reference has the kind in the singular, but a key has it in the plural.
     """
     group = owner.api_version.rpartition("/")[0].encode() + b"/"
     stem = IRREGULAR_FOLDERS.get(owner.kind, owner.kind.lower().encode()[:-1])
@@ -145,13 +145,13 @@ def possible_owner_keys(
 
 
 def encryption_of(value: bytes) -> bytes:
-    """The beginning that names the provider and the key; empty for a plain value."""
+    """Return the value's prefix that names the encryption provider and key; empty if plain."""
     beginning = ENCRYPTION.match(value)
     return beginning[0] if beginning else b""
 
 
 def stored_object(parts: ObjectKey, value: bytes, live: KeyValue | None) -> StoredObject:
-    """The facts of the object with this value."""
+    """Build a StoredObject from an object's source value and its live counterpart."""
     version = ""
     if parts.definition:
         version = str(_json_field(value, "apiVersion") or "").rpartition("/")[2]
@@ -184,7 +184,7 @@ def _is_transient(parts: ObjectKey, value: bytes, own: ObjectMetadata) -> bool:
 
 
 def defined_versions(definition: KeyValue) -> set[str] | None:
-    """The versions that a CustomResourceDefinition has; None if it cannot be read."""
+    """Return the versions of a CustomResourceDefinition, or None if it cannot be read."""
     match _json_field(definition.value, "spec"):
         case {"versions": [*versions]}:
             return {str(version.get("name")) for version in versions if isinstance(version, dict)}
@@ -199,7 +199,7 @@ def _json_field(value: bytes, name: str) -> object:
 
 
 def is_terminating(namespace: KeyValue) -> bool:
-    """Whether Kubernetes deletes all objects in it."""
+    """Return whether the namespace is in the Terminating phase."""
     if TERMINATING in namespace.value:
         return True
     match _json_field(namespace.value, "status"):

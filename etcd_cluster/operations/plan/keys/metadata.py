@@ -1,4 +1,4 @@
-"""Reads a few fields from the stored value of an object of Kubernetes. Pure.
+"""Reads a few fields from the stored value of a Kubernetes object. Pure.
 
 Custom resources are JSON. Built-in objects are protobuf, whose field numbers never change:
 see generated.proto in k8s.io/apimachinery and k8s.io/api.
@@ -21,13 +21,13 @@ DELETION_TIMESTAMP = 9
 OWNER_REFERENCES = 13
 MANAGERS = (17, 1)
 REFERENCE = {"apiVersion": 5, "kind": 1, "name": 3, "uid": 4}
-# How protobuf encodes a field.
+# Protobuf wire types.
 NUMBER = 0
 WITH_LENGTH = 2
 
 
 class OwnerReference(NamedTuple):
-    """An owner, as its dependent names it."""
+    """An entry in the `ownerReferences` of an object."""
 
     api_version: str
     kind: str
@@ -45,7 +45,7 @@ class ObjectMetadata(NamedTuple):
 
 
 def read_metadata(value: bytes) -> ObjectMetadata | None:
-    """The metadata; None if the value is encrypted, or has an unknown form."""
+    """Parse an object's metadata. Return None if the value is encrypted or in an unknown form."""
     try:
         return _from_protobuf(value) if value.startswith(PROTOBUF) else _from_json(value)
     except (ValueError, LookupError, AttributeError, TypeError, RecursionError):
@@ -53,7 +53,7 @@ def read_metadata(value: bytes) -> ObjectMetadata | None:
 
 
 def is_finished_job(value: bytes) -> bool:
-    """Whether this Job starts no further pod."""
+    """Return whether this Job is complete or has failed, so that it starts no more pods."""
     try:
         conditions = _messages(value.removeprefix(PROTOBUF), *JOB_CONDITIONS)
         holding = {_text(one, 1) for one in conditions if _text(one, 2) == "True"}
@@ -63,7 +63,7 @@ def is_finished_job(value: bytes) -> bool:
 
 
 def number_at(value: bytes, path: tuple[int, ...]) -> int | None:
-    """A number in a built-in object; None if it is not set, or cannot be read."""
+    """Return the integer at `path` in a built-in object, or None if unset or unreadable."""
     try:
         [message] = _messages(value.removeprefix(PROTOBUF), *path[:-1])
         number = dict(_fields(message)).get(path[-1])
@@ -106,7 +106,7 @@ def _text(message: bytes, number: int) -> str:
 
 
 def _messages(message: bytes, *path: int) -> Iterator[bytes]:
-    """The contents of all fields at this path."""
+    """Yield the contents of all fields at this path of field numbers."""
     if not path:
         yield message
         return
@@ -116,7 +116,7 @@ def _messages(message: bytes, *path: int) -> Iterator[bytes]:
 
 
 def _fields(message: bytes) -> Iterator[tuple[int, bytes | int]]:
-    """The number and the content of each field; ValueError if this is no protobuf."""
+    """Yield the number and content of each field. Raise ValueError for invalid protobuf."""
     offset = 0
     while offset < len(message):
         tag, offset = _varint(message, offset)
@@ -132,7 +132,7 @@ def _fields(message: bytes) -> Iterator[tuple[int, bytes | int]]:
 
 
 def _varint(message: bytes, offset: int) -> tuple[int, int]:
-    """The number at this offset, and the offset after it."""
+    """Decode the varint at `offset`, and return it with the offset that follows it."""
     number = 0
     for index, byte in enumerate(message[offset : offset + 10]):
         number |= (byte & 0x7F) << (7 * index)

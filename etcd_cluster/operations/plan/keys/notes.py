@@ -1,4 +1,4 @@
-"""What a person has to know before objects of Kubernetes come back. Pure."""
+"""Builds the notes that the user should read before Kubernetes objects are restored. Pure."""
 
 from collections.abc import Collection, Iterator, Sequence
 
@@ -31,7 +31,7 @@ OWN_MANAGERS = (
 
 
 def object_notes(writes: Sequence[Difference], doomed: Sequence[bytes]) -> Iterator[str]:
-    """What this command cannot check or prevent."""
+    """Yield notes about the risks that `restore-keys` cannot check or prevent."""
     objects = objects_of(writes)
     if not objects:
         return

@@ -1,7 +1,7 @@
-"""The order in which keys come back. Controllers act between two transactions. Pure.
+"""Orders the keys to restore, given that controllers act between transactions. Pure.
 
-They delete an object whose owner is missing, and create what a namespace or a workload lacks.
-So objects that own each other are a family, which is written at once if it fits.
+Controllers delete objects whose owner is missing, and create what a namespace or workload lacks. So
+objects related by ownership form a family, which is written in one transaction if it fits.
 """
 
 from collections import defaultdict
@@ -38,7 +38,7 @@ STAGE_OF = {kind: stage for stage, kinds in enumerate(STAGES) for kind in kinds}
 
 
 def plan_transactions(writes: Sequence[Difference]) -> list[Transaction]:
-    """All writes in their order. A run that ends after any transaction can be repeated."""
+    """Group the writes into ordered transactions. A run can be repeated after any of them."""
     owners = restored_owners(writes)
     groups: list[list[Difference]] = []
     for family in sorted(_families(writes, owners), key=_family_rank):
@@ -47,12 +47,12 @@ def plan_transactions(writes: Sequence[Difference]) -> list[Transaction]:
 
 
 def writes_of(transactions: Iterable[Transaction]) -> list[Difference]:
-    """The writes of these transactions, in their order."""
+    """Flatten these transactions into an ordered list of writes."""
     return list(chain.from_iterable(chain.from_iterable(transactions)))
 
 
 def restored_owners(writes: Sequence[Difference]) -> dict[bytes, list[bytes]]:
-    """For each dependent, the keys of its owners among these writes."""
+    """Map the key of each dependent to the keys of its owners among these writes."""
     objects = objects_of(writes)
     by_uid = {(stored.parts.root, stored.metadata.uid): key for key, stored in objects.items()}
     owners: dict[bytes, list[bytes]] = {}
@@ -64,7 +64,7 @@ def restored_owners(writes: Sequence[Difference]) -> dict[bytes, list[bytes]]:
 
 
 def _ties(writes: Sequence[Difference], owners: Relations) -> Iterator[tuple[bytes, bytes]]:
-    """The pairs of keys that belong into one transaction."""
+    """Yield the pairs of keys that belong in the same transaction."""
     objects = objects_of(writes)
     for key, stored in objects.items():
         for owner in owners.get(key, ()):
@@ -98,7 +98,7 @@ def _stage(write: Difference) -> int:
 
 
 def _family_rank(family: Sequence[Difference]) -> tuple[int, int, bytes]:
-    """A family waits for the stage of its last member, unless other objects live in it."""
+    """Return a family's sort key: its last stage, or that of the namespace or CRD in it."""
     first = family[0]
     deciding = first if first.kind in CONTAINERS else family[-1]
     return _stage(deciding), _stage(first), first.key
@@ -108,5 +108,5 @@ def _owners_first(family: Sequence[Difference], owners: Relations) -> Iterator[D
     left = {one.key: one for one in family}
     while left:
         free = [key for key in left if left.keys().isdisjoint(owners.get(key, ()))]
-        # If none is free, objects own each other in a circle.
+        # If none is free, the ownership is circular.
         yield from map(left.pop, free or list(left))

@@ -1,4 +1,4 @@
-"""Which keys are back after `restore-keys`, and what to do about the others. Pure."""
+"""Reports which keys `restore-keys` restored, and what to do about the others. Pure."""
 
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
@@ -33,7 +33,7 @@ LOSSES: dict[Loss, tuple[str, Way]] = {  # what has happened, and what to do
 
 @dataclass(frozen=True, kw_only=True)
 class KeyOutcome:
-    """The result of a run."""
+    """The result of a `restore-keys` run."""
 
     written: int = 0
     losses: Mapping[bytes, Loss] = field(default_factory=dict)
@@ -41,12 +41,12 @@ class KeyOutcome:
 
 
 def is_transient(write: Difference) -> bool:
-    """Whether it is no loss if Kubernetes deletes or replaces this key."""
+    """Return whether Kubernetes routinely deletes or replaces this key, so that is no loss."""
     return write.stored is not None and write.stored.is_transient
 
 
 def doomed_keys(objects: Mapping[bytes, StoredObject], live_uids: Collection[str]) -> list[bytes]:
-    """The objects that Kubernetes deletes as soon as its controllers see them."""
+    """Return the keys of objects that Kubernetes will delete once its controllers see them."""
     staying = {key: one for key, one in objects.items() if not one.metadata.is_deleting}
     # An encrypted object with the name of an owner counts as this owner.
     encrypted = [one.parts for one in objects.values() if not one.is_readable]
@@ -73,7 +73,7 @@ def doomed_keys(objects: Mapping[bytes, StoredObject], live_uids: Collection[str
 def outcome_lines(
     outcome: KeyOutcome, comparison: KeyComparison, *, overwrites: bool
 ) -> Iterator[str]:
-    """The result for people."""
+    """Yield the lines of the report that `restore-keys` prints."""
     totals = comparison.totals
     if outcome.written:
         yield f"{count_text(outcome.written, 'key was', 'keys were')} written, and read back."

@@ -1,4 +1,4 @@
-"""When no order of the writes is safe while kube-controller-manager runs. Pure."""
+"""Detects restores that no write order makes safe while kube-controller-manager runs. Pure."""
 
 from collections.abc import Iterator, Mapping, Sequence
 
@@ -16,7 +16,7 @@ from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
 from etcd_cluster.operations.state.keys import KeyValue, printable_key
 
 USUAL_LEASE = 15  # seconds
-RETRIES = 10  # seconds in which another node sees the last renewal, and later tries to take over
+RETRIES = 10  # seconds for another node to see the last renewal and then try to take over
 STOP = (
     "  mv /etc/kubernetes/manifests/kube-controller-manager.yaml /etc/kubernetes/\n"
     "  while pgrep -x kube-controller >/dev/null; do sleep 1; done"
@@ -30,7 +30,7 @@ Races = Iterator[tuple[bytes, str]]  # a key, and the rest of a sentence about i
 
 
 def find_races(transactions: Sequence[Transaction]) -> dict[bytes, str]:
-    """One race for each Kubernetes that has any, by the key of the Lease of its controllers."""
+    """Describe one race per affected Kubernetes cluster, keyed by its controllers' Lease key."""
     writes = writes_of(transactions)
     objects = objects_of(writes)
     owners = restored_owners(list(filter(_is_absent, writes)))
@@ -53,11 +53,11 @@ def _is_absent(write: Difference) -> bool:
 
 
 def _owner_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
-    """The races between objects and their owners.
+    """Yield the races between objects and their owners.
 
-    The garbage collector watches each kind on its own, so it can see a dependent before its owner
-    even if both come at once. It then checks the owners of that owner, and trusts its memory that
-    they were deleted.
+    The garbage collector watches each kind separately, so it can see a dependent before its owner
+    even if both are written together. It then checks the owners of that owner, and trusts its
+    cached knowledge that they were deleted.
     """
     for key, own_owners in owners.items():
         for owner in own_owners:
@@ -69,7 +69,10 @@ def _owner_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
 
 
 def _claim_races(objects: Objects, turns: Turns) -> Races:
-    """A StatefulSet creates the claims that it lacks. A volume without its claim is released."""
+    """Yield the StatefulSets and volumes that would be restored before their claims.
+
+    A StatefulSet creates missing claims, and a volume without its claim is released.
+    """
     claims = {key: one.parts for key, one in objects.items() if one.parts.kind == kubernetes.CLAIMS}
     for key, stored in objects.items():
         _, kind, namespace, name = stored.parts
@@ -85,7 +88,10 @@ def _claim_races(objects: Objects, turns: Turns) -> Races:
 
 
 def _unreadable_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
-    """Unknown owners do no harm if all comes at once, and nothing shows a chain of owners."""
+    """Yield races for unreadable objects, whose owners are unknown.
+
+    They are safe if everything is written at once and nothing suggests a chain of owners.
+    """
     unreadable = [key for key, stored in objects.items() if not stored.is_readable]
     kinds = {objects[key].parts.kind for key in unreadable}
     if owners or len(kinds) > 1 or len(set(turns.values())) > 1:
@@ -95,12 +101,12 @@ def _unreadable_races(objects: Objects, owners: Relations, turns: Turns) -> Race
 
 
 def takeover_seconds(lease: KeyValue) -> int:
-    """How long a Lease can stay unchanged although a kube-controller-manager runs."""
+    """Return how long a Lease can stay unchanged while a kube-controller-manager is running."""
     return (metadata.number_at(lease.value, metadata.LEASE_SECONDS) or USUAL_LEASE) + RETRIES
 
 
 def refuse_running_controllers(reason: str) -> Refusal:
-    """The refusal for this race."""
+    """Refuse to restore keys while kube-controller-manager runs. `reason` describes the race."""
     stop = ByHand(task="stop_controllers", words=f"stop {EVERYWHERE}\n{STOP}\n")
     note = f"Pods and API servers keep running. Afterwards, start it:\n{START}"
     return Refusal(

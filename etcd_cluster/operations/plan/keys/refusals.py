@@ -1,4 +1,4 @@
-"""Why keys cannot be compared, or must not come back. Pure."""
+"""Builds the refusals for etcd keys that cannot be compared or must not be restored. Pure."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -40,11 +40,11 @@ NEW_CLAIMS_WAY = way(
 
 @dataclass(frozen=True, kw_only=True)
 class LiveObjects:
-    """What the cluster will have after the write."""
+    """The state that the cluster will have after the write, as far as the checks need it."""
 
-    # The encryptions of the live values of each resource, as far as they were needed.
+    # The encryption prefixes of each resource's live values, as far as they were needed.
     encryptions: Mapping[bytes, Collection[bytes]]
-    # The namespaces and the definitions that the keys need, if they exist or come back too.
+    # The namespaces and CRDs that the keys need, if they exist or are restored too.
     containers: Mapping[bytes, KeyValue]
 
 
@@ -54,7 +54,7 @@ def _status_way(desired: Desired) -> Way:
 
 
 def refuse_without_quorum(seen: Observation, desired: Desired) -> Refusal | None:
-    """Single keys come back only into a cluster that serves."""
+    """Return a refusal if the cluster has no quorum, and so cannot read or write keys."""
     if seen.has_quorum:
         return None
     problem = f"{desired.cluster} has no quorum, so its keys cannot be read or written."
@@ -64,7 +64,7 @@ def refuse_without_quorum(seen: Observation, desired: Desired) -> Refusal | None
 def refuse_full_cluster(
     writes: Sequence[Difference], seen: Observation, desired: Desired
 ) -> Refusal | None:
-    """A write above the quota would stop the writes of all clients."""
+    """Return a refusal if there is an alarm, or exceeding the quota could stop all writes."""
     if alarms := cluster_alarms(seen):
         problem = f"{desired.cluster} accepts no writes: {'; '.join(alarms)}."
         return Refusal(problem=problem, fix=(_status_way(desired),))
@@ -86,7 +86,7 @@ def refuse_full_cluster(
 
 
 def needed_containers(writes: Sequence[Difference]) -> set[bytes]:
-    """The keys of the namespaces and the definitions of these objects."""
+    """Return the keys of the namespaces and CRDs that these objects need."""
     definitions = {stored.parts.definition for stored in objects_of(writes).values()}
     return (definitions - {b""}) | _needed_namespaces(writes)
 
@@ -97,7 +97,10 @@ def _needed_namespaces(writes: Sequence[Difference]) -> set[bytes]:
 
 
 def refuse_replaced_claims(differences: Sequence[Difference]) -> Refusal | None:
-    """A new claim has another volume. To overwrite the claim would only hide that."""
+    """Return a refusal if a PersistentVolumeClaim was recreated with another UID.
+
+    The new claim has a different volume, and overwriting the claim would only hide that.
+    """
     objects = objects_of(one for one in differences if one.kind == kubernetes.CLAIMS)
     replaced = [key for key, one in objects.items() if one.is_replaced and not one.is_transient]
     if not replaced:
@@ -116,7 +119,7 @@ def refuse_replaced_claims(differences: Sequence[Difference]) -> Refusal | None:
 
 
 def refuse_objects(writes: Sequence[Difference], live: LiveObjects) -> Refusal | None:
-    """The first reason why Kubernetes would suffer from these keys, or would delete them again."""
+    """Return the first refusal for objects that would harm Kubernetes or be deleted again."""
     forms = sorted({stored.form for stored in objects_of(writes).values()})
     refusals = (
         *_namespace_refusals(_needed_namespaces(writes), live),

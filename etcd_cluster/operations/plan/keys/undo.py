@@ -1,4 +1,4 @@
-"""When `--undo` would leave a part of an application behind. Pure.
+"""Refuses an `--undo` that would leave part of an application behind. Pure.
 
 A deletion in etcd skips the finalizers: pods keep running, and a mounted claim loses its volume.
 """
@@ -31,7 +31,10 @@ class CreatedObject(NamedTuple):
 
 
 def refuse_undo(objects: Sequence[CreatedObject], *, is_chosen: bool) -> Refusal | None:
-    """The refusal to delete these objects. `is_chosen`: a person has named their prefixes."""
+    """Return a refusal if deleting these objects in etcd is unsafe.
+
+    `is_chosen` means that the user named their prefixes explicitly.
+    """
     deleted = [one for one in objects if not one.is_changed]
     guarded = [one for one in deleted if not (is_chosen and one.is_encrypted)]
     changed = [one.key for one in objects if one.is_changed]

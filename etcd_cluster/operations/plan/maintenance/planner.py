@@ -1,10 +1,9 @@
 """Plans `defrag`, `free-space` and `reboot`. Pure.
 
-No observation shows that one of their steps is done,
-so each plan also gets the steps that this run has done.
-
-A second run repeats these steps, which does no harm. Their scripts are sent over SSH, so they also
-work on a cluster of an earlier version whose full database stops `pulumi up`.
+An observation does not show whether these steps are done, so each planner also receives the steps
+that this run has completed. A second run repeats them, which is harmless. Their scripts are sent
+over SSH, so they also work on a cluster of an earlier version whose full database blocks `pulumi
+up`.
 """
 
 from collections.abc import Collection, Sequence
@@ -42,7 +41,7 @@ from etcd_cluster.operations.state.observed import Observation
 def plan_defrag(
     seen: Observation, desired: Desired, names: Collection[str], done: Sequence[Step]
 ) -> Plan | Refusal:
-    """Defragments these members. A full database is no obstacle."""
+    """Plan to defragment these members one at a time, even if the database is full."""
     if unreachable := refuse_unreachable(seen, desired):
         may_pause = desired.may_interrupt or has_spare_member(seen, desired)
         names = seen.reached.keys() & names
@@ -58,7 +57,7 @@ def plan_defrag(
 def plan_free_space(
     seen: Observation, desired: Desired, names: Collection[str], done: Sequence[Step]
 ) -> Plan | Refusal:
-    """Makes the database as small as possible. The alarm stays if that is not enough."""
+    """Plan a snapshot, compaction and defragmentation. An alarm stays if that is not enough."""
     defrag = plan_defrag(seen, desired, names, done)
     if isinstance(defrag, Refusal):
         return defrag
@@ -89,9 +88,9 @@ def plan_reboot(
     done: Sequence[Step],
     danger: Refusal | None = None,
 ) -> Plan | Refusal:
-    """Reboots the hosts of these members, unless their inspection has shown a `danger`.
+    """Plan to reboot these members' hosts, or return `danger`, a refusal from the inspection.
 
-    One of them may be unhealthy, if all other members are healthy. Then it is the first.
+    One of them may be unhealthy if all other members are healthy. It is then rebooted first.
     """
     remaining = remaining_members(Reboot, names, done)
     unhealthy = unhealthy_members(seen, desired)
@@ -110,7 +109,7 @@ def plan_reboot(
 
 
 def remaining_members(kind: type[Step], names: Collection[str], done: Sequence[Step]) -> list[str]:
-    """The members for which no step of this kind is done."""
+    """Return the sorted members for which no step of this kind is done yet."""
     finished = {step.members[0] for step in done if isinstance(step, kind)}
     return sorted(set(names) - finished)
 
@@ -118,7 +117,7 @@ def remaining_members(kind: type[Step], names: Collection[str], done: Sequence[S
 def _one_at_a_time(
     kind: type[Step], names: Collection[str], seen: Observation, unhealthy: Collection[str] = ()
 ) -> Plan | Refusal:
-    """One step for each member. The leader is the last, and leadership moves before its step."""
+    """Plan one step per member. The leader comes last, after leadership has moved."""
     steps: list[Step] = []
     for name in restart_order(seen, names, unhealthy):
         steps += plan_leader_move(seen, name, unhealthy)

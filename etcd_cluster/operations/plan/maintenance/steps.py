@@ -7,7 +7,7 @@ from etcd_cluster.operations.plan.steps import Interruption, Step
 
 
 class SaveSnapshot(Step):
-    """Keeps a verified snapshot, which has the previous values that a compaction removes."""
+    """Saves a verified snapshot, which keeps the old values that a compaction removes."""
 
     template = "save a snapshot"
 
@@ -25,7 +25,7 @@ class Defragment(Interruption):
 
 
 class TryWrite(Step):
-    """Writes a key of this program, and deletes it."""
+    """Writes and deletes a test key to check that etcd accepts writes."""
 
     template = "test a write"
 

@@ -1,6 +1,7 @@
 """Plans `restore --abort`: the members get their previous data back. Pure.
 
-Each step ends on all hosts before the next. So no host finishes a restore that another gives up.
+Each step completes on all hosts before the next starts, so no host finishes a restore that another
+host aborts.
 """
 
 from collections.abc import Collection
@@ -30,7 +31,7 @@ from etcd_cluster.operations.state.unreachable import bring_back_way
 def abort_participants(
     seen: Observation, desired: Desired, lost: Collection[str]
 ) -> Desired | Refusal:
-    """The desired state with the members on whose hosts the restore is given up."""
+    """Return the desired state limited to the members that take part in the abort, or refuse."""
     begun = begun_restore(seen)
     if begun is None:
         return _refuse_without_restore(seen, desired)
@@ -42,9 +43,9 @@ def abort_participants(
 
 
 def plan_abort(seen: Observation, desired: Desired) -> Plan | Refusal:
-    """The steps that give up a restore that has begun; none if there is none.
+    """Plan the abort of an unfinished restore; no steps if there is none.
 
-    `desired` has only the participants.
+    `desired` must contain only the participants.
     """
     if seen.unreachable:
         return refuse_unreachable_hosts(seen, desired)

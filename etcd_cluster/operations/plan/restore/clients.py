@@ -1,4 +1,4 @@
-"""What each client needs before and after a restore. Pure."""
+"""Builds the advice for each client before and after a restore. Pure."""
 
 from collections.abc import Collection, Iterator
 
@@ -10,25 +10,25 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.restores import SnapshotClients
 
 RESTART = "restart it afterwards, if it keeps keys in memory"
-# A token of etcd ends in a raft index, and etcd waits until it has applied that index. A restore
-# begins the index anew.
+# An etcd auth token ends in a raft index, and etcd waits until it has applied that index. A restore
+# resets the index.
 OLD_LOGIN = "etcd does not answer requests with an earlier login, and a reload may keep that login"
 OTHER_LOGINS = "every client with a password"
 
 
 def gateway_clients(desired: Desired) -> set[str]:
-    """The clients of the gateway. Without authentication, only those with hosts are known."""
+    """Return the gateway clients. Without authentication, only those with hosts are known."""
     declared = {client.name for client in desired.declared if PASSWORD in client.files}
     return {*declared, *desired.gateway_users}
 
 
 def may_have_patroni(snapshot: SnapshotClients, desired: Desired) -> bool:
-    """Whether the snapshot has keys of Patroni, or could not be searched for them."""
+    """Return whether the snapshot has Patroni keys, or might and could not be searched."""
     return bool(snapshot.patroni or (snapshot.unread and gateway_clients(desired)))
 
 
 def may_have_kubernetes(snapshot: SnapshotClients, desired: Desired) -> bool:
-    """Whether an API server may be a client."""
+    """Return whether a Kubernetes API server may be a client of the cluster."""
     if snapshot.kubernetes or snapshot.unread:
         return True
     if any(one.kind == "kubeadm" or one.name == KUBERNETES_CLIENT for one in desired.declared):
@@ -39,7 +39,7 @@ def may_have_kubernetes(snapshot: SnapshotClients, desired: Desired) -> bool:
 
 
 def knows_gateway_hosts(desired: Desired) -> bool:
-    """Whether the configuration has hosts for every client that can be Patroni."""
+    """Return whether the configuration lists hosts for every client that could be Patroni."""
     known = gateway_clients(desired)
     possible = known if desired.authentication else _plain_clients(desired)
     return bool(known) and possible <= {client.name for client in desired.declared}
@@ -48,7 +48,10 @@ def knows_gateway_hosts(desired: Desired) -> bool:
 def lines_before(
     snapshot: SnapshotClients, desired: Desired, connected: Collection[str]
 ) -> Iterator[str]:
-    """Each client with what it needs, and the keys that end. `connected` has addresses."""
+    """Yield the pre-restore notes: what each client needs, and which keys will be deleted.
+
+    `connected` contains the addresses of the connected clients.
+    """
     nobody = "" if connected else " No client is connected now."
     yield f"Clients: they cannot connect until all members are healthy.{nobody}"
     yield from (f"  {line}." for line in _client_lines(snapshot, desired, connected))
@@ -76,7 +79,7 @@ def lines_before(
 
 
 def notes_after_restore(snapshot: SnapshotClients, desired: Desired) -> Iterator[str]:
-    """What a person does for clients other than API servers."""
+    """Yield what the user must do after a restore for clients other than API servers."""
     if snapshot.locks:
         yield (
             f"The locks and leaders in {', '.join(snapshot.locks)} are deleted. "
@@ -92,7 +95,10 @@ def notes_after_restore(snapshot: SnapshotClients, desired: Desired) -> Iterator
 
 
 def notes_after_abort(snapshot: SnapshotClients, desired: Desired) -> Iterator[str]:
-    """The same after `restore --abort`. The raft index is back, so etcd rejects old tokens."""
+    """Yield what the user must do for clients after `restore --abort`.
+
+    The previous raft index is back, so etcd rejects old tokens instead of waiting.
+    """
     if may_have_patroni(snapshot, desired):
         yield "\n".join(start_lines(snapshot.patroni, is_restored=False))
     if names := _password_clients(snapshot, desired):
@@ -103,14 +109,14 @@ def notes_after_abort(snapshot: SnapshotClients, desired: Desired) -> Iterator[s
 
 
 def _plain_clients(desired: Desired) -> set[str]:
-    """The clients besides administrators and API servers."""
+    """Return the clients other than administrators and API servers."""
     plain = {client.name for client in desired.declared if client.kind == "plain"}
     declared = {client.name for client in desired.declared}
     return plain | (desired.clients.keys() - declared - {ADMIN, KUBERNETES_CLIENT})
 
 
 def _password_clients(snapshot: SnapshotClients, desired: Desired) -> list[str]:
-    """The clients with a token. Users that the configuration does not have can have one too."""
+    """Return the clients that may hold an auth token, including unconfigured users."""
     if not (desired.authentication or snapshot.keeps_users):
         return []
     names = sorted(gateway_clients(desired))

@@ -1,4 +1,4 @@
-"""The reminder that clients lack the members that have joined since `restore --lost`. Pure."""
+"""Reminds the user to give clients the members that joined after `restore --lost`. Pure."""
 
 from collections.abc import Iterable
 
@@ -10,7 +10,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def endpoint_reminders(done: Iterable[Step], seen: Observation, desired: Desired) -> list[str]:
-    """The reminder, if these steps have added the last missing member in place of a lost one."""
+    """Return a reminder to update endpoints if these steps replaced the last lost member."""
     if any(client.kind == "kubeadm" for client in desired.declared):
         return []  # the plan gives them the endpoints
     joined = {name for step in done if isinstance(step, RecordNewMember) for name in step.members}

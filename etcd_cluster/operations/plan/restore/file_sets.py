@@ -1,9 +1,8 @@
-"""The file set with which each member starts after a restore. Pure.
+"""Chooses the file set with which each member starts after a restore. Pure.
 
 A restore stops all members at once, so it cannot try a file set on one of them first. The desired
-file set can be that of a change that failed, or that is paused. So each member keeps the file set
-with which it was last healthy: these file sets have worked together, also in a rotation of
-authorities and between two minor versions.
+file set may belong to a failed or paused change. So each member keeps the file set with which it
+was last healthy: these have worked together, even during a CA rotation or a minor upgrade.
 """
 
 from collections.abc import Mapping
@@ -22,7 +21,7 @@ from etcd_cluster.operations.state.restores import LastGood
 def with_healthy_file_sets(
     seen: Observation, desired: Desired, last_good: Mapping[str, LastGood], snapshot_minor: str
 ) -> Desired:
-    """The desired state, with the last good file set of each member if that can still work."""
+    """Return the desired state with each member's last good file set, where it still works."""
     members = []
     for target in desired.members:
         host = seen[target.name]
@@ -40,7 +39,10 @@ def with_healthy_file_sets(
 
 
 def _with_previous_tools(restored: Desired, last_good: Mapping[str, LastGood]) -> Desired:
-    """A last good file set can be from before the tools became root. `pulumi up` ends this."""
+    """Add root users for the tools certificates of file sets that predate root tools.
+
+    The next `pulumi up` removes the need for them.
+    """
     if not restored.authentication:
         return restored
     tools = []
@@ -52,7 +54,7 @@ def _with_previous_tools(restored: Desired, last_good: Mapping[str, LastGood]) -
 
 
 def not_as_configured(restored: Desired, desired: Desired) -> tuple[str, ...]:
-    """The members of `restored` with another file set than in `desired`."""
+    """Return the members whose file set in `restored` differs from that in `desired`."""
     return names_of(
         member
         for member in restored.members
@@ -61,12 +63,12 @@ def not_as_configured(restored: Desired, desired: Desired) -> tuple[str, ...]:
 
 
 def can_read(file_set: FileSet, snapshot_minor: str) -> bool:
-    """Whether etcd of this file set starts with data of that minor version."""
+    """Return whether the etcd in this file set can start with data of that minor version."""
     return version_numbers(minor_version(file_set.version)) >= version_numbers(snapshot_minor)
 
 
 def _is_serving_desired(host: ObservedHost, target: DesiredMember) -> bool:
-    """Whether the desired file set works now. A run that was killed may not have recorded this."""
+    """Return whether the member serves on its desired file set, even if that is not recorded."""
     return not is_outdated(host, target) and host.status is not None and host.has_quorum
 
 

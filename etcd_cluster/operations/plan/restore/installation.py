@@ -23,7 +23,7 @@ from etcd_cluster.operations.state.observed import Observation
 def refuse_restore_without_files(
     seen: Observation, desired: Desired, names: Iterable[str]
 ) -> Refusal | None:
-    """The refusal if one of these hosts cannot start its member after a restore."""
+    """Return a refusal if one of these hosts lacks files to start its member after a restore."""
     names = list(names)
     if on_new_hosts := refuse_restore_on_new_hosts(seen, desired, names):
         return on_new_hosts
@@ -47,6 +47,6 @@ def refuse_restore_without_files(
 
 
 def upload_way(*changes: Action, when: str = "") -> Way:
-    """The way with which a restore gets the files of the configuration, after these changes."""
+    """Return the fix option that makes `changes`, uploads the configured files and retries."""
     note = "Without quorum, Pulumi uploads the files and then refuses to go on."
     return way(*changes, UP_WITHOUT_PREVIEW, AGAIN, when=when, note=note)

@@ -1,6 +1,6 @@
 """Refuses a restore after which a member cannot become healthy. Pure.
 
-A restore stops all members, and lets clients in again only when every member is healthy.
+A restore stops all members, and readmits clients only when every member is healthy.
 """
 
 from collections.abc import Mapping
@@ -15,7 +15,7 @@ from etcd_cluster.operations.state.restores import LastGood
 
 
 def refuse_masked_units(seen: Observation, desired: Desired) -> Refusal | None:
-    """A masked etcd can still run, but does not start again."""
+    """Return a refusal if etcd.service is masked on a host: it may still run, but cannot start."""
     names = tuple(name for name in desired.names if seen[name].unit.load == "masked")
     if not names:
         return None
@@ -28,7 +28,10 @@ def refuse_masked_units(seen: Observation, desired: Desired) -> Refusal | None:
 def refuse_expired_certificates(
     seen: Observation, restored: Desired, last_good: Mapping[str, LastGood]
 ) -> Refusal | None:
-    """The configured file set has the expired certificates too, until `pulumi up` renews them."""
+    """Return a refusal if a member would start with expired certificates.
+
+    The configured file set contains them too, until `pulumi up` renews them.
+    """
     names = [
         name
         for name, previous in last_good.items()

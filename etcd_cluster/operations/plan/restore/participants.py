@@ -1,6 +1,6 @@
-"""Decides which members have a part in a restore, and refuses if others could return. Pure.
+"""Decides which members take part in a restore, and refuses if others could return. Pure.
 
-Two hosts with the previous data are a quorum of the previous cluster.
+Two of three hosts with the previous data would form a quorum of the previous cluster.
 """
 
 from collections.abc import Collection, Iterable
@@ -42,7 +42,10 @@ BY_HAND_PAGE = manual_page("recovery-by-hand")
 
 
 def participants(seen: Observation, desired: Desired, lost: Collection[str]) -> Desired | Refusal:
-    """The desired state with the members that get the snapshot. `lost` has the names of --lost."""
+    """Return the desired state limited to the members that get the snapshot, or a refusal.
+
+    `lost` contains the names given with --lost.
+    """
     if aborting := refuse_during_abort(seen, desired):
         return aborting
     if begun := begun_restore(seen):
@@ -53,11 +56,11 @@ def participants(seen: Observation, desired: Desired, lost: Collection[str]) -> 
 def _participants_of_new(
     seen: Observation, desired: Desired, lost: Collection[str]
 ) -> Desired | Refusal:
-    """All members but those whose hosts are lost or bare.
+    """Return the participants of a new restore: all members except lost and reinstalled hosts.
 
     Without quorum, the member of a reinstalled host cannot leave, so `pulumi up` installs nothing
-    there. Such a host has no data that could become a second cluster: it is left out, and joins
-    after the restore.
+    there. Such a host has no data that could form a second cluster. It is skipped, and joins after
+    the restore.
     """
     configured = set(desired.names)
     peers = {name for host in seen.hosts for name in host.peers}
@@ -75,9 +78,9 @@ def _participants_of_new(
 def _participants_of_begun(
     seen: Observation, desired: Desired, lost: Collection[str], begun: RestoreRecord
 ) -> Desired | Refusal:
-    """The members from the beginning of the restore.
+    """Return the participants of an unfinished restore: the members that it started with.
 
-    A host that was rebuilt since then has lost its part, and joins again after the restore.
+    A host that was rebuilt since then no longer takes part, and rejoins after the restore.
     """
     original = original_members(begun)
     with_part = members_with_part(seen, begun.token)
@@ -91,7 +94,7 @@ def _participants_of_begun(
 
 
 def reinstalled_members(seen: Observation) -> tuple[str, ...]:
-    """The members that a restore leaves out, although their hosts answer."""
+    """Return the members that a restore skips because their hosts have no etcd installed."""
     return tuple(sorted(host.name for host in seen.hosts if host.is_bare))
 
 
@@ -103,7 +106,7 @@ def refuse_wrong_lost(
     expected: set[str],
     usable: set[str],
 ) -> Refusal | None:
-    """The refusal if `lost` names a `usable` host, or lacks an `expected`, unreachable one."""
+    """Return a refusal if `lost` names a `usable` host, or omits an unreachable `expected` one."""
     if answering := usable.intersection(lost):
         really_lost = sorted(set(lost) - answering)
         option = ("--lost", ",".join(really_lost)) if really_lost else ()
@@ -121,10 +124,10 @@ def refuse_wrong_lost(
 def refuse_unreachable_hosts(
     seen: Observation, desired: Desired, lost: Collection[str] = ()
 ) -> Refusal:
-    """Two of three hosts with the old data are a quorum of the old cluster when they return."""
+    """Refuse a restore because unreachable hosts could return and form a second cluster."""
     if mixed_up := mixed_up_hosts(seen.mixed_up):
         return mixed_up
-    # The configuration has no place for the new host keys of members that it does not have.
+    # The new host key of a member cannot be configured if the member itself is not.
     if reinstalled := [name for name in desired.unconfigured if seen.has_other_host_key(name)]:
         return _refuse_removed_members(reinstalled, lost)
     return refusal(
@@ -138,7 +141,10 @@ def refuse_unreachable_hosts(
 
 
 def _ways_to_reach(seen: Observation, desired: Desired, lost: Collection[str]) -> Fix:
-    """A restore cannot read a program, and without quorum a preview ends `pulumi up`."""
+    """Return the fix options for reaching the unreachable hosts during a restore.
+
+    A restore cannot read the user's Pulumi program, and without quorum the preview stops `up`.
+    """
     if not is_in_program(desired):
         return (bring_back_way(seen, desired),)
     reinstalled = [host.name for host in seen.unreachable if host.has_other_host_key]
@@ -153,7 +159,7 @@ def _ways_to_reach(seen: Observation, desired: Desired, lost: Collection[str]) -
 
 
 def _again_with_lost(names: Iterable[str], lost: Collection[str]) -> Again:
-    """The same command, in which --lost has these names too."""
+    """Return the action that reruns the command with these names added to --lost."""
     all_lost = ",".join(sorted({*lost, *names}))
     return Again(remove=("--lost",) if lost else (), add=("--lost", all_lost))
 
@@ -188,7 +194,7 @@ def _refuse_too_few(seen: Observation, desired: Desired, without_part: Iterable[
     )
     if not abort_obstacle(seen):
         return refusal(problem, way(restore_command(desired, "--abort"), AGAIN))
-    if is_committed(seen):  # so the hosts that are left have the restored data in their place
+    if is_committed(seen):  # so the restored data is in place on the remaining hosts
         forget = MoveAway(members=restoring_members(seen), paths=(RESTORE,))
         status = Command(arguments=("status",), stack=desired.stack)
         note = "It shows how the cluster can continue with the restored data."

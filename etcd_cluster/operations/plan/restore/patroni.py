@@ -1,8 +1,8 @@
-"""What Patroni needs before and after a restore. Pure.
+"""Builds the checks and advice for Patroni before and after a restore. Pure.
 
-Patroni promotes the host that the leader key names. Without that key, it promotes the first host
-that starts. Either can be a replica that lacks rows. So no Patroni may run during a restore, and
-the host with the newest data must start first. Only a person knows all of its hosts.
+Patroni promotes the host named in the leader key or, without that key, the first host that starts.
+Either can be a replica that lacks rows. So Patroni must not run during a restore, and the host with
+the newest data must start first. Only the user knows all Patroni hosts.
 """
 
 import shlex
@@ -15,7 +15,7 @@ from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, way
 
 SKIP_CHECK = "--skip-patroni-check"
-# They decide which host may become the primary. Patroni writes them again.
+# These keys decide which host may become the primary. Patroni recreates them.
 ROLE_KEYS = ("leader", "sync", "failover", "failsafe")
 PAUSE = ByHand(task="pause_patroni", words="run 'patronictl pause --wait' on a host of Patroni")
 STOP = ByHand(
@@ -26,24 +26,24 @@ STOP = ByHand(
 
 @dataclass(frozen=True, kw_only=True)
 class PatroniSigns:
-    """Where Patroni runs, or may run."""
+    """The hosts where Patroni is running, and the checks for it that could not run."""
 
     running: tuple[str, ...] = ()  # hosts
     unchecked: tuple[str, ...] = ()  # each with its reason
 
     def lines(self) -> list[str]:
-        """The signs in words; none if Patroni is stopped."""
+        """Return a sentence per sign of Patroni; none if it is known to be stopped."""
         running = [f"Patroni runs on {', '.join(self.running)}."] if self.running else []
         return [*running, *(f"Not checked: {reason}." for reason in self.unchecked)]
 
 
 def role_keys(scopes: Sequence[str]) -> list[str]:
-    """The keys that a restore deletes for the clusters of Patroni with these prefixes."""
+    """Return the keys that a restore deletes for the Patroni clusters with these prefixes."""
     return [scope + name for scope in scopes for name in ROLE_KEYS]
 
 
 def refuse_running_patroni(signs: PatroniSigns, *, is_serving: bool) -> Refusal | None:
-    """The refusal, unless Patroni is known to be stopped. A pause needs an etcd that serves."""
+    """Return a refusal unless Patroni is known to be stopped. Pausing it requires `is_serving`."""
     if not signs.lines():
         return None
     problem = (
@@ -63,7 +63,7 @@ def refuse_running_patroni(signs: PatroniSigns, *, is_serving: bool) -> Refusal 
 
 
 def start_lines(scopes: Sequence[str], *, is_restored: bool) -> Iterator[str]:
-    """How a person starts Patroni after a restore, or after `restore --abort`."""
+    """Yield the instructions for starting Patroni after a restore or `restore --abort`."""
     if is_restored and scopes:
         yield (
             "Patroni gets the settings of the snapshot. "

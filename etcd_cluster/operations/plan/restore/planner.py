@@ -1,13 +1,13 @@
-"""Replaces the data of all members by a snapshot. Pure.
+"""Plans a restore, which replaces the data of all members with a snapshot. Pure.
 
-A restore loses writes. So only the command `restore` plans one, after a person has agreed, and
-every other command refuses to change a cluster whose restore has begun. Until the first client port
-opens, a restore can be given up.
+A restore loses writes. So only the `restore` command plans one, after the user confirms, and every
+other command refuses to change a cluster with an unfinished restore. A restore can be aborted until
+the first client port opens.
 
-The snapshot is restored beside the data of the running member. After the question, each host saves
-what it needs to go back, closes the client port and stops etcd. Then the data change places, and
-identity.json is written last, so that a member without its data does not start. Meanwhile only
-127.0.0.1 reaches the client port, because an API server can run on the same host.
+The snapshot is restored next to the data of the running member. After the confirmation, each host
+saves what it needs for an abort, closes the client port and stops etcd. Then the data directories
+are swapped, and identity.json is written last, so that a member without its data does not start.
+During the restore only 127.0.0.1 reaches the client port, since an API server may share the host.
 """
 
 from collections.abc import Collection
@@ -50,10 +50,10 @@ LEAST_BUMP = 10**9  # revisions that etcd skips: more than a cluster writes in a
 def plan_restore(
     seen: Observation, desired: Desired, snapshot: Snapshot | None = None
 ) -> Plan | Refusal:
-    """All steps of a restore. `desired` has only the participants.
+    """Plan a restore. `desired` must contain only the participants.
 
-    If a restore has begun, these are the steps that are left of it, and `snapshot` does not count.
-    Otherwise, there are none without a snapshot.
+    If a restore is unfinished, return its remaining steps and ignore `snapshot`. Otherwise, the
+    plan is empty without a snapshot.
     """
     if seen.unreachable:
         return refuse_unreachable_hosts(seen, desired)
@@ -61,8 +61,8 @@ def plan_restore(
         return aborting
     begun = begun_restore(seen)
     if begun and (is_finished_somewhere(seen, begun.token) or _is_damaged_after_check(seen)):
-        # Clients may write already.
-        # A member that lost its data since then joins again without data, like any other one.
+        # Clients may already be writing. A member that has lost its data since then rejoins without
+        # data, like any other.
         return (FinishRestore(members=restoring_members(seen)),)
     if begun:
         snapshot = _recorded_snapshot(begun)
@@ -80,7 +80,7 @@ def plan_restore(
 
 
 def plan_preparation(seen: Observation, desired: Desired, snapshot: Snapshot) -> Plan | Refusal:
-    """The steps of a restore that change nothing for the cluster."""
+    """Plan only the preparation step of a restore, which does not affect the running cluster."""
     planned = plan_restore(seen, desired, snapshot)
     if isinstance(planned, Refusal):
         return planned
@@ -90,21 +90,21 @@ def plan_preparation(seen: Observation, desired: Desired, snapshot: Snapshot) ->
 
 
 def is_restored(seen: Observation, sha256: str) -> bool:
-    """Whether the cluster was restored from this snapshot.
+    """Return whether the cluster was already restored from this snapshot.
 
     Another restore would lose what was written since then.
     """
-    if not newest_member(seen):  # etcd can read these data on no host
+    if not newest_member(seen):  # no host has data that etcd can read
         return False
     return all(host.data and host.origin and host.origin.sha256 == sha256 for host in seen.hosts)
 
 
 def skipped_revisions(newest: int, revision: int, clusters: int = 1) -> int:
-    """How many revisions etcd skips after the restore of a snapshot with this revision.
+    """Return how many revisions etcd must skip when restoring a snapshot at `revision`.
 
-    `newest` is the newest revision of the cluster that is known. A client that has seen it must
-    find only newer ones. If no member answers, the snapshot can be older than all previous restores
-    of these `clusters`, which skipped some too.
+    `newest` is the latest known revision of the cluster. A client that has seen it must find only
+    newer ones. If no member responds, the snapshot may predate the restores of all previous
+    `clusters`, each of which skipped revisions too.
     """
     return LEAST_BUMP * max(1, clusters) + max(0, newest - revision)
 
@@ -112,7 +112,7 @@ def skipped_revisions(newest: int, revision: int, clusters: int = 1) -> int:
 def _replace_steps(
     seen: Observation, desired: Desired, waiting: tuple[str, ...], snapshot: Snapshot
 ) -> Plan:
-    """The steps until the `waiting` members have the restored data."""
+    """Plan the steps that give the `waiting` members the restored data."""
     if not waiting:
         return ()
     steps: list[Step] = []
@@ -127,7 +127,7 @@ def _replace_steps(
 
 
 def _start_steps(seen: Observation, desired: Desired, replaced: Collection[str]) -> Plan:
-    """The steps until all members are healthy. The `replaced` ones have the restored data now."""
+    """Plan to start and check all members. The `replaced` ones already have the restored data."""
     names = desired.names
     outdated = []
     stopped = []
@@ -150,13 +150,16 @@ def _start_steps(seen: Observation, desired: Desired, replaced: Collection[str])
 
 
 def _needs_start(host: ObservedHost) -> bool:
-    """If the user etcd is missing, the check names `pulumi up`, which creates it."""
+    """Return whether etcd is stopped, or fails because of file ownership that a start repairs.
+
+    If the etcd user is missing, the health check points to `pulumi up`, which creates it.
+    """
     can_get_its_files = host.fails_for_its_owner and not host.lacks_user
     return not host.unit.is_started or can_get_its_files
 
 
 def _with_last_steps(steps: Plan, seen: Observation, desired: Desired) -> Plan | Refusal:
-    """No client connects before the users are those of the configuration."""
+    """Append the steps that set up the configured users and only then open the client ports."""
     finish = FinishRestore(members=desired.names)
     if steps:  # so the observation does not have the users of the snapshot
         return (*steps, CompareAccounts(), finish) if desired.authentication else (*steps, finish)
@@ -165,15 +168,16 @@ def _with_last_steps(steps: Plan, seen: Observation, desired: Desired) -> Plan |
 
 
 def _has_passed_check(seen: Observation, desired: Desired) -> bool:
-    """Whether the step CheckRestored has nothing left to do."""
+    """Return whether the CheckRestored step has nothing left to do."""
     is_recorded = all(host.last_good == host.current for host in seen.hosts)
     return is_recorded and not cluster_alarms(seen) and not health_issues(seen, desired)
 
 
 def _is_damaged_after_check(seen: Observation) -> bool:
-    """Whether data were damaged after all members were healthy, when there is no way back.
+    """Return whether a member's data was damaged after the restore passed its health check.
 
-    Such a member never passes another check, and can be rebuilt only after the restore.
+    The restore can no longer be aborted. Such a member never passes another check, and can be
+    rebuilt only after the restore.
     """
     return is_committed(seen) and any(damage_cause(host, seen) for host in seen.hosts)
 
@@ -195,7 +199,7 @@ def _is_prepared(host: ObservedHost, token: str) -> bool:
 
 
 def _is_closed(host: ObservedHost, closed_digest: str) -> bool:
-    """Whether the restore is recorded as begun, no client can connect, and etcd is stopped."""
+    """Return whether the restore has started on this host, its port is closed and etcd is down."""
     return host.has_begun_restore and host.files == closed_digest and not host.unit.is_started
 
 

@@ -21,7 +21,7 @@ GROWTH = 256 * KIB  # the restore and the first start write to the database too
 
 
 def starting_quota(restored: Desired, last_good: Mapping[str, LastGood]) -> int:
-    """The lowest quota of all members, because the alarm of one stops all writes; 0 if unknown."""
+    """Return the lowest starting quota of any member (0 if unknown): one alarm stops writes."""
     quotas = []
     for member in restored.members:
         previous = last_good.get(member.name)
@@ -34,7 +34,7 @@ def starting_quota(restored: Desired, last_good: Mapping[str, LastGood]) -> int:
 def refuse_full_database(
     size: int, quota: int, seen: Observation, desired: Desired
 ) -> Refusal | None:
-    """The refusal if the cluster accepts writes now, and accepts none after the restore.
+    """Return a refusal if the cluster accepts writes now, but would be full after the restore.
 
     Any other cluster gets only the warning: without quorum, no run can change its quota.
     """
@@ -49,7 +49,7 @@ def refuse_full_database(
 
 
 def quota_warning(size: int, quota: int, desired: Desired) -> str:
-    """The text before the question; empty if the database has enough room."""
+    """Return the warning shown before the confirmation, or "" if the quota is large enough."""
     if not quota or size < NEAR_QUOTA * quota:
         return ""
     note = "Do this after the restore."
@@ -58,9 +58,9 @@ def quota_warning(size: int, quota: int, desired: Desired) -> str:
 
 
 def larger_quota_actions(size: int, desired: Desired) -> list[Action]:
-    """What gives all members room for a database of this size."""
+    """Return the actions that give all members enough quota for a database of this size."""
     actions: list[Action] = []
-    if size >= NEAR_QUOTA * desired.preflight.quota:  # otherwise its change is not finished
+    if size >= NEAR_QUOTA * desired.preflight.quota:  # otherwise it only needs a rollout
         actions.append(SetKey(key="settings.quota", value=format_size(_roomy_quota(size))))
     if desired.pause_after:
         actions.append(RemoveKey(key="pause_after"))
@@ -68,7 +68,7 @@ def larger_quota_actions(size: int, desired: Desired) -> list[Action]:
 
 
 def _roomy_quota(size: int) -> int:
-    """A round quota, of which `status` does not warn: a power of two, or whole GiB."""
+    """Return a round quota (a power of two, or whole GiB) that `status` does not warn about."""
     least = int(size / NEAR_QUOTA) + 1
     return min(1 << least.bit_length(), math.ceil(least / SIZES["GiB"]) * SIZES["GiB"])
 

@@ -23,7 +23,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool) -> Refusal | None:
-    """etcd 3.6 restores data of 3.7, but does not start with them."""
+    """Return a refusal if etcd is too old for the snapshot (3.6 cannot start on 3.7 data)."""
     versions = {
         target.revision.version
         for target in desired.members
@@ -44,7 +44,7 @@ def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool
 
 
 def refuse_unreadable_rest(seen: Observation, restored: Desired, minor: str) -> Refusal | None:
-    """The same for a restore that has begun: the configuration can have changed since then."""
+    """Return a refusal if the release, edited since the restore started, cannot read its data."""
     planned = plan_restore(seen, restored)
     starts_members = not isinstance(planned, Refusal) and CheckRestored in map(type, planned)
     too_old = refuse_later_data(minor, restored, has_quorum=False)
@@ -55,7 +55,10 @@ def refuse_unreadable_rest(seen: Observation, restored: Desired, minor: str) -> 
 
 
 def refuse_distant_minors(desired: Desired) -> Refusal | None:
-    """Members without a last good file set start a release that no upgrade has checked."""
+    """Return a refusal if the members would start more than one minor version apart.
+
+    Members without a last good file set start a release that no upgrade has checked.
+    """
     versions = {target.revision.version for target in desired.members}
     minors = [version_numbers(version)[1] for version in versions]
     if max(minors) - min(minors) <= 1:
@@ -68,7 +71,7 @@ def refuse_distant_minors(desired: Desired) -> Refusal | None:
 
 
 def refuse_authentication(accounts: Accounts | None, desired: Desired) -> Refusal | None:
-    """Users and roles are data: a restore brings back those of the snapshot."""
+    """Return a refusal if the users in the snapshot would lock out the stack's certificates."""
     names = locked_out_users(accounts, desired) if accounts else []
     if not names:
         return None
@@ -86,7 +89,7 @@ def refuse_authentication(accounts: Accounts | None, desired: Desired) -> Refusa
 
 
 def refuse_disabling(desired: Desired) -> Refusal | None:
-    """The refusal of --disable-auth, if the restore would turn authentication on again."""
+    """Return a refusal for --disable-auth if the restore would enable authentication again."""
     if not desired.authentication:
         return None
     return refusal(

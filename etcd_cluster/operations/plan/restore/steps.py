@@ -1,4 +1,4 @@
-"""The steps of a restore. Each step can run again after it was interrupted anywhere."""
+"""The steps of a restore. Every step can be retried after an interruption."""
 
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.state.desired import Record
@@ -10,16 +10,16 @@ class Snapshot(Record):
 
     token: str  # of the new cluster
     origin: Origin
-    source: str  # in words
-    bump: int  # revisions that etcd skips, so that no client takes the new data for old ones
+    source: str  # a description for messages
+    bump: int  # revisions that etcd skips, so that no client mistakes new data for old
     minor: str = ""  # the version of etcd that it needs; empty for 3.5
-    auth_switch: int = 0  # its byte that turns authentication off; 0: nothing is turned off
+    auth_switch: int = 0  # offset of the byte that disables authentication; 0: leave it
     clients: SnapshotClients = SnapshotClients()
-    again: bool = False  # also if the cluster was restored from this snapshot before
+    again: bool = False  # restore even if the cluster was already restored from this snapshot
 
 
 class PrepareRestore(Step):
-    """Restores the snapshot on each host, beside the data of the member. Nothing else changes."""
+    """Restores the snapshot on each host, next to the member's data. Nothing else changes."""
 
     template = "restore the snapshot on {names}, beside the data of the members"
     snapshot: Snapshot
@@ -32,7 +32,7 @@ class BeginRestore(Step):
 
 
 class ReplaceData(Step):
-    """Moves the data of each member aside, and the restored ones into their place."""
+    """Moves each member's data aside, and moves the restored data into its place."""
 
     template = "replace the data of {names}, and keep the previous data beside them"
 
@@ -56,7 +56,7 @@ class CheckRestored(Step):
 
 
 class FinishRestore(Step):
-    """Ends the locks of the snapshot, and records on all hosts that there is no way back.
+    """Deletes the snapshot's stale locks, and records on all hosts that abort is impossible.
 
     Then opens each client port, and deletes the files of the restore.
     """
@@ -65,13 +65,13 @@ class FinishRestore(Step):
 
 
 class BeginAbort(Step):
-    """Records on each host that the restore is given up, and stops etcd."""
+    """Records on each host that the restore is being aborted, and stops etcd."""
 
     template = "give up the restore and stop etcd on {names}"
 
 
 class ReturnPreviousData(Step):
-    """Deletes the restored data of each member, and returns its data, identity and file set."""
+    """Deletes each member's restored data, and puts back its data, identity and file set."""
 
     template = "move the previous data of {names} back"
 

@@ -1,4 +1,4 @@
-"""How far a restore that has begun is, and the refusal of all other changes until it ends. Pure."""
+"""Tracks the progress of an unfinished restore, and refuses other changes until it ends. Pure."""
 
 from collections.abc import Iterable
 
@@ -12,7 +12,7 @@ from etcd_cluster.operations.state.restores import RestoreRecord, Undo
 
 
 def refuse_during_restore(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal of every other change while a restore is not finished."""
+    """Return a refusal if a restore or its abort is unfinished."""
     if aborting := refuse_during_abort(seen, desired):
         return aborting
     begun = restoring_members(seen)
@@ -26,7 +26,7 @@ def refuse_during_restore(seen: Observation, desired: Desired) -> Refusal | None
 
 
 def refuse_during_abort(seen: Observation, desired: Desired) -> Refusal | None:
-    """The refusal of every change but `restore --abort`, after that command has begun."""
+    """Return a refusal if `restore --abort` has started and is unfinished."""
     if not _is_aborting(seen):
         return None
     return refusal(
@@ -37,7 +37,7 @@ def refuse_during_abort(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def ways_to_end_restore(seen: Observation, desired: Desired) -> Fix:
-    """The commands that end a restore that has begun."""
+    """Return the fix options that finish or, if possible, abort an unfinished restore."""
     finish = restore_command(desired)
     if abort_obstacle(seen):
         return (way(finish, note="This finishes it."),)
@@ -49,12 +49,12 @@ def ways_to_end_restore(seen: Observation, desired: Desired) -> Fix:
 
 
 def restore_command(desired: Desired, *options: str) -> Command:
-    """The command `restore` for this stack."""
+    """Return the `restore` command for this stack, with these options."""
     return Command(arguments=("restore", *options), stack=desired.stack)
 
 
 def abort_obstacle(seen: Observation) -> str:
-    """Why the restore cannot be given up; empty if it can."""
+    """Return why the restore cannot be aborted, or "" if it can."""
     begun = begun_restore(seen)
     if begun is None:
         return ""
@@ -69,23 +69,23 @@ def abort_obstacle(seen: Observation) -> str:
             "and did not keep the previous identities of the members"
         )
     lost = names_of(host for host in seen.hosts if host.restore and host.restore.former_data_lost)
-    # If the restore cannot be finished either, only the previous data of the other hosts are left.
+    # If the restore cannot be finished either, only the other hosts' previous data is left.
     if lost and not _is_aborting(seen) and has_restored_majority(seen, begun):
         return f"the previous data of {comma_list(lost)} do not exist any more"
     return ""
 
 
 def begun_restore(seen: Observation) -> RestoreRecord | None:
-    """The record of a restore that has begun, and is neither finished nor given up."""
+    """Return the record of the unfinished restore, or None if there is none."""
     return next((host.restore for host in seen.hosts if host.has_begun_restore), None)
 
 
 def members_still_restoring(
     seen: Observation, removed: Iterable[DesiredMember]
 ) -> tuple[DesiredMember, ...]:
-    """Those of the removed members with which an unfinished restore has begun.
+    """Return the `removed` members that take part in an unfinished restore.
 
-    They cannot leave before its end.
+    They cannot leave until it ends.
     """
     begun = begun_restore(seen)
     if begun is None:
@@ -94,35 +94,35 @@ def members_still_restoring(
 
 
 def original_members(begun: RestoreRecord) -> set[str]:
-    """The members with which the restore has begun."""
+    """Return the names of the members with which the restore started."""
     return {member.partition("=")[0] for member in begun.members.split(",")}
 
 
 def members_with_part(seen: Observation, token: str) -> set[str]:
-    """The members whose hosts have the record of this restore, or a restored identity."""
+    """Return the members whose hosts have this restore's record or a restored identity."""
     return {host.name for host in seen.hosts if _has_part(host, token)}
 
 
 def has_restored_majority(seen: Observation, begun: RestoreRecord) -> bool:
-    """Whether a majority of the original members still has its part of the restore."""
+    """Return whether a majority of the original members still takes part in the restore."""
     original = original_members(begun)
     return len(original & members_with_part(seen, begun.token)) >= quorum_of(len(original))
 
 
 def is_finished_somewhere(seen: Observation, token: str) -> bool:
-    """Whether the restore is finished on a host, so that its client port is open."""
+    """Return whether the restore has finished on some host, so that its client port is open."""
     return any(host.restore is None and _has_part(host, token) for host in seen.hosts)
 
 
 def is_committed(seen: Observation) -> bool:
-    """Whether the restore that has begun has passed its check, and begun to open client ports."""
+    """Return whether the restore has passed its check and started to open client ports."""
     begun = begun_restore(seen)
     is_finished = begun is not None and is_finished_somewhere(seen, begun.token)
     return is_finished or "impossible" in map(undo_state, seen.hosts)
 
 
 def undo_state(host: ObservedHost) -> Undo:
-    """Whether the restore can be given up on this host, and how far that is."""
+    """Return the host's abort state: whether an abort is possible, and how far it has got."""
     return host.restore.undo if host.restore else ""
 
 

@@ -1,6 +1,6 @@
-"""Judges the phase `check` of a rotation. Pure.
+"""Evaluates the `check` phase of a CA rotation. Pure.
 
-In this phase, one member after the other runs without the previous authority.
+In this phase, each member in turn runs without the previous CA.
 """
 
 from collections.abc import Collection, Iterable, Sequence
@@ -13,20 +13,20 @@ RefusedClient = tuple[str, str]  # a client, and the reason
 
 @dataclass(kw_only=True)
 class Trial:
-    """What one member has reported while it ran without the previous authority."""
+    """What one member reported while it ran without the previous CA."""
 
     member: str
     expected: set[str]  # clients that were connected to it before
-    known: set[RefusedClient]  # what members have refused before, with both authorities
-    # Its journal has shown each connection that this program made it reject.
+    known: set[RefusedClient]  # clients that members refused earlier, with both CAs
+    # Whether its journal showed every test connection that this program made it reject.
     has_journal: bool = True
     accepted: set[str] = field(default_factory=set)
     rejections: set[Rejection] = field(default_factory=set)
-    # Clients that it refused, but accepted with the chain to the previous authority.
+    # Clients that it refused, but accepted with the chain to the previous CA.
     with_certificate: set[str] = field(default_factory=set)
 
     def rejections_by_client(self) -> dict[str, list[Rejection]]:
-        """The rejections that the previous authority can have caused, by client.
+        """Return the rejections that removing the previous CA may have caused, by client.
 
         A client that was refused before does not count. But if its address also had a connection,
         that address has several clients, and the journal does not show which one is refused now.
@@ -42,21 +42,21 @@ class Trial:
 
 
 def refused_clients(member: str, rejections: Iterable[Rejection]) -> set[RefusedClient]:
-    """The clients and reasons in these rejections of a member."""
+    """Return the (client, reason) pairs in a member's rejections."""
     return {(client_name(rejection.source, member), rejection.reason) for rejection in rejections}
 
 
 def accepted_clients(trials: Iterable[Trial]) -> set[str]:
-    """The clients that have kept a connection to a member without the previous authority."""
+    """Return the clients that kept a connection to a member running without the previous CA."""
     return {client for trial in trials for client in trial.accepted}
 
 
 def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
-    """Whether the member with these clients runs without the previous authority too.
+    """Return whether the member with these clients must also be tried without the previous CA.
 
-    The check passes only after all members, because a client may know only one of them, and share
-    its address with others.
-    After a failure, a member restarts only if that can name further clients.
+    The check passes only after all members were tried, because a client may know only one of them
+    and share its address with others. After a failure, a member restarts only if that can identify
+    additional clients.
     """
     if not all(trial.has_journal for trial in trials):
         return False
@@ -65,7 +65,7 @@ def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
 
 
 def obstacles(trials: Sequence[Trial], generation: int) -> list[str]:
-    """Why members must keep the previous authority: a line for each client or member."""
+    """Return why members must keep the previous CA, with one line per client or member."""
     lines: dict[str, str] = {}
     for trial in trials:
         for client, rejections in trial.rejections_by_client().items():
@@ -119,7 +119,7 @@ def _no_journal_text(member: str) -> str:
 
 
 def failure_text(cluster: str, generation: int, lines: Iterable[str], folder: str) -> str:
-    """The result if there are obstacles. `folder` has the files of the clients."""
+    """Return the message for a failed check. `folder` contains the client files."""
     indented = "".join(f"\n  {line}" for line in lines)
     return (
         f"the check failed, so all members of {cluster} "
@@ -133,7 +133,7 @@ def failure_text(cluster: str, generation: int, lines: Iterable[str], folder: st
 
 
 def postponed_text(cluster: str, problems: Iterable[str]) -> str:
-    """The result if hosts of clients lack their new files. Then no member is tried."""
+    """Return the message for a check that is postponed because client hosts lack new files."""
     lines = "".join(f"\n{problem}" for problem in problems)
     return (
         f"the check has not begun, and all members of {cluster} keep the previous authorities, "
@@ -144,7 +144,7 @@ def postponed_text(cluster: str, problems: Iterable[str]) -> str:
 
 
 def success_text(generation: int, accepted: Collection[str]) -> str:
-    """The result if there are no obstacles."""
+    """Return the message for a check that passed."""
     clients = "No client connected"
     if accepted:
         clients = f"These clients connected: {', '.join(sorted(accepted))}"

@@ -1,7 +1,7 @@
-"""Decides how a running cluster gets new certificate authorities. Pure, and total.
+"""Decides the phases in which a running cluster gets new certificate authorities (CAs). Pure.
 
-Each run of `pulumi up` does one phase. A phase counts only after a rollout in which every member
-was healthy, with a process that was started with the trust bundles of this phase.
+Every input has a result. Each `pulumi up` does one phase. A phase is complete only after a rollout
+in which every member was healthy, in a process started with the trust bundles of that phase.
 """
 
 from etcd_cluster.operations.state.authorities import Rotation
@@ -10,9 +10,9 @@ from etcd_cluster.operations.state.authorities import Rotation
 def next_phase(
     last: Rotation, generation: int, *, revoked: bool, new_clients: bool = False
 ) -> Rotation | str:
-    """The phase after the last one that was completed, or why this generation is refused.
+    """Return the phase that follows `last`, or the reason why this generation is refused.
 
-    `new_clients`: clients may be connected that the last phase `check` did not accept.
+    `new_clients` means that clients may be connected that the last `check` phase did not accept.
     """
     if last.phase == "done" and generation == last.generation + 1:
         return Rotation(generation=generation, phase="trust", revoked=revoked, attempt=last.attempt)
@@ -31,11 +31,11 @@ def next_phase(
 
 
 def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
-    """The completed phase `trust`, or the state before it if a run has begun to cancel it.
+    """Return the completed `trust` phase, or the state before it if a cancellation started.
 
-    `begun` is the phase that the last run has begun. After a run that cancels and does not finish,
-    some members may trust only the previous authority. The new attempt has another number. So
-    `trust` counts again only after this attempt was completed.
+    `begun` is the phase that the last run started. After an unfinished cancellation, some members
+    may trust only the previous CA. The new attempt has another number, so `trust` counts again only
+    once that attempt is complete.
     """
     if begun == last or begun.phase == "sign":
         return last
@@ -58,9 +58,9 @@ def _why_refused(last: Rotation) -> str:
 
 
 def describe_phase(last: Rotation, now: Rotation, quiet: str, *, by_hand: bool = True) -> str:
-    """What this run does; empty if it rotates no authority.
+    """Describe what this run does for a CA rotation, or return "" if there is none.
 
-    `quiet` is limits.quiet as text. `by_hand`: a client has no hosts in the configuration.
+    `quiet` is limits.quiet as text. `by_hand` means that some client has no configured hosts.
     """
     if now.phase == last.phase == "done":
         return ""
