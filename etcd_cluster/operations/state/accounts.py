@@ -1,10 +1,8 @@
-"""The users of an etcd with authentication, and whom they lock out. Pure.
+"""etcd's users and roles, and which certificates they lock out. Pure.
 
-etcd takes the common name of a client certificate as the name of the user.
-
-The tools on the hosts are `root` as soon as the configuration has the key `authentication`. etcd
-cannot have authentication without this user, so new members and foreign snapshots need none for
-them.
+etcd uses the common name of a client certificate as the user name. Once `authentication` is
+configured, the tools on the hosts connect as `root`. That user always exists while authentication
+is on, so new members and foreign snapshots need no additional user for the tools.
 """
 
 from collections.abc import Iterable, Mapping
@@ -15,9 +13,9 @@ from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.state.desired import Desired, DesiredUser, Record
 from etcd_cluster.operations.state.fixes import UP, ByHand, SetKey, way
 
-ROOT = "root"  # the role with all rights, and a user that has it while authentication is on
-# Begins the name of a role that this program has added for one user. So the users of previous
-# configurations are known, also in the data of a snapshot.
+ROOT = "root"  # the role with all permissions, and the user that authentication requires
+# Prefix of the roles that this program adds, one per user. It identifies the users of previous
+# configurations, even in a restored snapshot.
 OWN_ROLE = "etcd-cluster:"
 READ, WRITE, READ_AND_WRITE = 0, 1, 2  # as etcd numbers them
 PERMISSION_VERBS = {READ: "read", WRITE: "write", READ_AND_WRITE: "read and write"}
@@ -52,7 +50,7 @@ UNLOCK = (
 
 
 def escaped(raw: bytes) -> str:
-    r"""One word for any bytes. `printf %b` reads it: a blank is \x20."""
+    """Escape bytes as a single word that `printf %b` decodes."""
     return "".join(
         chr(byte) if ord("!") <= byte <= ord("~") and byte != ord("\\") else f"\\x{byte:02x}"
         for byte in raw
@@ -64,7 +62,7 @@ def _prefix_end(prefix: str) -> str:
 
 
 class Permission(Record):
-    """What a role may do with one key, or with the keys from this one on."""
+    """A role's permission for one key or a range of keys."""
 
     kind: int
     key: str
@@ -72,12 +70,12 @@ class Permission(Record):
 
     @classmethod
     def for_prefix(cls, kind: int, prefix: str) -> "Permission":
-        """The permission for all keys that begin with the prefix."""
+        """Return the permission for all keys that begin with the prefix."""
         return cls(kind=kind, key=prefix, end=_prefix_end(prefix))
 
     @property
     def keys(self) -> str:
-        """Its keys in words."""
+        """A description of the key range."""
         if not self.end:
             return f"the key {self.key}"
         if self.end == NO_END:
@@ -88,11 +86,11 @@ class Permission(Record):
 
     @property
     def verb(self) -> str:
-        """What it allows."""
+        """The allowed access, such as "read"."""
         return PERMISSION_VERBS.get(self.kind, "use")
 
     def __str__(self) -> str:
-        """The right in words, with only its first key."""
+        """Format the permission, showing only its first key."""
         return f"{self.verb} {self.key!r}"
 
 
@@ -103,16 +101,16 @@ class Accounts(Record):
     roles: Mapping[str, tuple[Permission, ...]] = Field(default={})
 
     def is_root(self, user: str) -> bool:
-        """Whether the user has all rights."""
+        """Return whether the user has the root role."""
         return ROOT in self.users.get(user, ())
 
     def permissions(self, user: str) -> list[Permission]:
-        """The permissions of all roles of the user."""
+        """Return the permissions of all roles of the user."""
         roles = self.users.get(user, ())
         return [permission for role in roles for permission in self.roles.get(role, ())]
 
     def without_rights(self, users: Iterable[str]) -> list[str]:
-        """The users for which every read and every write is denied."""
+        """Return the users that can neither read nor write any key."""
         return sorted(
             user for user in users if not self.is_root(user) and not self.permissions(user)
         )
@@ -124,12 +122,12 @@ class Accounts(Record):
         return {role.removeprefix(OWN_ROLE) for role in roles} - {ROOT}
 
     def other_users(self, desired: Desired) -> list[str]:
-        """The users that the configuration does not have."""
+        """Return the users, except root, that are not in the configuration."""
         return sorted(self.users.keys() - {ROOT, *(user.name for user in desired.users)})
 
 
 class ObservedAccounts(Record):
-    """What etcd has answered about its authentication."""
+    """The authentication state that etcd reported."""
 
     through: str = ""  # the member that was asked
     accounts: Accounts | None = None  # None: they could not be read
@@ -143,22 +141,22 @@ class ObservedAccounts(Record):
 
     @property
     def is_denied(self) -> bool:
-        """Whether authentication is on, and the certificate that has asked is not root."""
+        """Whether authentication is on and the requesting certificate is not root."""
         return is_denial(self.complaint)
 
 
 def is_denial(error: str) -> bool:
-    """Whether this error of etcd says that a certificate lacks a right."""
+    """Return whether an etcd error means that the certificate lacks a permission."""
     return any(text in error for text in DENIALS)
 
 
 def own_role(user: str) -> str:
-    """The role with the prefixes of this user."""
+    """Return the name of the role that holds this user's permissions."""
     return f"{OWN_ROLE}{user}"
 
 
 def desired_permissions(user: DesiredUser) -> list[Permission]:
-    """The permissions of its own role."""
+    """Return the permissions that the user's own role should have."""
     return [
         *(Permission.for_prefix(READ, prefix) for prefix in user.read),
         *(Permission.for_prefix(READ_AND_WRITE, prefix) for prefix in user.write),
@@ -166,7 +164,7 @@ def desired_permissions(user: DesiredUser) -> list[Permission]:
 
 
 def desired_passwords(desired: Desired) -> dict[str, str]:
-    """The only password with which each user may log in, if the stack has created it."""
+    """Return each user's desired password, omitting those that the stack has not created yet."""
     passwords = {ROOT: desired.unused_password}
     for user in desired.users:
         passwords[user.name] = user.password if user.gateway else desired.unused_password
@@ -174,12 +172,12 @@ def desired_passwords(desired: Desired) -> dict[str, str]:
 
 
 def tools_user(member: str) -> str:
-    """The common name of the member's tools certificate, unless `Desired.root_tools` is set."""
+    """Return the common name of a member's tools certificate without `Desired.root_tools`."""
     return f"{member}-tools"
 
 
 def locked_out_users(accounts: Accounts, desired: Desired) -> list[str]:
-    """The certificates of the stack that cannot do their work."""
+    """Return the users of the stack's certificates that lack the permissions they need."""
     tools_users = [] if desired.root_tools else list(map(tools_user, desired.names))
     # Backups and changes of members need the role root.
     limited_tools = [user for user in tools_users if not accounts.is_root(user)]
@@ -187,7 +185,7 @@ def locked_out_users(accounts: Accounts, desired: Desired) -> list[str]:
 
 
 def denial_text(names: Iterable[str]) -> str:
-    """What is wrong with a cluster that locks these certificates out."""
+    """Return the message that reports these certificates as locked out."""
     return (
         "authentication is on in etcd, "
         f"and these certificates get 'permission denied': {', '.join(sorted(names))}"
@@ -195,7 +193,7 @@ def denial_text(names: Iterable[str]) -> str:
 
 
 def describe_limits(accounts: Accounts, desired: Desired) -> list[str]:
-    """The rights of each client that does not have all of them."""
+    """Return one line per non-root client that lists its permissions."""
     lines = []
     for client in sorted(desired.clients):
         if not accounts.is_root(client):

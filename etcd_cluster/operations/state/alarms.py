@@ -1,4 +1,4 @@
-"""Alarms of etcd, and whether their causes have ended. Pure.
+"""etcd alarms, and whether their causes are resolved. Pure.
 
 Every member reports all alarms of the cluster.
 """
@@ -8,23 +8,23 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import EndpointStatus, Observation, ObservedHost
 
-# Of the quota: with a larger database, the next writes would raise the alarm again.
+# Fraction of the quota above which the next writes would raise the alarm again.
 FITTING_SHARE = 0.9
 ENDLESS_QUOTA = 1 << 63
 
 
 def is_alarm(error: str) -> bool:
-    """Whether this error of a member is an alarm. A missing leader is an error, but no alarm."""
+    """Return whether an error in a member's status is an alarm. A missing leader is not."""
     return "alarm:" in error
 
 
 def reported_alarms(status: EndpointStatus) -> tuple[str, ...]:
-    """The alarms among the errors that the member reports."""
+    """Return the alarms among the errors that the member reports."""
     return tuple(error.strip() for error in status.errors if is_alarm(error))
 
 
 def lasting_errors(host: ObservedHost, desired: Desired) -> tuple[str, ...]:
-    """The errors that the member reports, without NOSPACE if the database fits into the quota."""
+    """Return the member's errors, without NOSPACE if the database fits in the quota again."""
     status = host.status
     if status is None:
         return ()
@@ -34,13 +34,13 @@ def lasting_errors(host: ObservedHost, desired: Desired) -> tuple[str, ...]:
 
 
 def cluster_alarms(seen: Observation) -> tuple[str, ...]:
-    """All alarms that any member reports."""
+    """Return all alarms that any member reports."""
     alarms = {alarm for status in seen.statuses.values() for alarm in reported_alarms(status)}
     return tuple(sorted(alarms))
 
 
 def lasting_alarms(seen: Observation, desired: Desired) -> list[str]:
-    """The alarms whose causes have not ended, each with the names of the members that report it."""
+    """Return the unresolved alarms, each prefixed with the members that report it."""
     return group_by_text(
         (host.name, error.strip())
         for host in seen.hosts
@@ -50,14 +50,14 @@ def lasting_alarms(seen: Observation, desired: Desired) -> list[str]:
 
 
 def ended_alarms(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """The alarms to disarm, if the causes of all alarms have ended; none otherwise."""
+    """Return the alarms to disarm: all of them if every cause is resolved, otherwise none."""
     if lasting_alarms(seen, desired):
         return ()
     return cluster_alarms(seen)
 
 
 def without_quota(desired: Desired) -> Desired:
-    """A desired state in which a member with a full database is healthy.
+    """Return the desired state with an unlimited quota, so a full database counts as healthy.
 
     Such a member still reads, votes and leads.
     """

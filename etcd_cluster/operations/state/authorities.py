@@ -1,8 +1,8 @@
-"""Which certificate authorities sign and are trusted in each phase of their rotation. Pure.
+"""Which certificate authorities (CAs) sign and are trusted in each rotation phase. Pure.
 
-Certificates are signed before the rollout of the same run, so one run cannot trust and sign. In
-`sign` and `check`, members send a chain to the previous client authority, so that clients which
-trust only that one can connect until `done`.
+Certificates are signed before the rollout of the same run, so one run cannot both trust a new CA
+and sign with it. In `sign` and `check`, members send a chain to the previous client CA, so that
+clients that trust only that CA can connect until `done`.
 """
 
 from dataclasses import dataclass
@@ -35,20 +35,20 @@ class Rotation(BaseModel):
     generation: int = 1
     phase: Phase = "done"
     revoked: bool = False  # clients of the previous generation are refused from the first phase on
-    attempt: int = 0  # of the phase `check`, or `trust`: with another number, Pulumi runs it again
+    attempt: int = 0  # of `check` or `trust`: incrementing it makes Pulumi run the phase again
     quiet: float = 600  # seconds of the phase `check`
     refused: tuple[str, ...] = ()  # the clients that the phase `check` has found
-    # The clients that members accepted without the previous authority.
+    # The clients that members accepted without the previous CA.
     # None if `check` did not compare them with the connected ones, as in version 0.2.0.
     accepted: tuple[str, ...] | None = Field(default=None, exclude_if=lambda names: names is None)
-    # A company has signed this generation.
+    # A company CA signed this generation.
     by_company: bool = Field(default=False, exclude_if=lambda by_company: not by_company)
-    # The former authorities are those of an adopted cluster. They are no generation of this stack,
-    # which has none of their keys. So `check` comes before `sign`.
+    # The previous CAs belong to an adopted cluster. They are not a generation of this stack,
+    # which lacks their private keys, so `check` comes before `sign`.
     adopted: bool = Field(default=False, exclude_if=lambda adopted: not adopted)
 
     def trust(self, plane: Plane) -> Trust:
-        """Which generation of this stack signs in this phase, and which are trusted."""
+        """Return the CA generation that signs in this phase, and those that are trusted."""
         previous, new = self.generation - 1, self.generation
         if self.phase == "done" or self.adopted or (self.revoked and plane == "client"):
             return Trust(signs=new, trusted=(new,))
@@ -57,7 +57,7 @@ class Rotation(BaseModel):
         return Trust(signs=new, trusted=(previous, new))
 
     def trusts_adopted(self, plane: Plane) -> bool:
-        """Whether members trust the authorities of the adopted cluster in this phase."""
+        """Return whether members trust the adopted cluster's CAs in this phase."""
         return self.adopted and self.phase != "done" and not (self.revoked and plane == "client")
 
     @property
@@ -67,16 +67,16 @@ class Rotation(BaseModel):
 
     @property
     def has_passed_check(self) -> bool:
-        """Whether this is a phase `check` after which members may drop the previous authority."""
+        """Whether the `check` phase has passed, so that members may drop the previous CA."""
         return self.phase == "check" and not self.refused and self.accepted is not None
 
     @property
     def generations(self) -> tuple[int, ...]:
-        """All generations whose keys are needed."""
+        """All CA generations whose private keys are needed."""
         return self.trust("peer").trusted
 
     def __str__(self) -> str:
-        """The generation and the phase."""
+        """Return the generation and the phase."""
         adopted = " after an adoption" if self.adopted else ""
         return f"generation {self.generation}, phase '{self.phase}'{adopted}"
 

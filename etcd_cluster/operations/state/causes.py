@@ -1,6 +1,6 @@
-"""Why etcd does not run on a host, and what to do. Pure.
+"""Diagnoses why etcd is not running on a host, and provides the fix. Pure.
 
-A cause is named only if a fact or an error shows it.
+A cause is reported only if an observed fact or an error message proves it.
 """
 
 import re
@@ -65,7 +65,7 @@ class Cause(Record):
 
 
 def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
-    """Why etcd does not run, and what to do; None if it runs, or if the cause is not known."""
+    """Return why etcd is not running, or None if it is running or the cause is unknown."""
     if host.status:
         return None
     if host.defragmenting:
@@ -83,7 +83,7 @@ def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
 
 
 def frozen_cause(host: ObservedHost) -> Cause | None:
-    """The cause if the kernel does not run etcd. The plan repairs it, unless the run is refused."""
+    """Return the cause if etcd is suspended. The plan repairs this, unless the run is refused."""
     if not host.frozen:
         return None
     restart = OnHost(members=(host.name,), command=RESTART_FROZEN)
@@ -91,7 +91,7 @@ def frozen_cause(host: ObservedHost) -> Cause | None:
 
 
 def mount_cause(host: ObservedHost) -> Cause | None:
-    """The cause if the file system with the data is not mounted."""
+    """Return the cause if the file system with the data is not mounted."""
     if not host.unmounted:
         return None
     return Cause(
@@ -116,17 +116,17 @@ def read_only_cause(host: ObservedHost) -> Cause | None:
 
 
 def damage_cause(host: ObservedHost, seen: Observation) -> Cause | None:
-    """The cause if etcd cannot start with its data."""
+    """Return the cause if etcd cannot start because its data is damaged."""
     # While etcd starts for the first time, the journal may still end with errors of previous data.
     has_ended = host.unit.restarts or host.unit.has_failed
-    # The journal and the unit also outlive data that were archived.
+    # The journal and the unit's state also remain after the data was archived.
     if host.status or not has_ended or not host.data:
         return None
     error = _last_damage_error(host)
     if not error:
         return None
     problem = f"etcd cannot start, because the data of {host.name} are damaged ({error})"
-    # Then only a restore, or its end, helps. That is no fix of one member.
+    # Only a restore, or finishing one, helps here. That is not a fix for a single member.
     if not seen.has_quorum or host.has_begun_restore:
         return Cause(words=problem)
     return Cause(words=problem, fix=(_rebuild_way(host.name),))
@@ -146,15 +146,12 @@ def _mask_cause(host: ObservedHost) -> Cause | None:
 
 
 def failure_cause(host: ObservedHost, inspection: Inspection | None = None) -> Cause | None:
-    """The cause if the last attempt of etcd failed because of its host.
-
-    After the fix, etcd can start.
-    """
+    """Return the cause if etcd's last start failed because of a fixable problem on its host."""
     if host.status or not host.unit.has_failed:
         return None
     if cause := _owner_cause(host, inspection.unreadable if inspection else ()):
         return cause
-    # The line with which etcd ends often has only the symptom, and an earlier one the cause.
+    # etcd's last line often shows only the symptom, and an earlier line the cause.
     for error in [last_error(host), *reversed(ERROR.findall(_last_attempt(host)))]:
         for read in (_access_cause, _memory_cause, _disk_cause, _network_cause, _lock_cause):
             if cause := read(host, error):
@@ -163,7 +160,7 @@ def failure_cause(host: ObservedHost, inspection: Inspection | None = None) -> C
 
 
 def _owner_cause(host: ObservedHost, unreadable: Sequence[str]) -> Cause | None:
-    """What the host shows, whatever the journal has."""
+    """Return the cause if file ownership or permissions keep etcd from starting."""
     if not host.data:  # then no run starts this member
         return None
     if host.has_wrong_owner:
@@ -187,7 +184,7 @@ def _unreadable_cause(host: ObservedHost, files: Sequence[str]) -> Cause:
 
 
 def open_files_way(name: str, files: Sequence[str]) -> Way:
-    """The way that gives the user etcd its access to these files back."""
+    """Return the fix that restores the etcd user's access to these files."""
     commands = []
     for file in files:
         place = shlex.quote(file)
@@ -218,7 +215,10 @@ def _changed_files_cause(host: ObservedHost, inspection: Inspection | None) -> C
 
 
 def changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
-    """`pulumi up` installs missing files again, but keeps changed ones: they may have a reason."""
+    """Return the fix for modified files: move them away, then run `pulumi up`.
+
+    `pulumi up` reinstalls missing files, but keeps modified ones, which may be intentional.
+    """
     actions: list[Action] = [MoveAway(members=(name,), paths=changed)]
     if any(path.startswith(UNITS) for path in changed):
         actions.append(OnHost(members=(name,), command="systemctl daemon-reload"))
@@ -270,7 +270,7 @@ def _lost_files_cause(host: ObservedHost) -> Cause | None:
 
 
 def unknown_cause(host: ObservedHost, seen: Observation) -> Cause:
-    """What is known if etcd does not answer, and no cause is found."""
+    """Describe an etcd that does not answer and has no known cause."""
     error = host.complaint or last_error(host)
     if not error and host.unit.has_failed and not host.journal:
         error = "the journal is empty for this start"
@@ -294,7 +294,7 @@ def _unknown_cause_fix(host: ObservedHost, seen: Observation) -> Fix:
 
 
 def _journal_fix(host: ObservedHost, seen: Observation) -> Fix:
-    """The fix if only the journal can show why etcd ends."""
+    """Return the fix for a crash whose cause only the journal can show."""
     if not host.journal:
         return (_empty_journal_way(host.name),)
     instruction = "remove the cause that 'journalctl -u etcd' shows on the host"
@@ -306,7 +306,7 @@ def _journal_fix(host: ObservedHost, seen: Observation) -> Fix:
 
 
 def _empty_journal_way(name: str) -> Way:
-    """The way to a journal that shows why etcd ends."""
+    """Return the fix that enables the journal, so that it records the next crash."""
     return way(*keep_journal_actions(name), Wait(until="etcd has ended once more"), AGAIN)
 
 
@@ -318,7 +318,10 @@ def keep_journal_actions(name: str) -> tuple[Action, ...]:
 
 
 def _is_unlisted(host: ObservedHost, seen: Observation) -> bool:
-    """Whether its cluster has removed this member. The journal does not always say so."""
+    """Return whether the member is missing from its cluster's member list.
+
+    This detects a removal that the journal does not report.
+    """
     own = host.identity
     if not seen.has_quorum or own is None or own.cluster_id not in seen.cluster_ids:
         return False
@@ -326,7 +329,7 @@ def _is_unlisted(host: ObservedHost, seen: Observation) -> bool:
 
 
 def last_error(host: ObservedHost) -> str:
-    """The line of the journal with which etcd ended; empty if it has not failed, or has none."""
+    """Return the journal line with etcd's fatal error or exit status, or "" if there is none."""
     if not host.unit.has_failed:
         return ""
     attempt = _last_attempt(host)
@@ -335,13 +338,13 @@ def last_error(host: ObservedHost) -> str:
 
 
 def was_removed(host: ObservedHost, seen: Observation) -> bool:
-    """Whether the cluster has gone on without this member."""
+    """Return whether the member was removed from its cluster."""
     is_told = "permanently removed from the cluster" in _last_attempt(host)
     return is_told or (not host.status and _is_unlisted(host, seen))
 
 
 def has_lost_first_data(host: ObservedHost) -> bool:
-    """Whether a member of a new cluster cannot start, because it has run with data before."""
+    """Return whether a new cluster's member cannot start, because it ran once and lost its data."""
     return not host.data and "has already been bootstrapped" in last_error(host)
 
 
@@ -353,15 +356,15 @@ def _last_damage_error(host: ObservedHost) -> str:
 
 
 def _last_attempt(host: ObservedHost) -> str:
-    """The journal without earlier attempts: they may have failed for another reason."""
+    """Return the journal since etcd's last start. Earlier starts may have failed differently."""
     return START.split(host.journal)[-1]
 
 
 def by_hand_on(name: str, task: str, words: str) -> ByHand:
-    """A task for a person, on the host of this member."""
+    """Return a manual task on this member's host."""
     return ByHand(task=task, words=words, members=(name,))
 
 
 def _cause_with_fix(problem: str, *actions: Action, note: str = "") -> Cause:
-    """The cause with one way: these actions, and then `pulumi up`."""
+    """Return a cause whose fix is `actions`, followed by `pulumi up`."""
     return Cause(words=problem, fix=(way(*actions, UP, note=note),))

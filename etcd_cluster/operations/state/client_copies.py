@@ -1,8 +1,8 @@
-"""Until when the copies of client certificates are valid, for example those on API servers. Pure.
+"""Tracks when copies of client certificates expire, such as those on API servers. Pure.
 
-`pulumi up` cannot renew a copy, and etcd does not report which certificate a client presents.
-So each certificate that was handed out counts as in use, until a person confirms that all copies
-are replaced, or members refuse it.
+`pulumi up` cannot renew a copy, and etcd does not report which certificate a client presents. So
+each certificate that was handed out counts as in use, until a person confirms that all copies are
+replaced, or members refuse it.
 """
 
 from collections.abc import Mapping
@@ -21,29 +21,29 @@ ON_API_SERVERS = (
     "and need no restart."
 )
 
-# For each generation of authorities, when its first certificate expires that may be in use.
+# For each CA generation, the earliest expiry of a certificate that may be in use.
 ExpiryByGeneration = Mapping[int, datetime]
 ExpiryByClient = Mapping[str, datetime]  # the earliest of these times
 
 
 class ExpiryWarning(Record):
-    """A client that will be locked out, and the fix."""
+    """A warning that a client will be locked out, with the fix."""
 
     client: str
     words: str
     fix: Fix
 
     def __str__(self) -> str:
-        """The problem, then the fix."""
+        """Return the problem, then the fix."""
         return problem_with_fix(self.words, self.fix)
 
 
 def copies_in_use(
     before: ExpiryByGeneration, current: datetime, trust: Trust, confirmed: str
 ) -> ExpiryByGeneration:
-    """The certificates in use after this run.
+    """Return the earliest expiry of the copies that may be in use after this run, by CA generation.
 
-    `confirmed` counts only if it is the last day of the current certificate.
+    `confirmed` counts only if it is the expiry date of the current certificate.
     """
     if confirmed == iso_date(current):
         return {trust.signs: current}
@@ -53,14 +53,14 @@ def copies_in_use(
 
 
 def iso_date(time: datetime) -> str:
-    """The date, as people write it into the configuration."""
+    """Format the date as YYYY-MM-DD, as it is written in the configuration."""
     return time.date().isoformat()
 
 
 def old_copies_warning(
     client: str, copies: datetime, current: datetime, clients_folder: str
 ) -> ExpiryWarning | None:
-    """The warning from the renewal of a certificate until the confirmation."""
+    """Return a warning if copies of a renewed certificate are not confirmed as replaced."""
     if iso_date(copies) >= iso_date(current):
         return None
     problem = (
@@ -78,7 +78,7 @@ def old_copies_warning(
 
 
 def expiry_warnings(desired: Desired, clock: float) -> tuple[ExpiryWarning, ...]:
-    """A warning for each client whose certificate is due for renewal, or newer than its copies."""
+    """Return a warning for each client certificate that is due for renewal or has old copies."""
     folder = f".clients/{desired.stack.rpartition('/')[2]}"
     if desired.by_name:
         folder += f"/{desired.cluster}"

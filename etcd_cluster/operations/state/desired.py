@@ -16,17 +16,17 @@ from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.operations.state.authorities import Rotation
 
 STORE_NAME = re.compile(r"[\w.+-]+")
-# Ends the name of credentials that a host completes with the certificates of an adopted member.
+# Suffix of credentials that the host completes with an adopted member's own certificates.
 WITH_FORMER = "-former"
 
 
 class Record(BaseModel):
-    """Frozen; unknown keys are errors. Cached properties are computed once."""
+    """Base class for frozen models that reject unknown keys."""
 
     model_config = ConfigDict(defer_build=True, frozen=True, extra="forbid")
 
     def __copy__(self) -> Self:
-        """Copies without cached properties, which `copy_with` would make stale."""
+        """Copy the model without its cached properties, which `copy_with` would make stale."""
         copied = super().__copy__()
         for derived in copied.__dict__.keys() - type(self).model_fields.keys():
             del copied.__dict__[derived]
@@ -42,13 +42,13 @@ class SshAccess(Record):
     host_key: str  # "ssh-ed25519 AAAA...": pinned, never learned
     private_key: SecretStr | None = None
     jump: "SshAccess | None" = None
-    key_name: str | None = None  # `private_key` is this one of `ssh.private_keys`
+    key_name: str | None = None  # the name of `private_key` in `ssh.private_keys`
     identity_file: str | None = None
     agent: str | None = None
     proxy_command: str | None = None
-    has_own_proxy: bool = False  # `proxy_command` is not that of all hosts
+    has_own_proxy: bool = False  # `proxy_command` is specific to this host
     sudo_password: SecretStr | None = None
-    password_name: str | None = None  # `sudo_password` is this one of `ssh.sudo_passwords`
+    password_name: str | None = None  # the name of `sudo_password` in `ssh.sudo_passwords`
 
     @property
     def with_jump_hosts(self) -> "tuple[SshAccess, ...]":
@@ -107,21 +107,21 @@ class DesiredMember(Record):
     address: str
     host: SshAccess
     host_identity: str  # changes when the machine was rebuilt
-    data_volume: bool = False  # its data are on a volume of their own, which outlives the VM
+    data_volume: bool = False  # its data is on a separate volume, which outlives the VM
     # Stacks have recorded the file set under this key. `shutdown` and `guard` get none.
     revision: FileSet = UNDECIDED
     # Only on existing hosts: its `rebuild` now, and when its membership was created.
     rebuild: int = 0
     first_rebuild: int = 0
     names: tuple[str, ...] = ()  # the configured names and addresses of its server certificate
-    endpoint_name: str = ""  # the one of them that clients get in place of the address
+    endpoint_name: str = ""  # the name that clients use instead of the address
 
 
 class DesiredUser(Record):
     """The user of one client in etcd."""
 
     name: str
-    has_all: bool = False  # the role root
+    has_all: bool = False  # it has the root role
     read: tuple[str, ...] = ()  # prefixes
     write: tuple[str, ...] = ()  # prefixes that it can also read
     gateway: bool = False  # it logs in with its password, and not with its common name
@@ -154,7 +154,7 @@ class DesiredClient(Record):
 
 
 class Delivered(Record):
-    """What the host of a client had when a rollout has last read it."""
+    """The state of a client host when a rollout last read it."""
 
     machine: str
     endpoints: tuple[str, ...]
@@ -178,16 +178,16 @@ class DesiredLimits(Record):
     whole: float = _DEFAULT.whole
 
     def seconds(self, name: LimitName) -> float:
-        """The limit of that name."""
+        """Return the named limit in seconds."""
         return float(getattr(self, name))
 
     def described(self, name: LimitName) -> str:
-        """The limit with its name in the configuration."""
+        """Format the limit with its configuration key, such as "limits.step, 60 s"."""
         return f"limits.{name}, {self.seconds(name):.0f} s"
 
 
 class DesiredPreflight(Record):
-    """Further inputs of the preflight."""
+    """Additional inputs of the preflight checks."""
 
     quota: int = 0  # bytes
     max_wals: int = 0
@@ -196,7 +196,7 @@ class DesiredPreflight(Record):
     release: str = ""  # the directory for the release on a host
     timed: bool = False  # this program sets up chrony on the hosts
     skip: tuple[Check, ...] = ()
-    programs: tuple[str, ...] = ()  # those that only the backups of this configuration need
+    programs: tuple[str, ...] = ()  # tools that only the configured backups need
 
 
 class Desired(Record):
@@ -221,7 +221,7 @@ class Desired(Record):
     pause_after: int = 0  # a change pauses after it has restarted so many members; 0: no pause
     # --allow-interruption: to end an outage, members may pause while a host is unreachable.
     may_interrupt: bool = False
-    stamps: str = ""  # not read: another value makes Pulumi run the command again
+    stamps: str = ""  # never read: changing it makes Pulumi rerun the command
     # Peer URLs of members that leave: tolerated until they are removed.
     leaving_urls: tuple[str, ...] = ()
     # All cluster tokens of this stack begin with it, and those of no other stack. Recorded commands
@@ -235,30 +235,30 @@ class Desired(Record):
     departed: tuple[DesiredMember, ...] = ()
     # Those of `members` that the configuration does not have any more.
     unconfigured: tuple[str, ...] = ()
-    # For each member whose configured host key the stack has recorded for another one: that one.
+    # Maps a member to the other member for which the stack recorded its configured host key.
     key_owners: Mapping[str, str] = Field(default={})
-    # When the certificate of each client expires, and when the first one that may be in use.
+    # When each client's current certificate expires, and when its oldest copy in use does.
     clients: Mapping[str, datetime] = Field(default={})
     client_copies: Mapping[str, datetime] = Field(default={})
-    # `pulumi up` renews these certificates so long before they expire.
+    # `pulumi up` renews client certificates this long before they expire.
     renew_clients: timedelta = timedelta(0)
-    renew_authorities: timedelta = timedelta(0)  # so long before their end, they are due
+    renew_authorities: timedelta = timedelta(0)  # CAs are due this long before they expire
     risks: tuple[str, ...] = ()  # the warnings of the last run about its configuration
     declared: tuple[DesiredClient, ...] = ()  # the clients that have hosts
-    # The digests of all authorities that clients of this stack may trust, with blanks between.
+    # The space-separated digests of all CAs that this stack's clients may trust.
     client_authorities: tuple[str, ...] = ()
-    # Members accept the files of clients only after their rollout, and then no previous ones.
+    # Members accept the new client files only after the rollout, and then reject the old ones.
     revokes_clients: bool = False
     delivered: Mapping[str, Delivered] = Field(default={})  # by `client_host_name`
     renewal: Rotation | None = None  # the rotation of the certificate authorities, if there is one
     root_tools: bool = False  # the desired tools certificates have the common name root
     authentication: bool | None = None  # None: no plan changes it, or any user
     users: tuple[DesiredUser, ...] = ()  # only with authentication
-    # etcd cannot take a password away. This one replaces it, and no client gets it.
+    # etcd cannot remove a password, so it is replaced with this one, which no client gets.
     unused_password: SecretStr = SecretStr("")
     # How to get a backup from the store when the stack is gone.
     recovery_page: SecretStr = SecretStr("")
-    # The configured login to the backup store. Hosts may have a previous one.
+    # The configured credentials of the backup store. Hosts may still have previous ones.
     store_login: SecretStr = SecretStr("")
     limits: DesiredLimits = DesiredLimits()
     preflight: DesiredPreflight = DesiredPreflight()
@@ -279,15 +279,15 @@ class Desired(Record):
         return tuple(user.name for user in self.users if user.gateway)
 
     def member(self, name: str) -> Member:
-        """The etcd member of that name; KeyError if it is not in the configuration."""
+        """Return the etcd member with this name. Raise KeyError if it is not configured."""
         return self._members[name]
 
     def target(self, name: str) -> DesiredMember:
-        """The desired state of that member; KeyError if it is not in the configuration."""
+        """Return the desired state of this member. Raise KeyError if it is not configured."""
         return self._targets[name]
 
     def with_members(self, more: Iterable[DesiredMember]) -> Self:
-        """The same with these members too."""
+        """Return a copy with additional members."""
         return copy_with(self, members=(*self.members, *more))
 
     @cached_property

@@ -1,10 +1,10 @@
-"""What a host needs for a file that it downloads itself. Pure."""
+"""Determines the tools that a host needs to download a file. Pure."""
 
 UNPACKERS = {"bz2": ("bzip2",), "deb": ("dpkg-deb",)}
 
 
 def download_programs(url: str) -> tuple[str, ...]:
-    """The programs that download and unpack this file, as far as its name shows."""
+    """Return the tools that a host needs to download and unpack the URL, by its extension."""
     if not url:
         return ()
     file = url.partition("#")[0].partition("?")[0]

@@ -1,4 +1,4 @@
-"""The sentences for the faults that scripts on hosts report. Pure.
+"""The messages for the faults that scripts on hosts report. Pure.
 
 A script calls `fault CODE KIND NAME=VALUE...` of shell/for_commands.sh, which prints one line.
 """
@@ -24,7 +24,7 @@ from etcd_cluster.operations.state.fixes import (
 
 
 class Sentence(NamedTuple):
-    """The text of a kind of fault. `{name}` is a value, and `{name:MiB}` a number of bytes."""
+    """The message template for a fault. `{name:MiB}` formats a number of bytes in MiB."""
 
     problem: str
     advice: str = ""
@@ -195,7 +195,7 @@ class _ValueFormatter(Formatter):
 
 @dataclass(frozen=True)
 class Fault:
-    """Why a script has ended: a key of SENTENCES, and the values for its sentence."""
+    """A script's failure: a key of SENTENCES, and the values for its message."""
 
     kind: str
     values: Mapping[str, str] = field(default_factory=dict)
@@ -206,7 +206,7 @@ class Fault:
         return self._with_values(SENTENCES[self.kind].advice)
 
     def fix(self, member: str) -> Fix:
-        """The advice as data; none if it depends on the command."""
+        """Return the advice as a Fix, or () if it depends on the command."""
         fix: Fix = ()
         match self.kind:
             case kind if kind.startswith("no_space_"):
@@ -231,7 +231,7 @@ class Fault:
         return self._with_values(SENTENCES[self.kind].problem)
 
     def __str__(self) -> str:
-        """The problem, then the advice."""
+        """Return the problem, then the advice."""
         return f"{self.problem}. {self.advice}" if self.advice else self.problem
 
     def _with_values(self, text: str) -> str:
@@ -239,13 +239,13 @@ class Fault:
 
 
 def reported_fault(stderr: str) -> Fault | None:
-    """The fault in the error output of a script."""
+    """Return the fault in a script's stderr, or None."""
     line = _FAULT.search(stderr)
     return _parse_fault(line) if line else None
 
 
 def with_sentences(stderr: str) -> str:
-    """The error output of a script, with the sentence in the place of each fault."""
+    """Return a script's stderr with each fault line replaced by its message."""
     return _FAULT.sub(lambda line: str(_parse_fault(line)), stderr)
 
 

@@ -6,7 +6,7 @@ from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import Fix
 
-# With one of these, the cluster is not well, and `status` ends with 4.
+# Any of these means that the cluster needs attention, and `status` exits with code 4.
 Trouble = Literal[
     "broken_link",
     "client_port",
@@ -36,13 +36,13 @@ Notice = Literal[
 
 
 class ClusterFinding(Record):
-    """Commands choose how to print it, never whether it exists."""
+    """Something that needs attention. Commands only format findings, and never filter them."""
 
     kind: Trouble | Notice
     members: tuple[str, ...] = ()  # none: it is about the cluster, or about a client
-    words: str  # they name the members
-    fix: Fix = ()  # none: the words have the advice, or the plan has
+    words: str  # the description, which names the members
+    fix: Fix = ()  # empty if `words` or the plan contains the advice
 
     def __str__(self) -> str:
-        """The words, then the fix."""
+        """Return the description, followed by the fix."""
         return problem_with_fix(self.words, self.fix)

@@ -43,7 +43,7 @@ class HealthIssue(Record):
     fix: Fix = ()  # none: the member waits for others, or the plan repairs it
     journal: str = ""
     restarts: int = 0
-    has_ended: bool = Field(default=False, exclude=True)  # etcd has, by itself, and is not back
+    has_ended: bool = Field(default=False, exclude=True)  # etcd crashed and is still down
     final: bool = False  # waiting does not help
     has_other_host_key: bool = Field(default=False, exclude=True)  # so its host is unreachable
 
@@ -53,11 +53,11 @@ class HealthIssue(Record):
         return f"{self.member}: {self.words}"
 
     def without_journal(self) -> "HealthIssue":
-        """The same issue, for a text that needs only its cause and its fix."""
+        """Return a copy without the journal lines."""
         return copy_with(self, journal="")
 
     def __str__(self) -> str:
-        """The headline with the fix, and below it the last lines of the journal."""
+        """Return the headline with the fix, and below it the last lines of the journal."""
         lines = [problem_with_fix(self.headline, self.fix).replace("\n", "\n  ")]
         if self.journal:
             lines.append("  the last lines of its journal:")
@@ -66,7 +66,7 @@ class HealthIssue(Record):
 
 
 class _ListedMember(NamedTuple):
-    """What is compared of a member in the member list."""
+    """The fields of a member list entry that the health check compares."""
 
     name: str
     peer_url: str
@@ -78,7 +78,7 @@ class _ListedMember(NamedTuple):
 
 
 def health_issues(seen: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
-    """At most one health issue for each member; empty if the whole cluster is healthy."""
+    """Return at most one issue per member. The result is empty if the cluster is healthy."""
     issues = []
     for target in desired.members:
         host = seen.reached.get(target.name)
@@ -90,7 +90,7 @@ def health_issues(seen: Observation, desired: Desired) -> tuple[HealthIssue, ...
 
 
 def issue_of(host: ObservedHost, cause: Cause, *, final: bool = False) -> HealthIssue:
-    """The health issue with this cause."""
+    """Build the health issue for a host from its cause."""
     return HealthIssue(
         member=host.name,
         words=cause.words,
@@ -103,7 +103,7 @@ def issue_of(host: ObservedHost, cause: Cause, *, final: bool = False) -> Health
 
 
 def unreachable_issue(seen: Observation, desired: Desired, target: DesiredMember) -> HealthIssue:
-    """The health issue of a member whose host was not read."""
+    """Return the health issue of a member whose host was not read."""
     host = next((host for host in seen.unreachable if host.name == target.name), None)
     if host is None:
         return HealthIssue(member=target.name, words="the host was not checked")
@@ -112,7 +112,7 @@ def unreachable_issue(seen: Observation, desired: Desired, target: DesiredMember
         member=target.name,
         words=f"{problem}: {host.reason}",
         fix=unreachable_fix(seen, desired, [target.name], again=False),
-        # A new VM refuses the login only until cloud-init has run.
+        # A new VM rejects SSH logins only until cloud-init has run.
         final=host.refused and not target.data_volume,
         has_other_host_key=host.has_other_host_key,
     )
@@ -121,10 +121,10 @@ def unreachable_issue(seen: Observation, desired: Desired, target: DesiredMember
 def disagreements(
     seen: Observation, before: Observation | None, desired: Desired
 ) -> tuple[HealthIssue, ...]:
-    """Differences between healthy members: the leader, the term, and the applied log entries.
+    """Return issues for members that disagree on the leader or term, or lag behind.
 
-    A member must have applied all entries that were committed when `before` was read.
-    Newer writes do not count.
+    A member must have applied all entries that were committed when `before` was read. Newer writes
+    do not count.
     """
     statuses = {
         target.name: seen.statuses[target.name]
@@ -152,7 +152,7 @@ def disagreements(
 
 
 def repair_action(issues: Iterable[HealthIssue]) -> Repair | ByHand:
-    """Names the members that have a fix. If none has one, only their journals can help."""
+    """Return the action to repair the members that have a fix, or else to read the journals."""
     issues = tuple(issues)
     repairable = {issue.member for issue in issues if issue.fix}
     if repairable:
@@ -166,7 +166,7 @@ def repair_action(issues: Iterable[HealthIssue]) -> Repair | ByHand:
 
 
 def is_down(host: ObservedHost) -> bool:
-    """Whether etcd on this host does not vote: it is stopped or frozen, or keeps crashing."""
+    """Return whether etcd on this host cannot vote: it is stopped, frozen or in a crash loop."""
     unit = host.unit
     waits_for_restart = unit.sub.startswith("auto-restart")
     starts_again = unit.active == "activating" and unit.restarts > 0
@@ -174,7 +174,7 @@ def is_down(host: ObservedHost) -> bool:
 
 
 def is_restart_needed(host: ObservedHost, target: DesiredMember) -> bool:
-    """Whether the member needs a restart to run the desired file set.
+    """Return whether the member needs a restart to run the desired file set.
 
     This is also true if etcd answers, but its running file set cannot be read.
     """
@@ -184,12 +184,12 @@ def is_restart_needed(host: ObservedHost, target: DesiredMember) -> bool:
 
 
 def is_outdated(host: ObservedHost, target: DesiredMember) -> bool:
-    """Whether the current or the running file set of the member is not the desired one."""
+    """Return whether the member's current or running file set differs from the desired one."""
     return host.current != target.revision.id or is_restart_needed(host, target)
 
 
 def has_unrecorded_file_set(host: ObservedHost, target: DesiredMember) -> bool:
-    """Whether the member has the desired file set, but it is not recorded as the last good one.
+    """Return whether the member has the desired file set, but has not recorded it as last good.
 
     An interrupted run leaves this state.
     """
@@ -206,7 +206,7 @@ def _is_wait_useless(host: ObservedHost, seen: Observation) -> bool:
 def _cause(
     host: ObservedHost, seen: Observation, desired: Desired, target: DesiredMember
 ) -> Cause | None:
-    """The first reason why the member is not healthy; None if it is."""
+    """Return the first reason why the member is not healthy; None if it is."""
     if host.name in unrestored_hosts(seen):
         return Cause(words="its data are from before the restore of this cluster")
     if problem := _certificate_problem(host):
@@ -224,7 +224,7 @@ def _cause(
 
 
 def _silence_cause(host: ObservedHost, seen: Observation, desired: Desired) -> Cause:
-    """Why etcd does not answer clients."""
+    """Return why etcd does not answer clients."""
     if cause := known_cause(host, seen) or frozen_cause(host) or link_cause(host, seen):
         return cause
     cause = unknown_cause(host, seen)
@@ -234,7 +234,7 @@ def _silence_cause(host: ObservedHost, seen: Observation, desired: Desired) -> C
 
 
 def _has_failed_first_start(host: ObservedHost, seen: Observation, desired: Desired) -> bool:
-    """Whether etcd of a new member ends with the desired file set: it has none to roll back to."""
+    """Return whether a new member crashes with the desired file set, so it cannot roll back."""
     entry = listed_entry(seen, desired, host.name)
     was_member = host.identity is not None or (entry and has_lost_data(seen, host, entry))
     if was_member:
@@ -243,7 +243,7 @@ def _has_failed_first_start(host: ObservedHost, seen: Observation, desired: Desi
 
 
 def _certificate_problem(host: ObservedHost) -> str:
-    """What is wrong with the certificates that etcd serves, seen from its own host."""
+    """Return what is wrong with the certificates that etcd serves, or ""."""
     for certificate in host.served:
         port, serial = certificate.port, certificate.serial
         if serial and certificate.complaint:
@@ -291,7 +291,7 @@ def _list_text(members: set[_ListedMember]) -> str:
 
 
 def _version_problem(host: ObservedHost, status: EndpointStatus, target: DesiredMember) -> str:
-    """The desired file set runs, but its release directory has another version than its name."""
+    """Return a problem if etcd's version differs from the name of its release directory."""
     if host.running != target.revision.id or status.version == target.revision.version:
         return ""
     return f"etcd {status.version} runs instead of etcd {target.revision.version}"

@@ -26,17 +26,17 @@ Probe = Literal[
 
 
 class ProcessEnd(Record):
-    """etcd has ended by itself, or was killed, and systemd has started it again."""
+    """An unplanned exit of etcd, after which systemd restarted it."""
 
     time: float  # seconds since 1970
     # As systemd reports them: `signal` and `KILL`, `exit-code` and `1`, `oom-kill`, or `success`.
     result: str = "success"
     status: str = ""
-    error: str = ""  # the last words of etcd
+    error: str = ""  # etcd's fatal error message
 
 
 class RecentPast(Record):
-    """What the journal of the last hour has. The restarts of this program leave nothing here."""
+    """Events from the last hour of the journal, excluding restarts by this program."""
 
     ends: tuple[ProcessEnd, ...] = ()
     slow_writes: tuple[tuple[float, float], ...] = ()  # the time and the seconds of each fsync
@@ -44,11 +44,11 @@ class RecentPast(Record):
 
 
 class Inspection(Record):
-    """One reachable host."""
+    """The result of inspecting one reachable host."""
 
     since: float | None = None  # start time of the process, in seconds since 1970
     quota: int | None = None  # the quota of the database, in bytes
-    # When each certificate expires. `peer-ca` is the oldest authority in that file, `peer-ca-g2`
+    # When each certificate expires. `peer-ca` is the oldest CA in that file, and `peer-ca-g2`
     # another one.
     certificates: Mapping[str, datetime] = Field(default={})
     changed: tuple[str, ...] = ()  # files that were changed after their installation
@@ -58,9 +58,9 @@ class Inspection(Record):
     has_authentication: bool = False
 
     unreadable: tuple[str, ...] = ()  # files of the next start that the user etcd cannot open
-    passing_mount: str = ""  # it has the data, and the next boot does not mount it
+    passing_mount: str = ""  # a mount with the data that the next boot will not restore
     passing_ports: tuple[int, ...] = ()  # firewalld opens them only until the next boot
     metrics_holder: str = ""  # the program on the port to which the metrics have to move
     past: RecentPast = RecentPast()
-    problem: str = ""  # why all of this is not known
-    failed_probes: Mapping[Probe, str] = Field(default={})  # why a part is not known
+    problem: str = ""  # why the whole inspection failed
+    failed_probes: Mapping[Probe, str] = Field(default={})  # why single probes failed

@@ -1,4 +1,4 @@
-"""What a host has of the files that `pulumi up` installs, and what is missing. Pure."""
+"""Finds out which of the files that `pulumi up` installs are missing on a host. Pure."""
 
 import re
 from collections.abc import Iterable
@@ -21,7 +21,7 @@ INSTALL_AGAIN = (
 
 
 class Inventory(Record):
-    """One host. A store is the directory of a release, of settings or of credentials."""
+    """What is installed on one host. A store is a release, settings or credentials directory."""
 
     stores: frozenset[str]  # those that have all their files
     missing_files: tuple[str, ...]  # of those in `paths.INSTALLED`
@@ -34,7 +34,7 @@ class Inventory(Record):
 
     @classmethod
     def read(cls, printed: str) -> Self:
-        """Parses the output of inventory.sh."""
+        """Parse the output of inventory.sh."""
         values = values_by_word(printed)
         return cls(
             stores=frozenset(values["store"]),
@@ -48,15 +48,15 @@ class Inventory(Record):
         )
 
     def is_own(self, token_prefix: str) -> bool:
-        """Whether the host certainly has a member of the stack with this prefix."""
+        """Return whether the host certainly has a member of the stack with this prefix."""
         return bool(self.token) and self.token.startswith(token_prefix)
 
     def is_missing(self, store: str) -> bool:
-        """Whether the store is deleted or incomplete, and not just on an unmounted disk."""
+        """Return whether the store is deleted or incomplete, and not just on an unmounted disk."""
         return store not in self.stores and not is_installation_hidden(self.unmounted)
 
     def missing(self, command: str, stdin: str) -> tuple[str, ...]:
-        """What is missing of all that `install` has installed with this command line and input."""
+        """Return the missing items of those that `install` created with this command and input."""
         if is_installation_hidden(self.unmounted):
             return ()
         # Before 0.4.0, the arguments were in the command line.
@@ -75,12 +75,12 @@ class Inventory(Record):
 
 
 def is_installation_hidden(unmounted: str) -> bool:
-    """Whether this mount point, at which nothing is mounted, may have more than the data."""
+    """Return whether the missing mount may hide installed files as well as the data."""
     return unmounted not in {"", str(paths.DATA)}
 
 
 def describe_missing(missing: Iterable[str]) -> str:
-    """The first of the missing things, and the number of the others."""
+    """List the first MAX_NAMED items, followed by the number of remaining ones."""
     things = list(missing)
     named = ", ".join(things[:MAX_NAMED])
     if len(things) <= MAX_NAMED:

@@ -1,10 +1,10 @@
-"""Keys of etcd with their values, ranges of keys, and their names for people. Pure."""
+"""etcd keys, values and key ranges, and their formatting for display. Pure."""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple, Self
 
-NO_END = b"\0"  # as the end of a range, etcd takes it for "all further keys"
+NO_END = b"\0"  # as the end of a range, etcd reads this as "no upper bound"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -35,19 +35,19 @@ class KeyRange(NamedTuple):
 
     @classmethod
     def below(cls, prefix: bytes) -> Self:
-        """The keys with this prefix; all keys for an empty one."""
+        """Return the range of keys with this prefix. An empty prefix matches all keys."""
         head = prefix.rstrip(b"\xff")
         end = head[:-1] + bytes([head[-1] + 1]) if head else NO_END
         return cls(prefix or b"\0", end)
 
     @classmethod
     def only(cls, key: bytes) -> Self:
-        """This one key."""
+        """Return the range that contains only this key."""
         return cls(key, key + b"\0")
 
 
 def merged_ranges(ranges: Iterable[KeyRange]) -> list[KeyRange]:
-    """The same keys in sorted ranges, each key once."""
+    """Sort the ranges, and merge those that overlap or touch."""
     merged: list[KeyRange] = []
     for start, end in sorted(ranges):
         last_end = merged[-1].end if merged else b""
@@ -59,9 +59,9 @@ def merged_ranges(ranges: Iterable[KeyRange]) -> list[KeyRange]:
 
 
 def key_prefix(key: bytes) -> bytes:
-    """The first two folders of the key.
+    """Return the first two path segments of the key.
 
-    For custom resources of Kubernetes three, because the second folder is their group.
+    Kubernetes custom resources get three, because their second segment is the API group.
     """
     folders = key.split(b"/")[:-1]
     count = 2
@@ -73,12 +73,12 @@ def key_prefix(key: bytes) -> bytes:
 
 
 def printable_key(key: bytes) -> str:
-    """Keys can have any bytes, also commands for a terminal."""
+    """Decode a key for display, escaping invalid bytes and terminal control characters."""
     return "".join(map(_printable_character, key.decode(errors="backslashreplace")))
 
 
 def first_key_text(keys: Sequence[bytes]) -> str:
-    """The first of these keys, and the number of the others."""
+    """Format the first key, followed by the number of remaining ones."""
     others = f" and {len(keys) - 1} more" if len(keys) > 1 else ""
     return f"{printable_key(keys[0])}{others}"
 

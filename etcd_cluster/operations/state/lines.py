@@ -1,10 +1,10 @@
-"""Reads output that has a word and its value in each line. Pure."""
+"""Parses script output in which each line is a word followed by a value. Pure."""
 
 from collections import defaultdict
 
 
 def values_by_word(printed: str) -> defaultdict[str, list[str]]:
-    """The values in their order, by the first word of their line."""
+    """Group the rest of each line by the line's first word, preserving order."""
     values: defaultdict[str, list[str]] = defaultdict(list)
     for line in printed.splitlines():
         word, _, value = line.partition(" ")

@@ -13,23 +13,23 @@ from etcd_cluster.operations.state.observed import BrokenLink, Observation, Obse
 
 
 def broken_pairs(links: Collection[BrokenLink]) -> list[tuple[str, ...]]:
-    """The two members of each link, sorted. etcd needs connections in both directions."""
+    """Return the sorted member pairs of the links. etcd needs both directions to work."""
     return sorted({tuple(sorted((link.source, link.target))) for link in links})
 
 
 def unlinked_members(seen: Observation, name: str) -> set[str]:
-    """The members whose link with this member is broken."""
+    """Return the members whose link with this member is broken."""
     pairs = [pair for pair in broken_pairs(seen.broken_links) if name in pair]
     return {other for pair in pairs for other in pair} - {name}
 
 
 def leader_name(seen: Observation) -> str:
-    """The member that leads with quorum; empty if no observed one does."""
+    """Return the name of the leader, or "" if no observed member leads with quorum."""
     return next((host.name for host in seen.hosts_with_quorum if host.is_leader), "")
 
 
 def link_cause(host: ObservedHost, seen: Observation) -> Cause | None:
-    """The cause if broken links keep the member from the leader, or from an election."""
+    """Return the cause if broken links keep the member from the leader, or from an election."""
     unlinked = unlinked_members(seen, host.name)
     if host.has_quorum or not unlinked:
         return None
@@ -42,14 +42,14 @@ def link_cause(host: ObservedHost, seen: Observation) -> Cause | None:
 
 
 def _can_elect(seen: Observation) -> bool:
-    """Whether a member has links to enough running members."""
+    """Return whether any member has working links to enough running members to win an election."""
     running = {host.name for host in seen.hosts if host.running and not host.frozen}
     size = len(seen.hosts) + len(seen.unreachable)
     return any(2 * len(running - unlinked_members(seen, name)) > size for name in running)
 
 
 def describe_links(links: Collection[BrokenLink]) -> str:
-    """Who cannot connect to whom, in one line."""
+    """Describe in one line which members cannot connect to each other."""
     routes = {(link.source, link.target) for link in links}
     texts = []
     for source, target in sorted(routes):
@@ -61,7 +61,7 @@ def describe_links(links: Collection[BrokenLink]) -> str:
 
 
 def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
-    """The fix."""
+    """Return the manual task that repairs these links."""
     pairs = broken_pairs(links)
     between = ", and ".join(f"between {first} and {second}" for first, second in pairs)
     [port] = {link.port for link in links}
@@ -73,7 +73,7 @@ def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
 
 
 def link_findings(seen: Observation) -> Iterator[ClusterFinding]:
-    """One for all broken links."""
+    """Yield one finding that covers all broken links, if there are any."""
     if not seen.broken_links:
         return
     repair = repair_links_action(seen.broken_links)
@@ -87,7 +87,7 @@ def link_findings(seen: Observation) -> Iterator[ClusterFinding]:
 
 
 def client_port_findings(seen: Observation) -> Iterator[ClusterFinding]:
-    """A finding for each member whose client port is closed for other hosts."""
+    """Yield a finding for each member whose client port other hosts cannot reach."""
     closed = [link for link in seen.closed_ports if not _is_fault_of_route(link, seen)]
     for name in sorted({link.target for link in closed}):
         sources = ", ".join(link.source for link in closed if link.target == name)
@@ -107,7 +107,10 @@ def client_port_findings(seen: Observation) -> Iterator[ClusterFinding]:
 
 
 def _is_fault_of_route(closed: BrokenLink, seen: Observation) -> bool:
-    """Whether these two hosts have no link either, while another host reaches the client port."""
+    """Return whether the route, not the client port, is at fault.
+
+    That is the case if the peer link of the two hosts fails too, but another host reaches the port.
+    """
     failed = {link.source for link in seen.closed_ports if link.target == closed.target}
     is_reached = bool(seen.statuses.keys() - failed - {closed.target})
     return is_reached and closed.source in unlinked_members(seen, closed.target)

@@ -6,7 +6,7 @@ from etcd_cluster.operations.state.observed import Entry, InitialSettings, Obser
 
 
 def find_entry(entries: tuple[Entry, ...], peer_url: str) -> Entry | None:
-    """The entry with that peer URL.
+    """Return the entry with that peer URL.
 
     A name does not identify a member: before its first start it has none.
     """
@@ -14,17 +14,17 @@ def find_entry(entries: tuple[Entry, ...], peer_url: str) -> Entry | None:
 
 
 def listed_entry(seen: Observation, desired: Desired, name: str) -> Entry | None:
-    """The entry of this member in the member list of the cluster."""
+    """Return the entry of this member in the member list of the cluster."""
     return find_entry(seen.member_list, desired.member(name).peer_url)
 
 
 def is_entry_of(entry: Entry, name: str) -> bool:
-    """Whether the entry can be of this member. Another member may have the same peer URL."""
+    """Return whether the entry can belong to this member, since peer URLs can be reused."""
     return entry.name in {"", name}
 
 
 def matches_entry(host: ObservedHost, entry: Entry) -> bool:
-    """Whether the recorded member of the host is this entry, and the host still has its data."""
+    """Return whether the host's recorded member is this entry, and still has its data."""
     if not host.data or host.identity is None:
         return False
     # After a restore from a snapshot, the member has another ID than the recorded one.
@@ -33,7 +33,7 @@ def matches_entry(host: ObservedHost, entry: Entry) -> bool:
 
 
 def other_peer_urls(seen: Observation, desired: Desired) -> dict[str, str]:
-    """The peer URLs in the member list that are not the configured ones, by member."""
+    """Return the listed peer URLs that differ from the configured ones, by member."""
     urls_by_id = {entry.id: entry.peer_url for entry in seen.member_list}
     other_urls = {}
     for name, identity in seen.identities.items():
@@ -44,13 +44,13 @@ def other_peer_urls(seen: Observation, desired: Desired) -> dict[str, str]:
 
 
 def leaving_urls(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """The peer URLs of cluster members that are not in the configuration any more."""
+    """Return the peer URLs of cluster members that are not in the configuration any more."""
     configured = {member.peer_url for member in desired.voters}
     return tuple(entry.peer_url for entry in seen.member_list if entry.peer_url not in configured)
 
 
 def with_joined_members(seen: Observation, desired: Desired, name: str) -> Desired:
-    """The desired state without members that have not joined yet. Keeps the member `name`."""
+    """Return the desired state with only `name` and the members that have joined."""
     not_joined = frozenset(
         target.name for target in desired.members if not _has_joined(seen, desired, target.name)
     )
@@ -58,12 +58,12 @@ def with_joined_members(seen: Observation, desired: Desired, name: str) -> Desir
 
 
 def with_other_members(seen: Observation, desired: Desired, name: str) -> Desired:
-    """The desired state with the members that have joined, but without the member `name`."""
+    """Return the desired state with only the members that have joined, except `name`."""
     return without_members(seen, with_joined_members(seen, desired, name), frozenset({name}))
 
 
 def without_members(seen: Observation, desired: Desired, away: frozenset[str]) -> Desired:
-    """The desired state without the members `away`. Tolerates them in the member list."""
+    """Return the desired state without the members in `away`, which may stay in the member list."""
     members = tuple(target for target in desired.members if target.name not in away)
     staying_urls = {desired.member(target.name).peer_url for target in members}
     tolerated = _listed_urls(seen) - staying_urls
@@ -73,7 +73,7 @@ def without_members(seen: Observation, desired: Desired, away: frozenset[str]) -
 
 
 def _has_joined(seen: Observation, desired: Desired, name: str) -> bool:
-    """A member that has lost its data has not: it is listed only until it is replaced."""
+    """Return whether the member is listed and has not lost its data, which forces a replacement."""
     entry = listed_entry(seen, desired, name)
     if entry is None:
         return False
@@ -85,7 +85,7 @@ def _listed_urls(seen: Observation) -> set[str]:
 
 
 def initial_members(initial: InitialSettings) -> dict[str, str]:
-    """The names of the members in these settings, by peer URL."""
+    """Return the names of the members in these settings, by peer URL."""
     names = {}
     for member in initial.cluster.split(","):
         name, _, url = member.partition("=")
@@ -94,7 +94,7 @@ def initial_members(initial: InitialSettings) -> dict[str, str]:
 
 
 def has_started_to_join(seen: Observation, host: ObservedHost) -> bool:
-    """Whether etcd was started for this cluster with the current member list.
+    """Return whether etcd was started for this cluster with the current member list.
 
     It may have no data yet.
     """
@@ -107,34 +107,34 @@ def has_started_to_join(seen: Observation, host: ObservedHost) -> bool:
 
 
 def has_lost_data(seen: Observation, host: ObservedHost, entry: Entry) -> bool:
-    """Whether the host does not have the data of this entry of the member list."""
-    if host.has_other_etcd and host.status:  # it has them in a place of its own
+    """Return whether the host lacks the data of the member that `entry` lists."""
+    if host.has_other_etcd and host.status:  # a former etcd keeps its data elsewhere
         return False
     if host.identity is not None:
         return not matches_entry(host, entry)
     if not entry.name:  # the member never started
         return False
     # Hosts are not read at the same instant: a member that started a moment ago may have no data
-    # yet, although the member list has its name. After a restart, missing data are lost data.
+    # yet, although the member list has its name. After a restart, missing data is lost data.
     if host.unit.restarts == 0 and has_started_to_join(seen, host):
         return False
     return not host.data or host.initial is None
 
 
 def has_new_cluster_id(host: ObservedHost) -> bool:
-    """Whether the member reports another cluster than the recorded one: it was restored."""
+    """Return whether the member's cluster ID differs from the recorded one, as after a restore."""
     if host.identity is None or host.status is None:
         return False
     return host.identity.cluster_id != host.status.cluster_id
 
 
 def previous_cluster_ids(seen: Observation) -> set[str]:
-    """The IDs that the cluster had before it was restored."""
+    """Return the IDs that the cluster had before it was restored."""
     return {cluster_id for origin in seen.origins for cluster_id in origin.former}
 
 
 def unrestored_hosts(seen: Observation) -> list[str]:
-    """The hosts with data from before a restore: they were lost at that time, and have returned."""
+    """Return the hosts that missed a restore, and came back with data from before it."""
     previous_ids = previous_cluster_ids(seen)
     return [
         name for name, identity in seen.identities.items() if identity.cluster_id in previous_ids
@@ -142,14 +142,14 @@ def unrestored_hosts(seen: Observation) -> list[str]:
 
 
 def without_unreachable(seen: Observation, desired: Desired) -> Desired:
-    """The desired state for steps that go on while hosts are unreachable."""
+    """Return the desired state without the members whose hosts are unreachable."""
     if not seen.unreachable:
         return desired
     return without_members(seen, desired, frozenset(seen.why_unreachable))
 
 
 def running_members(seen: Observation) -> list[ObservedHost]:
-    """The hosts of recorded members that answer, and that no restore or removal has taken out."""
+    """Return the hosts of recorded members that answer, unless removed or being restored."""
     listed = {entry.id for entry in seen.member_list}
     return [
         host
@@ -161,6 +161,6 @@ def running_members(seen: Observation) -> list[ObservedHost]:
 
 
 def unconfigured_entries(seen: Observation, desired: Desired) -> list[Entry]:
-    """The members that etcd has, and the configuration does not."""
+    """Return the member list entries that are not in the configuration."""
     urls = leaving_urls(seen, desired)
     return [entry for entry in seen.member_list if entry.peer_url in urls]

@@ -1,4 +1,4 @@
-"""What the stack shows to a command for one member, besides the desired state. Pure."""
+"""Facts from the stack that a per-member command needs besides the desired state. Pure."""
 
 from dataclasses import dataclass
 

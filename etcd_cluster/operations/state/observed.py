@@ -46,11 +46,11 @@ class Unit(Record):
 
     @property
     def has_failed(self) -> bool:
-        """Whether etcd has ended by itself. systemd may start it again in a moment."""
+        """Whether etcd exited on its own. systemd may be about to restart it."""
         return self.sub.startswith("auto-restart") or self.active == "failed"
 
     def __str__(self) -> str:
-        """In one line."""
+        """Format the unit's state on one line."""
         return f"unit {self.active}/{self.sub}, result {self.result}, {self.restarts} restarts"
 
 
@@ -64,13 +64,13 @@ class ServedCertificate(Record):
 
     @classmethod
     def read(cls, line: str) -> "ServedCertificate":
-        """Parses one output line of the script."""
+        """Parse one output line of the script."""
         port, serial, wanted, *complaint = line.split(" ", 3)
         return cls(port=port, serial=serial.strip("-"), wanted=wanted, complaint="".join(complaint))
 
     @property
     def is_wrong(self) -> bool:
-        """Whether waiting does not help. It helps if a clock is late."""
+        """Whether the certificate is wrong in a way that waiting cannot fix, unlike clock skew."""
         if not self.serial:
             return False
         return self.serial != self.wanted or self.complaint not in {"", NOT_YET_VALID}
@@ -93,7 +93,7 @@ class Identity(Record):
     cluster_id: str
     member_id: str
     token: str
-    minor: str = ""  # of its first start: etcd migrates its data to this version by itself
+    minor: str = ""  # version at its first start: etcd migrates its data to it automatically
     origin: Origin | None = Field(default=None, exclude_if=_is_none)  # of a restored cluster
 
 
@@ -123,7 +123,7 @@ class EndpointStatus(Record):
     storage: str = ""  # the version of its data; reported by 3.6 and later
     downgrade: str = ""  # the target of an enabled downgrade; reported by 3.6 and later
     errors: tuple[str, ...]  # alarms, a missing leader
-    revision: int = 0  # of the keys
+    revision: int = 0  # the key-value store's revision
 
     @property
     def minor(self) -> str:
@@ -156,12 +156,12 @@ class ObservedHost(Record):
     unmounted: str = ""  # the mount point of the data, if nothing is mounted there
     # A directory that etcd or its start needs, and that is read-only. Empty while etcd runs.
     read_only: str = Field(default="", exclude=True)
-    reset_directory: str = ""  # it has the data, and `kubeadm reset` empties it
-    has_wrong_owner: bool = False  # the user etcd does not own a part of its data, or its keys
+    reset_directory: str = ""  # a directory with the data that `kubeadm reset` empties
+    has_wrong_owner: bool = False  # the etcd user does not own all of its data and private keys
     wrong_owner_of: str = Field(default="", exclude=True)  # the first such path
-    lacks_user: bool = Field(default=False, exclude=True)  # it stays if a preview empties `missing`
-    runs_as_other: bool = Field(default=False, exclude=True)  # the user etcd has another ID by now
-    disabled: tuple[str, ...] = Field(default=(), exclude_if=not_)  # our units that no boot starts
+    lacks_user: bool = Field(default=False, exclude=True)  # kept if a preview clears `missing`
+    runs_as_other: bool = Field(default=False, exclude=True)  # the etcd user's ID has changed
+    disabled: tuple[str, ...] = Field(default=(), exclude_if=not_)  # our units that are not enabled
 
     # Digest of the files in etcd/firewall.py. Empty if one is missing or the rules are not loaded.
     files: str
@@ -223,7 +223,7 @@ class ObservedHost(Record):
 
     @property
     def fails_for_its_owner(self) -> bool:
-        """Whether systemd starts etcd in vain. Only a start by this program corrects the owner."""
+        """Whether etcd fails because of file ownership, which a restart by systemd cannot fix."""
         return self.has_wrong_owner and self.unit.has_failed
 
     @property
@@ -260,7 +260,7 @@ class ObservedHost(Record):
 
     @property
     def origin(self) -> Origin | None:
-        """Where the data come from, if the member is recorded as one of a restored cluster."""
+        """The origin of the data, if the member belongs to a restored cluster."""
         return self.identity.origin if self.identity else None
 
 
@@ -269,10 +269,10 @@ class Unreachable(Record):
 
     name: str
     reason: str
-    refused: bool = False  # the host answers, but refuses the login
-    # A quick look has ended before the limits of this host. With more time, it may answer.
+    refused: bool = False  # the host answers, but rejects the SSH login
+    # A shortened timeout expired. The host may answer within its configured limits.
     slow: bool = Field(default=False, exclude_if=not_)
-    has_run_script: bool = Field(default=False, exclude=True)  # it has failed, or its output is bad
+    has_run_script: bool = Field(default=False, exclude=True)  # the script failed or printed junk
     # The host answers with another key than the pinned one: it may be reinstalled.
     has_other_host_key: bool = Field(default=False, exclude=True)
     host_of: str = Field(default="", exclude=True)  # the other member whose host has answered
@@ -280,7 +280,7 @@ class Unreachable(Record):
 
     @property
     def problem(self) -> str:
-        """What is wrong with the host."""
+        """A short description of why the host could not be read."""
         if self.host_of:
             return "another host answers"
         return "the host cannot be checked" if self.has_run_script else "the host is unreachable"
@@ -300,7 +300,7 @@ class Observation(Record):
     hosts: tuple[ObservedHost, ...]
     unreachable: tuple[Unreachable, ...] = ()
     failed: tuple[str, ...] = ()  # peer URLs of leaving members that do not answer
-    # None: etcd was not asked. Each question is an entry in its log, so no health check asks.
+    # None: etcd was not asked. It logs each such request, so health checks skip it.
     authentication: ObservedAccounts | None = Field(default=None, exclude_if=_is_none)
     # Only if a plan needs them: no health check waits for a client.
     client_hosts: tuple[ObservedClientHost, ...] = Field(default=(), exclude_if=not_)
@@ -324,22 +324,22 @@ class Observation(Record):
         return self.unreachable
 
     def __getitem__(self, name: str) -> ObservedHost:
-        """The host of that member; KeyError if it is unreachable."""
+        """Return the member's host. Raise KeyError if it is unreachable."""
         return self.reached[name]
 
     def with_hosts(self, *newer: ObservedHost) -> "Observation":
-        """The same observation, with a newer state of these hosts."""
+        """Return a copy in which `newer` replaces the hosts with the same names."""
         newer_by_name = {host.name: host for host in newer}
         hosts = tuple(newer_by_name.get(host.name, host) for host in self.hosts)
         return copy_with(self, hosts=hosts)
 
     def with_failures(self, probe: Probe, reasons: Mapping[str, str]) -> "Observation":
-        """The same observation after a new run of this probe, which has failed on these hosts."""
+        """Return a copy that records the hosts on which `probe` failed, with the reasons."""
         failed = {**self.failed_probes, probe: reasons}
         return copy_with(self, failed_probes={one: why for one, why in failed.items() if why})
 
     def without_inspections(self, names: Collection[str]) -> "Observation":
-        """The same observation, as if these hosts were not inspected."""
+        """Return a copy without the inspections of these hosts."""
         others = {name: one for name, one in self.inspections.items() if name not in names}
         return copy_with(self, inspections=others)
 
@@ -360,7 +360,7 @@ class Observation(Record):
 
     @property
     def unreachable_problem(self) -> str:
-        """What is wrong with these hosts."""
+        """A short description of why the unreachable hosts could not be read."""
         has_run_script = any(host.has_run_script for host in self.unreachable)
         return "these hosts cannot be checked" if has_run_script else "these hosts are unreachable"
 
@@ -370,12 +370,12 @@ class Observation(Record):
         return tuple(host for host in self.unreachable if host.host_of)
 
     def unreachable_host(self, name: str) -> Unreachable:
-        """Why the host of this member was not read."""
+        """Return the Unreachable entry of this member, or a "not checked" placeholder."""
         unchecked = Unreachable(name=name, reason="not checked")
         return next((host for host in self.unreachable if host.name == name), unchecked)
 
     def has_other_host_key(self, name: str) -> bool:
-        """Whether the host of this member is unreachable because it has another SSH host key."""
+        """Return whether the member's host is unreachable because its SSH host key has changed."""
         return self.unreachable_host(name).has_other_host_key
 
     @cached_property
@@ -433,9 +433,10 @@ class Observation(Record):
         return tuple(sorted({source.cluster_id for source in sources if source}))
 
     def foreign_hosts(self, token_prefix: str, *known_clusters: str) -> tuple[str, ...]:
-        """Hosts with the token of another stack, unless their cluster is one of this stack.
+        """Return the hosts whose etcd belongs to another stack, or to no stack.
 
-        Also hosts with an etcd that no stack has started.
+        A host with another stack's token is accepted if its cluster is in `known_clusters` and was
+        not adopted.
         """
         names = []
         for host in self.hosts:
@@ -450,7 +451,7 @@ class Observation(Record):
 
     @property
     def clock(self) -> float:
-        """Seconds since 1970, from the clocks of the hosts: one of them can be wrong."""
+        """The median of the hosts' clocks in seconds since 1970, so one wrong clock is ignored."""
         if not self.hosts:
             return 0
         return median_low(host.clock for host in self.hosts)

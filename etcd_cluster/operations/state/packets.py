@@ -15,7 +15,7 @@ class PacketLoss(Record):
 
 
 def parse_losses(source: str, targets: Mapping[str, str], printed: str) -> list[PacketLoss]:
-    """Parses the output of `lost_packets` in packets.sh.
+    """Parse the output of `lost_packets` in packets.sh.
 
     `targets` has the members by "ADDRESS/PORT".
     """
@@ -28,7 +28,7 @@ def parse_losses(source: str, targets: Mapping[str, str], printed: str) -> list[
 
 
 def describe_losses(losses: Collection[PacketLoss]) -> str:
-    """The problem in one sentence."""
+    """Describe the packet losses in one sentence."""
     routes = ", ".join(f"from {loss.source} to {loss.target}" for loss in losses)
     mtu = max(loss.mtu for loss in losses)
     return (
@@ -38,7 +38,7 @@ def describe_losses(losses: Collection[PacketLoss]) -> str:
 
 
 def lower_mtu_action(losses: Collection[PacketLoss]) -> ByHand:
-    """The fix."""
+    """Return the manual task that corrects the MTU on the affected hosts."""
     names = sorted({name for loss in losses for name in (loss.source, loss.target)})
     instruction = (
         f"set the MTU of the network interface on {', '.join(names)} "

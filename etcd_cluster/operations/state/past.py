@@ -1,6 +1,6 @@
-"""What has gone wrong a short time ago, although the members may be healthy now. Pure.
+"""Findings about recent problems, even if the members are healthy now. Pure.
 
-Each finding ends when its time has passed without a new case.
+Each finding clears when its time window passes without a new event.
 """
 
 from collections import Counter
@@ -17,13 +17,13 @@ from etcd_cluster.operations.state.units import HOUR, MINUTE, duration_text
 DISK_MINUTES = 5
 # The sum of all slow fsyncs in that time. A busy host has a single one of a second or two.
 SLOW_SECONDS = 5
-# As the alert EtcdLeaderChanges has them.
+# The same thresholds as in the EtcdLeaderChanges alert.
 ELECTION_MINUTES = 15
 MANY_ELECTIONS = 4
 
 
 def past_findings(seen: Observation) -> Iterator[ClusterFinding]:
-    """Ends of the process, slow disks and frequent elections."""
+    """Yield findings for recent crashes, slow disks and frequent elections."""
     hosts = [host for host in seen.hosts if host.name in seen.inspections]
     for host in hosts:
         causes = {"process_ends": _ends_cause(host, seen), "slow_disk": slow_disk_cause(host, seen)}
@@ -75,7 +75,7 @@ def _end_way(name: str, end: ProcessEnd) -> Way:
 
 
 def slow_disk_cause(host: ObservedHost, seen: Observation) -> Cause | None:
-    """The cause if etcd has waited for its disk in the last minutes."""
+    """Return the cause if etcd's slow fsyncs in the last DISK_MINUTES add up to SLOW_SECONDS."""
     inspection = seen.inspections.get(host.name)
     since = host.clock - DISK_MINUTES * MINUTE
     slow = (

@@ -1,7 +1,7 @@
-"""With which `rebuild` a member on an existing host has got its data. Pure.
+"""Tracks the `rebuild` value with which a member on an existing host got its data. Pure.
 
-The host has a mark only if that was another number than the first one of the member. So hosts of
-releases before 0.4.0, which have no mark, are not rebuilt.
+The host stores a mark only if the value differs from the member's first one. So hosts from releases
+before 0.4.0, which have no mark, are not rebuilt.
 """
 
 from etcd_cluster.operations.state.desired import Desired
@@ -9,7 +9,7 @@ from etcd_cluster.operations.state.observed import ObservedHost
 
 
 def rebuild_mark(desired: Desired, name: str) -> str:
-    """The mark for a member that gets its data now; empty if it needs none."""
+    """Return the mark to store when a member gets new data, or "" if it needs none."""
     target = desired.target(name)
     if target.rebuild == target.first_rebuild:
         return ""
@@ -17,7 +17,7 @@ def rebuild_mark(desired: Desired, name: str) -> str:
 
 
 def last_rebuild(host: ObservedHost, desired: Desired) -> int:
-    """The number of its data. An adopted host can have the mark of another stack."""
+    """Return the `rebuild` value of the member's data, ignoring a mark from another stack."""
     number, _, token_prefix = host.rebuild.partition(" ")
     if number.isdecimal() and token_prefix == desired.token_prefix:
         return int(number)
@@ -25,11 +25,11 @@ def last_rebuild(host: ObservedHost, desired: Desired) -> int:
 
 
 def is_rebuild_due(host: ObservedHost, desired: Desired) -> bool:
-    """Whether the member must give up its data. Without their disk, they cannot be archived."""
+    """Return whether `rebuild` has changed, and the data is mounted so that it can be archived."""
     has_data = host.data and not host.unmounted
     return has_data and last_rebuild(host, desired) != desired.target(host.name).rebuild
 
 
 def is_repaired_by_rebuild(host: ObservedHost, desired: Desired) -> bool:
-    """Whether a rebuild is due for a member that does not work. That one does not wait."""
+    """Return whether a rebuild is due for a member without quorum. Such a rebuild does not wait."""
     return is_rebuild_due(host, desired) and not host.has_quorum

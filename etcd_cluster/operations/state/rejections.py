@@ -13,7 +13,7 @@ OWN_TEST = f"{DISTRUST}access denied"  # the error that fail_handshake.sh causes
 
 @dataclass(frozen=True)
 class Rejection:
-    """One line of the journal."""
+    """One rejected connection from the journal."""
 
     source: str  # address and port
     error: str
@@ -37,18 +37,19 @@ class Rejection:
     def is_anonymous(self) -> bool:
         """Whether the client sent no certificate.
 
-        Probes have none. Go clients leave out one of another authority.
+        Probes have none, and Go clients do not send a certificate from a CA that the member does
+        not trust.
         """
         return NO_CERTIFICATE in self.error
 
     @property
     def is_about_authority(self) -> bool:
-        """Whether files of another authority can be the cause, and not for example a date."""
+        """Whether a CA mismatch can be the cause, as opposed to an expired certificate."""
         return self.is_distrust or self.is_anonymous or "unknown authority" in self.error
 
     @property
     def reason(self) -> str:
-        """The error for people. It is the same for each attempt of a client."""
+        """The error for display, which is the same for every attempt of a client."""
         if self.is_distrust:
             alert = self.error.partition(DISTRUST)[2]
             return f"the client rejects the certificate of the member ({alert})"
@@ -59,7 +60,7 @@ class Rejection:
 
 
 def parse_rejections(journal: str) -> set[Rejection]:
-    """Parses the output of rejected.sh."""
+    """Parse the output of rejected.sh."""
     rejections = set()
     for line in journal.splitlines():
         with suppress(ValueError, KeyError, TypeError):
@@ -69,7 +70,7 @@ def parse_rejections(journal: str) -> set[Rejection]:
 
 
 def client_name(source: str, member: str) -> str:
-    """The client that connects to this member from this address and port."""
+    """Return the display name of the client that connects to `member` from ADDRESS:PORT."""
     address = source.rpartition(":")[0]
     if address == LOOPBACK:  # each host has its own
         return f"{address} on the host of {member}"

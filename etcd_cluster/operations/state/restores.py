@@ -1,4 +1,4 @@
-"""What hosts have recorded of the restore of a snapshot. Pure."""
+"""The records that hosts keep about the restore of a snapshot. Pure."""
 
 import json
 from typing import Literal, Self
@@ -10,7 +10,7 @@ from etcd_cluster.operations.state.desired import FileSet, Record
 # Whether the restore can be given up on a host, and how far that is.
 # Empty: an earlier version of this program began the restore, and kept no previous identity.
 Undo = Literal["", "possible", "impossible", "begun", "returned"]
-# Seconds. A key with a longer lease is taken for data that expire, and not for a lock.
+# Seconds. A key with a longer lease is treated as expiring data, not as a lock.
 LONGEST_LOCK = 3600
 
 
@@ -19,7 +19,7 @@ class LastGood(Record):
 
     file_set: FileSet
     configuration: str  # the text of its etcd.yml
-    expires: float  # the first of its certificates, in seconds since 1970
+    expires: float  # earliest expiry of its certificates, in seconds since 1970
     has_root_tools: bool = False  # its tools certificate has the common name root
 
 
@@ -34,11 +34,11 @@ class Origin(Record):
 
 
 class SnapshotClients(Record):
-    """What clients have in a snapshot. Each list has prefixes."""
+    """The key prefixes that clients use in a snapshot, by kind."""
 
     patroni: tuple[str, ...] = ()
     kubernetes: tuple[str, ...] = ()
-    # For people: where other clients than Kubernetes have keys with short and with long leases.
+    # For messages: where clients other than Kubernetes have keys with short and long leases.
     locks: tuple[str, ...] = ()
     lasting: tuple[str, ...] = ()
     keeps_users: bool = False  # authentication stays on, with the users of the snapshot
@@ -51,7 +51,7 @@ class SnapshotClients(Record):
 
 
 class RestoreRecord(Record):
-    """A restore on one host: prepared beside the data of the member, or begun."""
+    """A restore on one host, either prepared next to the member's data or started."""
 
     token: str  # of the restored cluster
     members: str  # with which it is restored: the value of `initial-cluster`
@@ -67,13 +67,13 @@ class RestoreRecord(Record):
     begun: bool = False  # etcd was stopped for it. From then on, it has to be finished or given up
     undo: Undo = ""
     former_data_lost: bool = False  # somebody deleted the data that the host had when it began
-    beside: bool = True  # the restored data are still beside those of the member
+    beside: bool = True  # the restored data is still next to the member's data
 
     @classmethod
     def read(
         cls, prepared: str, begun: str, *, beside: bool, undo: str, former_data_lost: bool
     ) -> Self | None:
-        """The record of the host; None if it has none.
+        """Parse the host's restore record. Return None if it has none.
 
         `prepared` and `begun` are the texts of the files for a restore in these two stages.
         """

@@ -20,14 +20,14 @@ class Socket:
         return self.peer.rpartition(":")[0].strip("[]").removeprefix("::ffff:")
 
     def is_at(self, port: int) -> bool:
-        """Whether a client has connected to this port of the host."""
+        """Return whether this is an incoming connection to the local `port`."""
         return self.local.endswith(f":{port}")
 
     def leads_to(self, port: int) -> bool:
-        """Whether a program of the host has connected to this port, of any host."""
+        """Return whether this is an outgoing connection to `port` on any host."""
         return self.peer.endswith(f":{port}")
 
 
 def parse_sockets(printed: str) -> list[Socket]:
-    """The sockets in the output of a script; other lines are skipped."""
+    """Parse the socket lines in a script's output, skipping all other lines."""
     return [Socket(*fields) for fields in _LINE.findall(printed)]

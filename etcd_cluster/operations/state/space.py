@@ -12,12 +12,12 @@ NEARLY_FULL = 0.1  # of the disk is free
 
 
 def database_sizes(seen: Observation) -> dict[str, int]:
-    """The bytes of the database of each member that answers."""
+    """Return the database size in bytes of each member that answers."""
     return {name: status.db_size for name, status in seen.statuses.items()}
 
 
 def space_warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """Warnings of failed defragmentations, a database near its quota, and full disks."""
+    """Return warnings about failed defragmentations, a database near its quota, and full disks."""
     return (
         *_defrag_warnings(seen, desired),
         *_quota_warnings(seen, desired),
@@ -36,7 +36,7 @@ def _defrag_warnings(seen: Observation, desired: Desired) -> Iterator[str]:
 
 
 def _quota_warnings(seen: Observation, desired: Desired) -> Iterator[str]:
-    """At most one, for the largest database."""
+    """Yield a warning if the largest database is near the quota."""
     sizes = database_sizes(seen)
     quota = desired.preflight.quota
     if not sizes or not quota:

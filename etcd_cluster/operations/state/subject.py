@@ -1,4 +1,4 @@
-"""Says which cluster the advice of a command, or of one task of a Pulumi program, is for."""
+"""Tracks which cluster the suggested commands in messages refer to."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -8,13 +8,13 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 def cluster_to_name(desired: Desired, *, has_neighbours: bool) -> str:
-    """The value of --cluster in advice; empty if the stack shows which cluster is meant."""
+    """Return the --cluster value for suggested commands, or "" if the stack is unambiguous."""
     return desired.cluster if desired.by_name or has_neighbours else ""
 
 
 @contextmanager
 def advice_for(desired: Desired, *, has_neighbours: bool) -> Iterator[None]:
-    """All command lines that are worded in this context are for this cluster."""
+    """Make all commands that are suggested within the context refer to this cluster."""
     previous = SUBJECT.set(cluster_to_name(desired, has_neighbours=has_neighbours))
     try:
         yield
@@ -23,5 +23,5 @@ def advice_for(desired: Desired, *, has_neighbours: bool) -> Iterator[None]:
 
 
 def is_in_program(desired: Desired) -> bool:
-    """Whether the keys of the cluster are arguments, which only `pulumi up` can read."""
+    """Return whether the cluster's keys are program arguments, which only `pulumi up` can read."""
     return desired.by_name or desired.from_arguments

@@ -1,4 +1,4 @@
-"""What stays on a host after etcd was uninstalled, and what to do with it. Pure."""
+"""Reports what remains on a host after an uninstall, and how to remove it. Pure."""
 
 from collections.abc import Iterator, Sequence
 
@@ -33,7 +33,7 @@ PARTS_BY_HAND = ("timers", "firewall", "hosts", "link")  # `uninstall_by_hand_wa
 
 
 def uninstall_by_hand_way(name: str, desired: Desired, when: str) -> Way:
-    """The way that uninstalls etcd without this program."""
+    """Return the procedure for uninstalling etcd manually."""
     names = (name,)
     actions: list[Action] = [OnHost(members=names, command=STOP_UNITS)]
     if desired.on_leave == "keep_data":
@@ -43,7 +43,7 @@ def uninstall_by_hand_way(name: str, desired: Desired, when: str) -> Way:
 
 
 def failed_parts_warnings(name: str, failures: Sequence[str], desired: Desired) -> Iterator[str]:
-    """The warnings for the parts that have failed. Each failure is a part, and then its error."""
+    """Yield warnings for the failed parts of an uninstall. Each failure is "PART ERROR"."""
     errors = {}
     for failure in failures:
         part, _, printed = failure.partition(" ")
@@ -62,7 +62,7 @@ def failed_parts_warnings(name: str, failures: Sequence[str], desired: Desired) 
 
 
 def kept_data_note(name: str, address: str, archive: str, *, is_destroyed: bool) -> str:
-    """Names the place of the data, and after a `pulumi destroy` also the way back."""
+    """Return a note on where the data was kept, with a recovery hint after `pulumi destroy`."""
     note = f"{name}: its data stay on {address} in {archive}"
     if is_destroyed:
         return f"{note}. {manual_page('troubleshooting')} has the way back"

@@ -1,4 +1,4 @@
-"""What to do about hosts that do not answer. Pure."""
+"""Builds the fixes for unreachable hosts. Pure."""
 
 from collections.abc import Collection
 
@@ -34,7 +34,7 @@ RECORD_LOGIN = way(
 def unreachable_fix(
     seen: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True
 ) -> Fix:
-    """The fix for these unreachable hosts, or for all of them."""
+    """Return the fix for these unreachable hosts, or for all of them."""
     away = sorted(names or seen.why_unreachable)
     if any(host.name in away for host in seen.mixed_up):
         return mixup_fix(host.name for host in seen.mixed_up)
@@ -54,7 +54,7 @@ def _vm_states(seen: Observation, names: Collection[str]) -> dict[str, VmState]:
 def bring_back_way(
     seen: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True
 ) -> Way:
-    """The way that keeps these unreachable hosts, or all of them."""
+    """Return the procedure that brings back the named unreachable hosts, by default all."""
     away = sorted(names or seen.why_unreachable)
     existing = _on_existing_hosts(desired, away)
     reinstalled = [name for name in existing if seen.has_other_host_key(name)]
@@ -67,7 +67,7 @@ def bring_back_way(
     if silent:
         actions.append(BringBack(members=silent))
     if unconfigured := set(reinstalled).intersection(desired.unconfigured):
-        actions.append(add_again_action(unconfigured, desired))  # their keys need a place
+        actions.append(add_again_action(unconfigured, desired))  # needed to configure their keys
     if reinstalled:
         # Commands use the recorded keys, so a new key needs `pulumi up`.
         actions += [WriteHostKey(member=name) for name in reinstalled]
@@ -81,7 +81,7 @@ def bring_back_way(
 
 
 def replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
-    """The way for hosts that never come back."""
+    """Return the fix that replaces permanently lost hosts."""
     existing = _on_existing_hosts(desired, away)
     actions: list[Action] = []
     if existing:
@@ -93,7 +93,7 @@ def replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
 
 
 def fix_before_new_cluster(seen: Observation, desired: Desired) -> Fix:
-    """The fix that comes before a cluster is stopped for a new one.
+    """Return the fix for unreachable hosts that must precede replacing the cluster with a new one.
 
     It is empty if all existing hosts answer. No cluster is bootstrapped while a host is
     unreachable, and this host can have the newest data.
@@ -110,6 +110,6 @@ def fix_before_new_cluster(seen: Observation, desired: Desired) -> Fix:
 
 
 def _on_existing_hosts(desired: Desired, names: Collection[str]) -> tuple[str, ...]:
-    """Those of the members that are on existing hosts, not on VMs of this stack."""
+    """Return the named members that run on existing hosts, not on VMs of this stack."""
     existing = {target.name for target in desired.members if not target.data_volume}
     return tuple(sorted(existing.intersection(names)))

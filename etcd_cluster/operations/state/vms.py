@@ -12,4 +12,4 @@ class VmState(Record):
     shared_actions: tuple[Action, ...] = ()  # for its pool and its network, before all others
     actions: tuple[Action, ...] = ()
     is_undefined: bool = False  # only Pulumi can create the domain again
-    alternatives: Fix = ()  # if libvirt shows no cause
+    alternatives: Fix = ()  # fixes to try if libvirt shows no cause

@@ -1,4 +1,4 @@
-"""All that the hosts show of a cluster to adopt. Pure."""
+"""The observed state of a cluster to adopt. Pure."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -18,8 +18,8 @@ class FormerBackups:
 
 @dataclass(frozen=True, kw_only=True)
 class FormerCluster:
-    """A cluster before its adoption has ended."""
+    """A cluster whose adoption is not finished."""
 
     seen: Observation
-    formers: Mapping[str, FormerEtcd]  # also of the members that are taken over already
+    formers: Mapping[str, FormerEtcd]  # includes members that were already taken over
     backups: FormerBackups | None = None

@@ -1,4 +1,4 @@
-"""An etcd that this stack has not started, and how far its takeover is. Pure."""
+"""An etcd that this stack did not start, and the progress of its takeover. Pure."""
 
 from collections.abc import Mapping
 from datetime import datetime
@@ -8,7 +8,7 @@ from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.desired import Record
 
 KEPT = paths.ROOT / "former"  # the files of the former etcd
-ADOPTED = "-adopted-"  # in the token of an adopted cluster: no other stack accepts it by its ID
+ADOPTED = "-adopted-"  # marks an adopted cluster's token: its ID alone proves no ownership
 NO_PREFIX = "(a new stack)"  # of a stack that has no resources yet: no token begins with it
 
 # etcd.service; the same from a Debian package; a static pod; this program, for another stack.
@@ -16,7 +16,7 @@ Starter = Literal["unit", "package", "pod", "stack", "unknown"]
 
 
 def adopted_token(token_prefix: str, cluster_id: str) -> str:
-    """The token that all members get. It is the same in a run that finishes a killed one."""
+    """Return the token of an adopted cluster. It is deterministic, so a killed run can resume."""
     return f"{token_prefix}{ADOPTED}{cluster_id}"
 
 
@@ -26,7 +26,7 @@ class FormerProcess(Record):
     pid: int
     program: str
     starter: Starter
-    started_by: str  # for people
+    started_by: str  # for messages
     package: str = ""
     owner: str  # "UID:GID"
     user: str
@@ -39,46 +39,46 @@ class FormerProcess(Record):
     moves_disk: bool = False  # to `own_data`, where `kubeadm reset` does not empty it
     manifest_copies: tuple[str, ...] = ()  # other files from which the kubelet starts etcd
     is_log_on_other_disk: bool = False
-    blocking_paths: tuple[str, ...] = ()  # they are where the data or the log have to go
+    blocking_paths: tuple[str, ...] = ()  # existing paths in the way of the data or the WAL
     dependent_units: tuple[str, ...] = ()  # systemd stops them together with etcd
-    used_addresses: tuple[str, ...] = ()  # of this host, to which clients are connected
+    used_addresses: tuple[str, ...] = ()  # local addresses that clients are connected to
     api_server_endpoints: tuple[str, ...] = ()  # of a static pod on this host
     etcdctl: str = ""
 
 
 class FormerCertificate(Record):
-    """The certificate of one port, and the authorities that this port trusts."""
+    """The certificate of one port, and the CAs that the port trusts."""
 
     path: str
     key_path: str
     authorities_path: str
     authorities: tuple[str, ...]  # in PEM format
     expires: datetime
-    authority_expires: datetime | None  # None: no trusted authority has signed it
+    authority_expires: datetime | None  # None: no trusted CA signed it
     addresses: tuple[str, ...]
-    names: tuple[str, ...] = ()  # of DNS
+    names: tuple[str, ...] = ()  # DNS names
     is_for_clients: bool
     is_rsa: bool
     common_name: str = ""
 
     @property
     def valid_until(self) -> datetime:
-        """When it or its authority expires."""
+        """When the certificate or its CA expires, whichever is first."""
         return min(self.expires, self.authority_expires or self.expires)
 
 
 class FormerEtcd(Record):
-    """An etcd that runs on a host, and what it answers."""
+    """A former etcd on one host: its process, certificates and reported status."""
 
     process: FormerProcess
-    elsewhere: tuple[str, ...] = ()  # its paths that the host does not have
+    elsewhere: tuple[str, ...] = ()  # paths that it uses, but that do not exist on the host
     server: FormerCertificate | None = None
     peer: FormerCertificate | None = None
     cluster_id: str = ""  # empty: it does not answer
     member_id: str = ""
     name: str = ""  # in the member list
     version: str = ""
-    revision: str = ""  # of this program, if it was started for another stack
+    revision: str = ""  # its file set, if another stack started it
     # Name, peer URLs and client URLs of all members.
     members: tuple[tuple[str, str, str], ...] = ()
     resolved: Mapping[str, tuple[str, ...]] = {}  # the addresses of the DNS names in these URLs
@@ -93,13 +93,13 @@ class FormerEtcd(Record):
 
     @property
     def tools(self) -> FormerCertificate | None:
-        """The certificate with which etcdctl can ask it."""
+        """The certificate that etcdctl can use as a client certificate, if any."""
         usable = (one for one in (self.server, self.peer) if one and one.is_for_clients)
         return next(usable, None)
 
 
 class Takeover(Record):
-    """The record on a host whose member this program takes over."""
+    """A host's record of the takeover of its member."""
 
     stage: Literal["begun", "returning", "taken"]
     token: str
@@ -110,7 +110,7 @@ class Adopted(Record):
     """What a stack remembers of the cluster that it has adopted."""
 
     cluster_id: str
-    # The machine of each member. Only these have certificates of the former authorities.
+    # The machine of each member. Only these machines have certificates from the former CAs.
     members: Mapping[str, str]
     authorities: Mapping[str, tuple[str, ...]]  # by plane, in PEM format
-    expires: datetime  # the first of the former certificates and authorities
+    expires: datetime  # earliest expiry of the former certificates and CAs

@@ -1,4 +1,4 @@
-"""Which members a stack still has to take over. Pure."""
+"""Determines which members a stack still has to take over. Pure."""
 
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd, Takeover
 from etcd_cluster.operations.state.desired import Desired
@@ -6,41 +6,42 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
 def former_etcds(seen: Observation) -> dict[str, FormerEtcd]:
-    """The etcds that this stack has not started, by the name of their host's member."""
+    """Return the etcd instances that this stack did not start, by member name."""
     return {host.name: host.former for host in seen.hosts if host.former}
 
 
 def own_takeover(host: ObservedHost, desired: Desired) -> Takeover | None:
-    """The record of the takeover on this host, unless it is of another stack."""
+    """Return the host's takeover record, or None if there is none from this stack."""
     if host.takeover and host.takeover.token.startswith(desired.token_prefix):
         return host.takeover
     return None
 
 
 def unfinished_takeover(host: ObservedHost, desired: Desired) -> Takeover | None:
-    """The record, if a run has begun to take over this member or to give it back."""
+    """Return the takeover record if a takeover or a give-back was started but not finished."""
     takeover = own_takeover(host, desired)
     return takeover if takeover and takeover.stage != "taken" else None
 
 
 def is_former_running(host: ObservedHost, former: FormerEtcd) -> bool:
-    """Whether the etcd of this record was not stopped yet."""
+    """Return whether the former etcd is still running on the host."""
     if former.process.starter == "stack":
         return host.running == former.revision
     return host.has_other_etcd
 
 
 def may_adopt_from_stack(host: ObservedHost, desired: Desired) -> bool:
-    """Whether another stack runs this member, and this stack may take it over.
+    """Return whether another stack runs this member, and this stack may take it over.
 
-    A stack that has had its cluster may not: it would take it back from the one that adopted it.
+    A stack that already had a cluster may not: it would take it back from the stack that adopted
+    it.
     """
     is_of_other_stack = host.token is not None and not host.token.startswith(desired.token_prefix)
     return is_of_other_stack and bool(desired.adopt) and not desired.known_cluster
 
 
 def members_to_take_over(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """None if the stack adopts no cluster, or runs all members already."""
+    """Return the members that this stack still has to take over."""
     if not desired.adopt:
         return ()
     restores = filter(None, (host.restore_token for host in seen.hosts))
@@ -55,7 +56,7 @@ def _needs_takeover(seen: Observation, desired: Desired, name: str) -> bool:
         return True
     if desired.known_cluster:
         return False
-    # Until the first rollout has succeeded, a silent or empty host can have a former member.
+    # Until the first rollout succeeds, an unreachable or empty host may hold a former member.
     if host is None:
         return True
     has_own_token = host.token is not None and host.token.startswith(desired.token_prefix)

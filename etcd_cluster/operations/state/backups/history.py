@@ -1,4 +1,4 @@
-"""Whose backups a store has, and which one is `latest`. Pure.
+"""Groups the backups in a store by cluster, and resolves `latest`. Pure.
 
 A second stack can have the same name, store and password. Only the ID of its cluster differs.
 """
@@ -13,25 +13,25 @@ from etcd_cluster.operations.state.observed import Observation
 
 @dataclass(frozen=True)
 class BackupHistories:
-    """The backups in a store. Everywhere, the one that was made last is first."""
+    """The backups in a store, grouped by cluster. Each list is sorted newest first."""
 
     own: Sequence[Backup]
     others: Mapping[str, Sequence[Backup]]  # by the ID of their cluster
 
     def history_of(self, backup: Backup) -> Sequence[Backup]:
-        """The backups whose revisions can be compared with the revision of this one."""
+        """Return the backups of the same cluster as `backup`, whose revisions are comparable."""
         return self.others.get(backup.cluster_id, self.own)
 
     def newest_beside(self, backup: Backup) -> tuple[Backup, ...]:
-        """The newest backup of each history that does not have this one."""
+        """Return the newest backup of every cluster other than that of `backup`."""
         histories = (self.own, *self.others.values())
         return tuple(history[0] for history in histories if history and backup not in history)
 
     def latest_candidates(self, *, has_identity: bool) -> list[Backup]:
-        """The backups that `latest` can mean. If there are several, a person has to choose.
+        """Return the backups that `latest` can mean. If there are several, the user must choose.
 
-        `has_identity`: a host has recorded the ID of its cluster. The ID in the stack can be from
-        before a restore, so without a host, a cluster that began later can be this one.
+        `has_identity` means that a host has recorded its cluster ID. Without that, a newer cluster
+        may be this one, because the ID in the stack can predate a restore.
         """
         others = list(self.others.values())
         if self.own:
@@ -42,7 +42,7 @@ class BackupHistories:
 
 
 def recorded_cluster_ids(seen: Observation, desired: Desired) -> tuple[str, ...]:
-    """The ID of this cluster, and those that it had before earlier restores."""
+    """Return the ID of this cluster, and those that it had before earlier restores."""
     cluster_ids = {desired.known_cluster}
     for identity in seen.identities.values():
         cluster_ids.add(identity.cluster_id)
@@ -54,8 +54,8 @@ def recorded_cluster_ids(seen: Observation, desired: Desired) -> tuple[str, ...]
 def split_backups(
     backups: Sequence[Backup], seen: Observation, desired: Desired
 ) -> BackupHistories:
-    """The backups of this cluster, and those of each other one."""
-    # No host may have recorded the ID after a restore by hand yet.
+    """Group the backups into those of this cluster and those of each other cluster."""
+    # After a manual restore, the new ID may not be recorded on any host yet.
     own_ids = {*recorded_cluster_ids(seen, desired), *seen.cluster_ids, desired.restored_cluster}
     own = []
     others: dict[str, list[Backup]] = {}

@@ -1,7 +1,6 @@
-"""The backups and drills that hosts report, and what is wrong with them. Pure.
+"""The backups and drills that hosts report, and the warnings about them. Pure.
 
-The scripts for backups on a host can be newer than this program.
-So unknown keys are no error here.
+Unknown keys are ignored, because the backup scripts on a host can be newer than this program.
 """
 
 from collections.abc import Iterator, Mapping
@@ -22,7 +21,7 @@ MAX_INTERVALS = 2  # a backup is too old after so many intervals
 DRILL_LATE = timedelta(weeks=3)  # one is due every week
 FIRST_DRILL_LATE = timedelta(days=3)  # each host tries daily
 CLOCK_TOLERANCE = timedelta(minutes=5)  # clocks of hosts may differ so much
-OTHER_ENDED = timedelta(days=1)  # without a backup, at least: then another cluster has stopped
+OTHER_ENDED = timedelta(days=1)  # minimum time without a backup until a cluster counts as stopped
 READ_ONLY = (
     "backup.read_only is set, so this cluster makes no backups. "
     "If it needs them, set a backup.store that no other cluster uses, remove backup.read_only, "
@@ -51,17 +50,17 @@ class Backup(HostReport):
     version: str = ""  # of etcd
     cluster_id: str = ""
     sha256: str = ""
-    # Its time, but later than the order of all backups before it. Earlier releases stored none.
+    # The time, adjusted to be later than every earlier backup. Earlier releases stored none.
     order: AwareDatetime | None = None
 
     @property
     def short_id(self) -> str:
-        """The ID that people see and type."""
+        """The abbreviated ID that users see and type."""
         return self.id[:SHORT_ID_LENGTH]
 
     @property
     def rank(self) -> datetime:
-        """Greater for a backup that was made later, also if a clock was wrong."""
+        """A sort key in order of creation, which is correct even if a clock was wrong."""
         return self.order or self.time
 
 
@@ -69,7 +68,7 @@ BACKUP_LIST: TypeAdapter[list[Backup]] = TypeAdapter(list[Backup])  # the output
 
 
 class BackupAttempt(HostReport):
-    """The last time when a host made a backup, or looked for one."""
+    """A host's last attempt to make a backup, or to check whether one is due."""
 
     time: AwareDatetime
     ended: Literal["done", "skipped", "failed"]
@@ -121,12 +120,12 @@ class BackupSummary(BaseModel):
     drill: Drill | None  # the newest one
     drill_age: float | None  # in seconds
     warnings: tuple[str, ...]
-    # By cause, for each cause that a host has named for its last backup.
+    # The fix for each cause that a host reported for its last backup.
     fixes: Mapping[str, Fix] = Field(default={})
     doubt: str = Field(default="", exclude_if=not_)  # why the store has not confirmed `newest`
 
     def __str__(self) -> str:
-        """The newest backup and the newest drill in one line."""
+        """Return the newest backup and the newest drill in one line."""
         backup = drill = "none yet"
         if self.newest:
             size = size_text(self.newest.size)
@@ -140,7 +139,7 @@ Reports = Mapping[str, HostBackups]  # by member
 
 
 def parse_host_backups(printed: str) -> HostBackups | None:
-    """Parses the output of bin/state. None if the host makes no backups."""
+    """Parse the output of bin/state. None if the host makes no backups."""
     if not printed:
         return None
     try:
@@ -152,7 +151,7 @@ def parse_host_backups(printed: str) -> HostBackups | None:
 def summarize_backups(
     hosts: Mapping[str, HostBackups | None], clock: float
 ) -> BackupSummary | None:
-    """The newest backup and drill, and all warnings; None if no host makes backups."""
+    """Summarize the newest backup, drill and warnings. Return None if no host makes backups."""
     reports = {name: report for name, report in hosts.items() if report}
     if not reports:
         return None
@@ -169,7 +168,7 @@ def summarize_backups(
         *_problem_warnings(reports, now),
     ]
     if all(report.read_only for report in reports.values()):
-        warnings = [READ_ONLY]  # no timer runs that could end another warning
+        warnings = [READ_ONLY]  # no timer runs, so other warnings would never clear
     elif drill:
         warnings += _drill_warnings(drill_host, drill, now)
     else:
@@ -185,7 +184,7 @@ def summarize_backups(
 
 
 def reason_kind(reason: str) -> str:
-    """Equal for reasons with the same cause. Their errors differ by ports, times and file names."""
+    """Return a key that groups failure reasons by cause, ignoring ports, times and file names."""
     cause = cause_named_in(reason)
     if cause and reason.startswith(cause.problem):
         return cause.problem
@@ -193,7 +192,7 @@ def reason_kind(reason: str) -> str:
 
 
 def lines_by_cause(problems: Mapping[str, str]) -> list[str]:
-    """One line for each cause, with the members that have it."""
+    """Return one line per cause, prefixed with the affected members."""
     texts = {reason_kind(text): text for text in problems.values()}
     return group_by_text((name, texts[reason_kind(text)]) for name, text in problems.items())
 
@@ -205,7 +204,7 @@ def _newest_backup(reports: Reports) -> Backup | None:
 
 
 def _newest_drill(reports: Reports) -> tuple[str, Drill | None]:
-    """The member whose host did the newest drill, and this drill."""
+    """Return the member that ran the newest drill, and that drill."""
     drills = {name: report.drill for name, report in reports.items() if report.drill}
     if not drills:
         return "", None
@@ -230,7 +229,7 @@ def _fixes_by_cause(reports: Reports) -> dict[str, Fix]:
 
 
 def _awaited_restore_warnings(reports: Reports) -> list[str]:
-    """The reason why an empty cluster makes no backups."""
+    """Return the reasons why an empty cluster makes no backups."""
     reasons = set()
     for report in reports.values():
         if report.backup and report.awaits_restore:
@@ -239,7 +238,7 @@ def _awaited_restore_warnings(reports: Reports) -> list[str]:
 
 
 def _shared_store_warnings(reports: Reports, now: datetime) -> Iterator[str]:
-    """A warning if another cluster that may still run makes backups under the same name."""
+    """Yield a warning if another cluster recently made a backup under the same name."""
     others = [report.other for report in reports.values() if report.other]
     other = max(others, key=lambda backup: backup.rank, default=None)
     interval = timedelta(seconds=max(report.every for report in reports.values()))
@@ -255,7 +254,7 @@ def _shared_store_warnings(reports: Reports, now: datetime) -> Iterator[str]:
 
 
 def _age_warnings(newest: Backup | None, reports: Reports, now: datetime) -> Iterator[str]:
-    """A warning if the newest backup is too old, or from the future."""
+    """Yield a warning if the newest backup is too old or dated in the future."""
     interval = timedelta(seconds=max(report.every for report in reports.values()))
     if newest is None or not interval:
         return
@@ -279,7 +278,7 @@ def _unreadable_warnings(reports: Reports) -> Iterator[str]:
 
 
 def _problem_warnings(reports: Reports, now: datetime) -> Iterator[str]:
-    """A warning for each problem; hosts with the same one share a line."""
+    """Yield one warning per backup problem, grouping hosts with the same one."""
     groups: dict[tuple[bool, str], dict[str, BackupAttempt]] = {}
     for name, attempt in _attempts_with_problems(reports).items():
         has_failed = attempt.ended == "failed"
@@ -294,7 +293,7 @@ def _problem_warnings(reports: Reports, now: datetime) -> Iterator[str]:
 
 
 def _drill_warnings(name: str, drill: Drill, now: datetime) -> Iterator[str]:
-    """A warning if the newest drill failed or is too old; `name` is the host that did it."""
+    """Yield a warning if the newest drill, which `name` ran, failed or is too old."""
     age = _age_text(drill.time, now)
     if drill.ended == "failed":
         backup = f" of backup {drill.id[:SHORT_ID_LENGTH]}" if drill.id else ""
@@ -307,7 +306,7 @@ def _drill_warnings(name: str, drill: Drill, now: datetime) -> Iterator[str]:
 
 
 def _no_drill_warnings(reports: Reports, now: datetime) -> Iterator[str]:
-    """A warning if the hosts have had time for their first drill."""
+    """Yield a warning if the first drill is overdue."""
     since = min((report.since for report in reports.values() if report.since), default=now)
     if now - since > FIRST_DRILL_LATE:
         yield (

@@ -1,4 +1,4 @@
-"""Compares what hosts report of their backups with what the store has now. Pure."""
+"""Compares the backups that hosts report with the contents of the backup store. Pure."""
 
 from collections.abc import Mapping
 
@@ -14,16 +14,17 @@ class ObservedStore(Record):
     """The result of opening the backup store."""
 
     backups: tuple[Backup, ...] | None = None  # None: no host could read the list
-    problems: Mapping[str, str] = Field(default={})  # by the member whose host could not
+    problems: Mapping[str, str] = Field(default={})  # read errors, by member
 
 
 def judged_at_store(summary: BackupSummary, store: ObservedStore) -> BackupSummary:
-    """The summary with the warnings that only the store shows."""
+    """Extend the summary with the warnings that come from reading the backup store."""
     warnings = list(summary.warnings)
     fixes = dict(summary.fixes)
     for line in lines_by_cause(store.problems):
         cause = cause_named_in(line)
-        if cause is None or cause.name not in fixes:  # otherwise, a failed backup has named it
+        # Otherwise, a failed backup already reported it.
+        if cause is None or cause.name not in fixes:
             warnings.append(line)
         if cause:
             fixes[cause.name] = cause.fix
@@ -41,6 +42,6 @@ def judged_at_store(summary: BackupSummary, store: ObservedStore) -> BackupSumma
 
 
 def _is_lost(reported: Backup, stored: tuple[Backup, ...]) -> bool:
-    """Whether the store lacks this backup, and has no later one that may have replaced it."""
+    """Return whether the store has neither this backup nor a later one that may replace it."""
     own = [backup for backup in stored if backup.cluster_id == reported.cluster_id]
     return all(backup.rank < reported.rank for backup in own)

@@ -1,10 +1,8 @@
-"""Why a backup store cannot be used, and what to do. Pure.
+"""The known causes of backup store failures, and their fixes. Pure.
 
-A cause is named only if the last error of restic shows it.
-
-Hosts need the causes without this program: for the journal of their timers, and for the output
-of `install`. So they get `causes_table()` as a file, in which `cause_of` of shell/restic.sh looks
-for the first pattern that matches.
+A cause is reported only if restic's last error shows it. Hosts need the causes without this
+program, for the journal of their timers and the output of `install`. So they get `causes_table()`
+as a file, in which `cause_of` in shell/restic.sh finds the first matching pattern.
 """
 
 from dataclasses import dataclass
@@ -20,14 +18,14 @@ class StoreCause:
     """One way in which a store fails."""
 
     name: str
-    # Of the error of restic 0.14 to 0.18, or of ssh. An extended regular expression of POSIX.
+    # A POSIX extended regular expression for the error of restic 0.14 to 0.18, or of ssh.
     pattern: str
     problem: str
     fix: Fix
 
     @property
     def advice(self) -> str:
-        """The fix as hosts print it: in one line, and without the last full stop."""
+        """The fix as hosts print it: on one line, without the final period."""
         return " ".join(map(str, self.fix)).removesuffix(".")
 
 
@@ -334,19 +332,19 @@ CAUSES = (
 
 
 def causes_table() -> str:
-    """A line for each cause, with name, pattern, problem and advice between tabs."""
+    """Return one tab-separated line per cause: name, pattern, problem and advice."""
     return "".join(
         f"{cause.name}\t{cause.pattern}\t{cause.problem}\t{cause.advice}\n" for cause in CAUSES
     )
 
 
 def cause_named_in(report: str) -> StoreCause | None:
-    """The cause that a host has named in this text; None if it has only quoted an error."""
+    """Return the cause that a host reported in this text, or None if it only quoted an error."""
     return next((cause for cause in CAUSES if f"{cause.problem}: " in report), None)
 
 
 def split_advice(report: str) -> tuple[str, Fix]:
-    """The text of a host without its advice, and this advice as data."""
+    """Split a host's report into the text without the advice, and the advice as a Fix."""
     cause = cause_named_in(report)
     if cause is None:
         return report, ()

@@ -1,7 +1,7 @@
-"""The endpoints of clients that have the DNS name of a member. Pure.
+"""Decides when a client's endpoints use the DNS names of members. Pure.
 
-Plans know a member by its client URL, which has its address and works with every certificate.
-A client gets the name in its place only while the certificate of the member has that name.
+Plans identify a member by its client URL, which contains its address and works with every
+certificate. A client gets the DNS name instead only while the member's certificate includes it.
 """
 
 from collections.abc import Collection, Iterable
@@ -13,12 +13,12 @@ from etcd_cluster.operations.state.observed import Entry, Observation
 
 
 def host_in(endpoint: str) -> str:
-    """The name or the address in an endpoint. The file of a client can have any text."""
+    """Return the host name or address of an endpoint, tolerating malformed text."""
     return endpoint.removeprefix("https://").rpartition(":")[0].strip("[]").lower()
 
 
 def has_name(names: Collection[str], name: str) -> bool:
-    """Whether a client accepts a certificate with these names for this one."""
+    """Return whether a certificate for `names` is valid for `name`, including by wildcard."""
     return name in names or f"*.{name.partition('.')[2]}" in names
 
 
@@ -30,7 +30,7 @@ def named_endpoints(
     *,
     adds_names: bool = True,
 ) -> tuple[str, ...]:
-    """These client URLs for a client that has the `known` endpoints now."""
+    """Return `urls` with DNS names where they work. `known` is the client's current endpoints."""
     # DNS may still lead to the member that leaves.
     listed = {entry.name for entry in seen.member_list}
     taken = {target.endpoint_name for target in desired.departed if target.name in listed}
@@ -47,7 +47,7 @@ def named_endpoints(
 
 
 def endpoints_of(entry: Entry, seen: Observation, desired: Desired) -> set[str]:
-    """The endpoints with which a client can reach this member."""
+    """Return the endpoints with which a client can reach this member."""
     roster = (*desired.members, *desired.departed)
     names = set(_served_names(entry.name, seen)) - {target.endpoint_name for target in roster}
     names |= {target.endpoint_name for target in roster if target.name == entry.name}
@@ -56,14 +56,14 @@ def endpoints_of(entry: Entry, seen: Observation, desired: Desired) -> set[str]:
 
 
 def ending_endpoints(known: Collection[str], seen: Observation, desired: Desired) -> list[str]:
-    """Those of a client's endpoints whose names the next certificates do not have any more."""
+    """Return the `known` endpoints whose names the members' next certificates no longer include."""
     staying = named_endpoints([one.client_url for one in desired.voters], known, seen, desired)
     others = [endpoint for endpoint in known if endpoint not in staying]
     return [endpoint for endpoint in others if _is_ending(host_in(endpoint), seen, desired)]
 
 
 def has_ending_names(seen: Observation, desired: Desired) -> bool:
-    """Whether the next certificate of a member lacks a name of its current one."""
+    """Return whether the next certificate of a member lacks a name of its current one."""
     return any(_is_ending(name, seen, desired) for host in seen.hosts for name in host.names)
 
 
@@ -73,7 +73,7 @@ def _is_ending(name: str, seen: Observation, desired: Desired) -> bool:
 
 
 def with_next_names(seen: Observation, desired: Desired, members: Collection[str]) -> Observation:
-    """The observation after these members have got their desired certificates."""
+    """Return the observation as it will be once `members` have their desired certificates."""
     named = {one.name for one in desired.members if one.endpoint_name and one.name in members}
     if not named:
         return seen
@@ -86,7 +86,10 @@ def with_next_names(seen: Observation, desired: Desired, members: Collection[str
 
 
 def missing_name_warnings(seen: Observation, desired: Desired) -> list[str]:
-    """The outputs have each name at once, also during a pause or an adoption."""
+    """Return a warning about endpoints whose names are not in the members' certificates yet.
+
+    The stack outputs list a new name immediately, even during a pause or an adoption.
+    """
     missing = [
         member.endpoint
         for member in desired.voters
@@ -102,7 +105,7 @@ def missing_name_warnings(seen: Observation, desired: Desired) -> list[str]:
 
 
 def _served_names(member: str, seen: Observation) -> tuple[str, ...]:
-    """Empty if the host is unreachable, or has no certificate."""
+    """Return the DNS names in the member's certificate, or () if they could not be read."""
     return seen[member].names if member in seen.reached else ()
 
 

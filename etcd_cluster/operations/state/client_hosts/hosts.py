@@ -1,7 +1,8 @@
-"""The hosts of clients: what they must have, and what they have. Pure.
+"""The desired and the observed state of client hosts. Pure.
 
-Whose client it is follows from the authorities that it trusts, because a new, empty cluster can
-have the addresses of a lost one. An unreachable host has what the last rollout has recorded.
+The CAs that a client trusts show which cluster it belongs to. Addresses do not, because a new,
+empty cluster can reuse those of a lost one. An unreachable host is assumed to be as the last
+rollout recorded it.
 """
 
 import hashlib
@@ -33,22 +34,25 @@ RECORDS = "/var/lib/etcd-cluster"
 
 
 def client_host_name(client: str, host: str) -> str:
-    """Its name in messages and in connections. No member has a name with a blank."""
+    """Return "CLIENT on HOST", the name for messages and connections.
+
+    It cannot collide with a member name, which never contains a space.
+    """
     return f"{client} on {host}"
 
 
 def client_key(client: str, *below: str) -> str:
-    """A key of this client, as `pulumi config set --path` takes it."""
+    """Return the path of a client's configuration key, for `pulumi config set --path`."""
     return key_path(("clients", client, *below))
 
 
 def text_digest(text: str) -> str:
-    """What sha256sum prints for a file with this text."""
+    """Return the SHA-256 of the text, as sha256sum prints it."""
     return hashlib.sha256(text.encode()).hexdigest()
 
 
 def login_digest(key_digest: str, password_digest: str) -> str:
-    """Stands for a password; empty without one. The key keeps people from guessing the password."""
+    """Return a digest of the password, salted with the private key, or "" if either is missing."""
     return text_digest(key_digest + password_digest) if key_digest and password_digest else ""
 
 
@@ -66,7 +70,7 @@ class ClientTarget:
 
     @property
     def key(self) -> str:
-        """Its place in the configuration."""
+        """The configuration key of this host."""
         return client_key(self.client.name, "hosts", self.host.name)
 
     @property
@@ -76,7 +80,7 @@ class ClientTarget:
 
     @property
     def machine(self) -> str:
-        """Another text means another machine."""
+        """A fingerprint of the machine, from its address and SSH host key."""
         login = self.host.login
         return text_digest(f"{login.address} {login.host_key}")[:16]
 
@@ -86,13 +90,13 @@ class ClientTarget:
         return login_digest(text_digest(self.texts[KEY]), text_digest(self.texts[PASSWORD]))
 
     def last_delivered(self, desired: Desired) -> Delivered | None:
-        """What this machine had when a rollout has last read it; None if none has."""
+        """Return what a rollout last recorded for this machine, or None."""
         last = desired.delivered.get(self.name)
         return last if last and last.machine == self.machine else None
 
     @property
     def records(self) -> str:
-        """The directory in which the host has its record, and the files from before a change."""
+        """The directory on the host for the record and the files from before a change."""
         return f"{RECORDS}/{text_digest(self.client.directory)[:16]}"
 
     @cached_property
@@ -111,13 +115,13 @@ class ClientTarget:
 
 
 def client_targets(desired: Desired) -> dict[str, ClientTarget]:
-    """All hosts of all clients, by their names."""
+    """Return a target for every host of every client, by name."""
     targets = (ClientTarget(client, host) for client in desired.declared for host in client.hosts)
     return {target.name: target for target in targets}
 
 
 def all_logins(desired: Desired) -> tuple[DesiredMember, ...]:
-    """What connections need: the hosts of clients, then those of the members."""
+    """Return the SSH targets of all client hosts, departed members and members."""
     clients = (
         DesiredMember(name=name, address="", host=target.host.login, host_identity="")
         for name, target in client_targets(desired).items()
@@ -126,31 +130,31 @@ def all_logins(desired: Desired) -> tuple[DesiredMember, ...]:
 
 
 def without_client_hosts(desired: Desired) -> Desired:
-    """The desired state for a command that neither reads nor changes the hosts of clients."""
+    """Return the desired state for a command that neither reads nor changes client hosts."""
     return copy_with(desired, declared=()) if desired.declared else desired
 
 
 def with_only_endpoints(desired: Desired) -> Desired:
-    """The desired state for a command that changes no certificates: members may not accept them."""
+    """Return the desired state without client certificates, which members may not accept yet."""
     clients = tuple(copy_with(client, files={}) for client in desired.declared)
     return copy_with(desired, declared=clients)
 
 
 def file_mode(name: str) -> str:
-    """The mode of a client's file, as stat prints it."""
+    """Return the mode of a client's file, as stat prints it."""
     return "644" if name in PUBLIC else "600"
 
 
 class ObservedFile(Record):
     """A file of a client."""
 
-    digest: str = Field(exclude=True)  # that of a weak password shows the password
+    digest: str = Field(exclude=True)  # the digest would reveal a weak password
     owner: tuple[str, str]  # the name and the ID
     mode: str
 
 
 class ClientRecord(Record):
-    """What this program has written into a directory last. Later versions may add keys."""
+    """What this program last wrote to a client's directory. Later versions may add keys."""
 
     model_config = ConfigDict(extra="ignore")
 
@@ -160,7 +164,7 @@ class ClientRecord(Record):
 
 
 class KubeadmConfig(Record):
-    """The ConfigMap kubeadm-config, and what it has about etcd."""
+    """The kubeadm-config ConfigMap and its etcd settings."""
 
     problem: str = ""  # why it was not read. Then all other fields are empty
     uid: str = ""
@@ -181,7 +185,7 @@ class ApiServer(Record):
     paths: Mapping[str, str] = Field(default={})
     problem: str = ""  # why this program cannot change the manifest, or check the result
     is_stopped: bool = False  # a restore has moved the manifest away
-    has_kubelet: bool = True  # it runs, so it starts the API server again
+    has_kubelet: bool = True  # the kubelet is running, and will restart the API server
     processes: tuple[str, ...] = ()
     runs_manifest: bool = False  # each process has these flags
     answer: str = ""  # of /readyz
@@ -203,7 +207,7 @@ class ObservedClientHost(Record):
     files: Mapping[str, ObservedFile] = Field(default={})
     endpoints: tuple[str, ...] = ()
     expires: datetime | None = None  # of its certificate
-    authorities: tuple[str, ...] = ()  # the digests of those that it trusts
+    authorities: tuple[str, ...] = ()  # the digests of the CAs that it trusts
     record: ClientRecord = Field(default=ClientRecord(), exclude=True)
     is_unchecked: bool = False  # a run has changed files, and ended before its check
     needs_reload: bool = False  # that change needs a reload or a restart
@@ -211,18 +215,18 @@ class ObservedClientHost(Record):
     manifest_copies: tuple[str, ...] = ()  # other files from which the kubelet starts that pod
 
     def digest(self, name: str) -> str:
-        """The digest of this file; empty if it does not exist."""
+        """Return the digest of this file; empty if it does not exist."""
         return self.files[name].digest if name in self.files else ""
 
 
 def changed_texts(host: ObservedClientHost, target: ClientTarget) -> tuple[str, ...]:
-    """The certificates and secrets that are missing on the host, or have another text."""
+    """Return the names of the certificate and secret files that are missing or differ."""
     texts = target.texts
     return tuple(name for name in texts if host.digest(name) != text_digest(texts[name]))
 
 
 def outdated_files(host: ObservedClientHost, target: ClientTarget) -> tuple[str, ...]:
-    """Those, the ones with a wrong owner or mode, and the ones to remove."""
+    """Return the files that differ, have the wrong owner or mode, or must be removed."""
     changed = changed_texts(host, target)
     wrong = [
         name for name in target.texts if name in changed or has_wrong_rights(host, target, name)
@@ -231,18 +235,18 @@ def outdated_files(host: ObservedClientHost, target: ClientTarget) -> tuple[str,
 
 
 def dropped_files(host: ObservedClientHost, target: ClientTarget) -> tuple[str, ...]:
-    """The files that this program has written, and that the client does not get any more."""
+    """Return the files that this program wrote, but that the client no longer needs."""
     written = [name for name, digest in host.record.files.items() if host.digest(name) == digest]
     return tuple(name for name in written if target.texts and name not in target.texts)
 
 
 def has_other_password(host: ObservedClientHost, target: ClientTarget) -> bool:
-    """Whether the host has a password, and must get another one."""
+    """Return whether the host has a password that differs from the desired one."""
     return PASSWORD in host.files and PASSWORD in changed_texts(host, target)
 
 
 def has_wrong_rights(host: ObservedClientHost, target: ClientTarget, name: str) -> bool:
-    """Whether the file exists, with another owner or mode than it must have."""
+    """Return whether the file exists with the wrong owner or mode."""
     file = host.files.get(name)
     if file is None:
         return False
@@ -250,15 +254,15 @@ def has_wrong_rights(host: ObservedClientHost, target: ClientTarget, name: str) 
 
 
 def has_other_paths(server: ApiServer) -> bool:
-    """Whether the manifest names other files than those that this program writes."""
+    """Return whether the manifest refers to files other than those that this program writes."""
     return not server.paths or not server.paths.items() <= server.flags.items()
 
 
 def uses_this_cluster(host: ObservedClientHost, desired: Desired) -> bool:
-    """Whether the client trusts an authority that this stack has or had.
+    """Return whether the client trusts a current or previous CA of this stack.
 
-    The addresses prove nothing: a new, empty cluster can have those of a lost one. The record
-    alone does not either: it stays after `kubeadm reset`.
+    The addresses prove nothing: a new, empty cluster can have those of a lost one. The record alone
+    does not either: it stays after `kubeadm reset`.
     """
     if not set(" ".join(desired.client_authorities).split()).isdisjoint(host.authorities):
         return True
@@ -272,13 +276,16 @@ def uses_this_cluster(host: ObservedClientHost, desired: Desired) -> bool:
 
 
 def uses_other_etcd(host: ObservedClientHost, desired: Desired) -> bool:
-    """Whether the client is set up, but not for this cluster."""
+    """Return whether the client is set up, but not for this cluster."""
     is_set_up = host.api_server is not None or bool(host.authorities)
     return is_set_up and not uses_this_cluster(host, desired)
 
 
 def delivered_hosts(hosts: Iterable[ObservedClientHost], desired: Desired) -> dict[str, Delivered]:
-    """What each host of this cluster has now. An unreachable one has what it had before."""
+    """Return the state to record for each client host of this cluster.
+
+    An unreachable host keeps its previous record.
+    """
     targets = client_targets(desired)
     delivered = {}
     for host in hosts:

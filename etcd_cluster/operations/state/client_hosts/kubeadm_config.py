@@ -1,4 +1,4 @@
-"""Reads the ConfigMap kubeadm-config, and sets the part `etcd` in its text. Pure."""
+"""Parses the kubeadm-config ConfigMap, and edits its `etcd` section. Pure."""
 
 import json
 from collections.abc import Mapping, Sequence
@@ -22,7 +22,7 @@ class _Metadata(BaseModel):
 
 
 class ApiAnswer(BaseModel):
-    """A ConfigMap, or why the API server has sent none."""
+    """The API server's response: a ConfigMap or an error."""
 
     metadata: _Metadata = _Metadata()
     data: Mapping[str, str] = {}
@@ -31,24 +31,24 @@ class ApiAnswer(BaseModel):
 
     @property
     def error(self) -> str:
-        """Empty for a ConfigMap."""
+        """The error message, or "" if the response is a ConfigMap."""
         if self.code == HTTPStatus.UNAUTHORIZED:
             return f"the API server does not accept the certificate in {kubeadm.ADMIN_CONF}"
         return "" if self.metadata.uid else self.message[:LONGEST_ERROR] or "the answer is empty"
 
 
 def parse_answer(printed: str) -> ApiAnswer:
-    """What `ask_kubeadm_config` has printed."""
+    """Parse the output of `ask_kubeadm_config`."""
     try:
         return ApiAnswer.model_validate_json(printed)
     except ValidationError:
-        # Before the error of curl can be a part of the ConfigMap, which can have secrets.
+        # Keep only curl's error: it may follow a part of the ConfigMap, which can contain secrets.
         _, curl, error = printed.rpartition("curl: ")
         return ApiAnswer(message=" ".join(f"{curl}{error}".split()))
 
 
 def parse_kubeadm_config(printed: str) -> KubeadmConfig | None:
-    """None if Kubernetes has no such ConfigMap."""
+    """Parse the kubeadm-config ConfigMap. Return None if it does not exist."""
     answer = parse_answer(printed)
     if answer.code == HTTPStatus.NOT_FOUND:
         return None
@@ -72,7 +72,7 @@ def parse_kubeadm_config(printed: str) -> KubeadmConfig | None:
 
 
 def with_external_etcd(text: str, endpoints: Sequence[str], paths: Mapping[str, str]) -> str | None:
-    """The ClusterConfiguration with these values; None if more than `etcd` would change."""
+    """Set `etcd.external` in a ClusterConfiguration. Return None if anything else would change."""
     document = yaml.safe_load(text)
     etcd = dict(document.get("etcd") or {})
     etcd.pop("local", None)
@@ -101,7 +101,7 @@ def _with_etcd(text: str, etcd: dict[str, Any]) -> str:
 
 
 def _end_of(node: yaml.Node) -> int:
-    """For PyYAML, a block also has the comments that follow it."""
+    """Return the index where the node ends, without the trailing comments that PyYAML includes."""
     if not isinstance(node, yaml.CollectionNode) or node.flow_style:
         return int(node.end_mark.index)
     last = node.value[-1]

@@ -16,17 +16,17 @@ from etcd_cluster.etcd import kubeadm
 CONTAINER = "kube-apiserver"
 FLAGS = (kubeadm.SERVERS, *kubeadm.FILE_FLAGS)
 
-Word = tuple[yaml.ScalarNode, yaml.SequenceNode]  # of the command line, and the list that has it
-# By its place in the pod, the real path on the host; None if the host has other files there.
+Word = tuple[yaml.ScalarNode, yaml.SequenceNode]  # a command-line argument and its list
+# Mount path in the pod -> real path on the host, or None if that path differs on the host.
 Mounts = Mapping[str, str | None]
 
 
 class ManifestError(ValueError):
-    """Why this program cannot set the flags in a manifest."""
+    """The etcd flags of a manifest cannot be edited."""
 
 
 def etcd_flags(manifest: str) -> dict[str, str]:
-    """The flags that begin with --etcd-; ManifestError if `with_flags` cannot set them."""
+    """Return the manifest's --etcd-* flags. Raise ManifestError if they cannot be edited."""
     flags = parse_flags([word.value for word, _ in _words(manifest)])
     if not flags.get(kubeadm.SERVERS):
         raise ManifestError(f"has no flag {kubeadm.SERVERS}=URL in the container {CONTAINER}")
@@ -37,7 +37,7 @@ def etcd_flags(manifest: str) -> dict[str, str]:
 
 
 def parse_flags(words: list[str]) -> dict[str, str]:
-    """The flags for etcd in a command line. Like the API server, it joins several lists of URLs."""
+    """Parse the --etcd-* flags, joining repeated --etcd-servers as the API server does."""
     flags: dict[str, str] = {}
     for word in words:
         flag, _, value = word.partition("=")
@@ -49,10 +49,10 @@ def parse_flags(words: list[str]) -> dict[str, str]:
 
 
 def with_flags(manifest: str, flags: Mapping[str, str]) -> str:
-    """The manifest with these values. A flag that it lacks comes after --etcd-servers."""
+    """Return the manifest with these flags set. New flags are added after --etcd-servers."""
     present = etcd_flags(manifest)
     missing = [f"{flag}={value}" for flag, value in flags.items() if flag not in present]
-    # From the end, so that the places of earlier words stay right.
+    # Edit from the end, so that the offsets of earlier arguments stay valid.
     for word, sequence in sorted(_words(manifest), key=lambda both: -both[0].start_mark.index):
         flag = word.value.partition("=")[0]
         texts = [word.value]
@@ -69,7 +69,7 @@ def with_flags(manifest: str, flags: Mapping[str, str]) -> str:
 def _with_words(
     manifest: str, word: yaml.ScalarNode, sequence: yaml.SequenceNode, texts: list[str]
 ) -> str:
-    """The manifest with these words in the place of one."""
+    """Return the manifest with the argument `word` replaced by `texts`."""
     start = word.start_mark.index
     end = word.end_mark.index
     if word.style in {"|", ">"}:  # such a word ends after its line break
@@ -84,10 +84,10 @@ def _with_words(
 
 
 def paths_in_pod(manifest: str, real: Mapping[str, str]) -> dict[str, str]:
-    """The flags with which the pod finds the files of this program; none if it misses one.
+    """Return the pod's path for each certificate flag, or {} if a file is not mounted in the pod.
 
-    `real` has directories of the host without their links. Each path is also right on the host,
-    where kubeadm opens it.
+    `real` maps host directories to their paths with symbolic links resolved. Each returned path is
+    also valid on the host, where kubeadm opens it.
     """
     mounts = _mounts(manifest, real)
     flags = etcd_flags(manifest)
@@ -110,7 +110,10 @@ def paths_in_pod(manifest: str, real: Mapping[str, str]) -> dict[str, str]:
 
 
 def _is_mounted(path: str, mounts: Mounts) -> bool:
-    """The deepest mount counts. That of a single file keeps the previous file after a rename."""
+    """Return whether the pod sees the host's file at `path`, judging by the deepest mount.
+
+    A single-file mount does not count, because it keeps the old file after a rename.
+    """
     above = [place for place in mounts if path.startswith(f"{place}/")]
     return path not in mounts and mounts.get(max(above, key=len, default="")) is not None
 

@@ -1,14 +1,14 @@
-"""The names of a client's files, and short names for the authorities in them. Pure."""
+"""The names of a client's files, and digests of the CAs in them. Pure."""
 
 import hashlib
 import re
 
 CA, CERTIFICATE, KEY = "ca.crt", "client.crt", "client.key"
-PASSWORD = "password"  # noqa: S105  a further file, only for a client of the gateway
+PASSWORD = "password"  # noqa: S105  an additional file, only for a gateway client
 PEM = re.compile("-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 DIGITS = 16
 
 
 def authority_digests(certificates: str) -> set[str]:
-    """A short name for each certificate in this text."""
+    """Return a short digest of each PEM certificate in the text."""
     return {hashlib.sha256(pem.encode()).hexdigest()[:DIGITS] for pem in PEM.findall(certificates)}
