@@ -1,4 +1,4 @@
-"""Does the steps for etcd's users."""
+"""Applies the steps that change etcd's users and authentication."""
 
 from collections.abc import Iterable
 
@@ -32,7 +32,7 @@ TOOLS_FILES = tuple(str(paths.SSL / name) for name in (paths.TOOLS_CERTIFICATE, 
 async def apply_account_step(
     step: AccountStep, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Returns when the step is done; an OperationError has the reason if it cannot be done."""
+    """Apply a step that changes users or authentication, or raise OperationError."""
     match step, seen.authentication:
         case ChangeUser(), observed if observed:
             await _change_user(step, observed.through, desired, hosts)
@@ -45,7 +45,7 @@ async def apply_account_step(
 
 
 async def can_log_in(user: str, seen: Observation, desired: Desired, hosts: Hosts) -> bool:
-    """Whether etcd accepts the password that this desired state has for the user."""
+    """Return whether etcd accepts the user's password from `desired`."""
     login = ChangeUser(user=user, words="", requests=(f"--user={user} user get -- {user}",))
     try:
         await apply_account_step(login, seen, desired, hosts)
@@ -57,10 +57,10 @@ async def can_log_in(user: str, seen: Observation, desired: Desired, hosts: Host
 
 
 def explain_denial(error: OperationError, step: Step, desired: Desired) -> OperationError:
-    """The error of any step, with its cause and a fix if etcd has denied the tools of a host."""
+    """Add a cause and a fix to `error` if etcd denied a host's tools certificate."""
     if not isinstance(error, ScriptError) or not is_denial(error.stderr):
         return error
-    if isinstance(step, AccountStep):  # etcd has the same words if the user to change is missing
+    if isinstance(step, AccountStep):  # etcd reports the same error for a missing user
         return error
     problem = (
         "authentication is on in etcd, "
@@ -107,7 +107,7 @@ async def _enable(
 
 
 async def _host_with_root(accounts: Accounts, desired: Desired, hosts: Hosts) -> str:
-    """The first member whose host is sure to be able to turn authentication off again."""
+    """Return the first member with a root tools certificate, which can disable authentication."""
     for name in desired.names:
         certificate = await hosts.run(name, Script("tools_certificate"))
         if accounts.is_root(parse_common_name(certificate.encode())):

@@ -1,4 +1,7 @@
-"""Gives the error of a run the causes that `status` names. A health check reads too little."""
+"""Adds the causes that `status` reports to the error of a run.
+
+A health check does not read enough from the hosts to find them.
+"""
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import OperationError
@@ -11,11 +14,11 @@ from etcd_cluster.operations.state.fixes import with_other_action
 from etcd_cluster.operations.state.health import HealthIssue, issue_of, repair_action
 from etcd_cluster.operations.state.observed import Observation
 
-LOOKS = 5  # a second apart, at an etcd that systemd has just started again
+LOOKS = 5  # observations, a second apart, of an etcd that systemd keeps restarting
 
 
 async def add_inspected_causes(error: OperationError, desired: Desired, hosts: Hosts) -> None:
-    """Replaces the issues of members whose files show why etcd ends."""
+    """Inspect the hosts where etcd crashed, and put any more specific cause into `error`."""
     ended = {issue.member for issue in error.issues if issue.has_ended}.intersection(desired.names)
     inspections = await inspect_hosts(sorted(ended), desired, hosts, whole=False)
     suspects = [name for name, one in inspections.items() if one.changed or one.unreadable]
@@ -32,7 +35,7 @@ async def add_inspected_causes(error: OperationError, desired: Desired, hosts: H
 
 
 async def _observe_ended(desired: Desired, hosts: Hosts) -> Observation:
-    """Observes the members between two starts: an etcd that starts has no cause yet."""
+    """Observe the members between restarts, because a starting etcd shows no cause yet."""
     for _ in range(LOOKS):
         seen = await observe(desired, hosts)
         if all(host.status or host.unit.has_failed for host in seen.hosts):

@@ -1,6 +1,6 @@
-"""Stops a run that goes from host to host when a client port closes.
+"""Stops a rolling change if a member's client port becomes unreachable.
 
-A health check asks each member on its own host, so it passes behind a closed port.
+A health check queries each member from its own host, so it does not notice a blocked port.
 """
 
 from etcd_cluster.operations.observe.links import with_client_ports
@@ -23,10 +23,10 @@ class PortWatch:
     def __init__(self, desired: Desired, hosts: Hosts) -> None:
         self._desired = desired
         self._hosts = hosts
-        self._sound: set[str] | None = None  # the members without a finding at the first look
+        self._sound: set[str] | None = None  # members without a finding at the first check
 
     async def unless_worse(self, planned: Plan | Refusal, seen: Observation) -> Plan | Refusal:
-        """The plan, or the refusal if its first step would interrupt one more member."""
+        """Return the plan, or refuse to interrupt another member if a port became blocked."""
         if isinstance(planned, Refusal) or not planned or not _interrupts(planned[0], seen):
             return planned
         if self._sound is None:
@@ -45,6 +45,6 @@ class PortWatch:
 
 
 def _interrupts(step: Step, seen: Observation) -> bool:
-    """Whether the step takes a member that serves from its clients for a while."""
+    """Return whether the step temporarily takes a serving member away from its clients."""
     pauses = step.restarted if isinstance(step, Roll) else isinstance(step, Defragment | Reboot)
     return pauses and any(host.name in step.members for host in seen.hosts_with_quorum)

@@ -1,4 +1,4 @@
-"""Interrupts of a run: the first signal stops it between two steps, the second one at once."""
+"""Handles signals during a run: the first stops it between steps, the second immediately."""
 
 import asyncio
 import signal
@@ -15,7 +15,7 @@ CONTINUE = way(AGAIN, note="It continues from there.")
 
 
 class Interrupts:
-    """Whether the run has to stop before its next step."""
+    """Tracks whether the run must stop before its next step."""
 
     def __init__(self, hosts: Hosts, seconds: float) -> None:
         self.requested = False
@@ -25,7 +25,7 @@ class Interrupts:
         self._began = hosts.clock()
 
     def between_steps(self) -> None:
-        """Raises StoppedError after an interrupt, and NotHealthyError after limits.whole."""
+        """Raise StoppedError after an interrupt, or NotHealthyError after limits.whole."""
         if self.requested:
             raise StoppedError("the run was interrupted and stopped between two steps.", CONTINUE)
         if self._hosts.clock() - self._began > self._limit:
@@ -37,14 +37,14 @@ class Interrupts:
 
     @contextmanager
     def idle(self) -> Iterator[None]:
-        """In this context nothing is changed, so the first signal stops the run at once."""
+        """Mark a section that changes nothing, so that the first signal stops it immediately."""
         self._is_idle = True
         yield
         self._is_idle = False
 
     @contextmanager
     def handled(self) -> Iterator[None]:
-        """In this context, signals stop the run with a StoppedError."""
+        """Install signal handlers that stop the run with StoppedError."""
         loop = asyncio.get_running_loop()
         previous_handlers = {number: signal.getsignal(number) for number in SIGNALS}
         for number in SIGNALS:
@@ -56,7 +56,7 @@ class Interrupts:
             raise StoppedError(f"the run was interrupted {when}.", CONTINUE) from None
         finally:
             for number, handler in previous_handlers.items():
-                # After the removal alone, SIGTERM would end the process without any cleanup.
+                # Without the previous handler, SIGTERM would kill the process without cleanup.
                 loop.remove_signal_handler(number)
                 signal.signal(number, handler or signal.SIG_DFL)
 

@@ -13,7 +13,7 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
 def leader_among(candidates: Iterable[ObservedHost]) -> str:
-    """The name of the leader. If it is no candidate, that of another member with quorum."""
+    """Return the name of the leader among `candidates`, or else of any with quorum."""
     with_quorum = [host for host in candidates if host.status and host.has_quorum]
     if not with_quorum:
         raise ChangedError("no member has quorum any more")
@@ -23,7 +23,7 @@ def leader_among(candidates: Iterable[ObservedHost]) -> str:
 async def move_leader(
     leader: str, successor: str, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Makes `successor` the leader."""
+    """Make `successor` the leader."""
     status = seen[successor].status
     if status is None:
         raise ChangedError(f"{successor} does not answer any more, so {leader} is still the leader")
@@ -32,13 +32,13 @@ async def move_leader(
 
 
 async def disarm_alarms(seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Disarms all alarms of the cluster."""
+    """Disarm all alarms of the cluster."""
     leader = leader_among(seen.hosts)
     await etcdctl.disarm_alarms(leader, desired.member(leader).loopback_client_url, hosts)
 
 
 async def keep_snapshot(name: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Keeps a verified snapshot on the leader's host, and prints its path."""
+    """Save a verified snapshot on the leader's host, and print its path."""
     leader = leader_among(seen.hosts)
     variables = {
         "ENDPOINT": desired.member(leader).loopback_client_url,

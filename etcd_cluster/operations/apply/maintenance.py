@@ -1,4 +1,4 @@
-"""Does the steps of `defrag`, `free-space` and `reboot`."""
+"""Applies the steps of `defrag`, `free-space` and `reboot`."""
 
 import asyncio
 from contextlib import suppress
@@ -25,14 +25,14 @@ from etcd_cluster.operations.state.member_list import without_members
 from etcd_cluster.operations.state.observed import Observation
 
 MaintenanceStep = SaveSnapshot | Compact | Defragment | TryWrite | Reboot
-BOOT_POLL = 2.0  # seconds between two looks at a host that reboots
+BOOT_POLL = 2.0  # seconds between polls of a rebooting host
 BUSY = "a backup, a drill or a defragmentation runs on its host"
 
 
 async def apply_maintenance_step(
     step: MaintenanceStep, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    """The observation after the step, if one was made."""
+    """Apply a maintenance step, and return the new observation if it made one."""
     name = step.members[0]
     match step:
         case SaveSnapshot():
@@ -53,7 +53,7 @@ async def apply_maintenance_step(
 
 
 def _request_variables(name: str, desired: Desired) -> dict[str, str]:
-    """They are the same on every host."""
+    """Return the endpoint and the timeout for the maintenance scripts."""
     return {
         "ENDPOINT": desired.member(name).loopback_client_url,
         "SECONDS_EACH": etcdctl_seconds(desired),
@@ -69,7 +69,7 @@ async def _defragment(name: str, seen: Observation, desired: Desired, hosts: Hos
 
 
 async def _wait_for_backups(name: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Returns when no host is busy, and the cluster can still work without this member."""
+    """Wait until no host runs a maintenance job, then recheck that `name` can be spared."""
 
     async def busy_issues() -> tuple[HealthIssue, ...]:
         outputs = await asyncio.gather(
@@ -91,13 +91,13 @@ async def _wait_for_backups(name: str, seen: Observation, desired: Desired, host
 
 
 async def _reboot(name: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Returns when the host has booted. A server can need much longer for this than limits.step."""
+    """Reboot the host and wait for it, up to limits.whole: a server can boot very slowly."""
     alone = without_members(seen, desired, frozenset(seen.reached) - {name})
 
     async def boot_issues() -> tuple[HealthIssue, ...]:
         await hosts.sleep(BOOT_POLL)
         now = await observe(alone, hosts)
-        if name not in now.reached:  # a host also refuses logins while it boots
+        if name not in now.reached:  # a booting host also refuses SSH logins
             unreachable = now.unreachable[0]
             detail = f" ({unreachable.reason})" if unreachable.refused else ""
             problem = f"its host is not back from the reboot yet{detail}"

@@ -1,4 +1,4 @@
-"""Observes the cluster, plans, does the first step, and repeats this until the plan is empty."""
+"""The main loop: observe, plan, apply the first step, and repeat until the plan is empty."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -60,7 +60,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 MAX_SURPRISES = 3  # how often the cluster may change unexpectedly during a run
 SURPRISE_PAUSE = 2.0  # seconds until the next observation after such a change
-# A run has at most so many steps for each member, leaving ones included, and the spare ones. Each
+# A run is limited to this many steps per member (including leaving ones), plus SPARE_STEPS. Each
 # member can also change the endpoints of every client.
 STEPS_PER_MEMBER = 10
 STEPS_PER_CLIENT = 4
@@ -77,10 +77,9 @@ async def converge(
     *,
     is_new: bool = False,
 ) -> RolloutOutput:
-    """Changes the cluster to the desired state.
+    """Bring the cluster to the desired state, or raise OperationError.
 
-    An OperationError has the reason if the cluster cannot be changed. If the cluster `is_new`, no
-    client has used it.
+    `is_new` means that no client has used the cluster yet.
     """
     done: list[Step] = []
     try:
@@ -103,7 +102,7 @@ async def converge(
         *([left_out_warning(seen, desired)] if seen.unreachable else ()),
     )
     linked = await with_links(seen, desired, hosts)
-    # The command has named the rejected clients before the first restart.
+    # The command already reported the rejected clients before the first restart.
     inspected = await with_inspections(linked, desired, hosts, rejected=False)
     verdict = judge_cluster(inspected, desired)
     warnings = (*verdict.findings, *not_ready, *reminders)
@@ -126,7 +125,7 @@ async def converge(
 def rollout_result(
     seen: Observation, desired: Desired, paused: tuple[str, ...] = ()
 ) -> RolloutOutput:
-    """The IDs of the cluster and its members, and the members that wait for `pause_after`."""
+    """Build the rollout's output: the cluster and member IDs, and the pending members."""
     [cluster_id] = {identity.cluster_id for identity in seen.identities.values()}
     members = {name: identity.member_id for name, identity in seen.identities.items()}
     members |= {one.name: one.id for one in seen.member_list if one.name in seen.why_unreachable}
@@ -142,10 +141,11 @@ def rollout_result(
 async def _with_fix_of_next_run(
     error: NotHealthyError, desired: Desired, hosts: Hosts
 ) -> NotHealthyError:
-    """The cause may be in the whole cluster, and no repair of a member may bring its quorum back.
+    """Extend `error` with the fixes that concern the whole cluster, such as a restore.
 
-    If no member has a fix, the next run can be refused, and its refusal has the fix. With damaged
-    data, it would only try the new file set again.
+    Repairing single members may not bring quorum back. If no member has a fix, use that of the
+    refusal that the next run would get. Damaged data counts too: the next run would only retry the
+    new file set.
     """
     if not error.issues:
         return error
@@ -172,10 +172,10 @@ async def follow_plan(
     *,
     reads_accounts: bool = False,
 ) -> Observation:
-    """Does steps until the plan is empty, and returns the last observation.
+    """Apply steps until the plan is empty, and return the last observation.
 
-    Each finished step is added to `done`. An OperationError has the reason if a step fails.
-    Only with `reads_accounts`, the planner sees etcd's users.
+    Each finished step is appended to `done`. A failed step raises OperationError. The planner sees
+    etcd's users only if `reads_accounts` is set.
     """
     if done is None:
         done = []
@@ -204,7 +204,7 @@ async def _do_steps(
     reads_accounts: bool,
 ) -> Observation:
     seen: Observation | None = None
-    accounts: ObservedAccounts | None = None  # of an earlier turn, if no step has changed them
+    accounts: ObservedAccounts | None = None  # from an earlier turn, if still valid
     has_begun = False
     surprises = 0
     ports = PortWatch(desired, hosts)
@@ -259,7 +259,7 @@ async def _do_steps(
             if surprises > MAX_SURPRISES or not _is_surprise(error):
                 raise explain_denial(error, steps[0], desired) from None
             _announce_surprise(error)
-            # Never repeat a step without a new observation: it may be done.
+            # Never repeat a step without a new observation: it may have succeeded.
             seen = await _observe_after_pause(desired, hosts)
     raise NotHealthyError(
         f"{desired.cluster}: the plan is not empty after more steps than a change needs. "
@@ -274,7 +274,7 @@ async def _with_users(
     desired: Desired,
     hosts: Hosts,
 ) -> Observation:
-    """The observation with the `earlier` accounts if the next step needs no newer ones."""
+    """Add etcd's accounts to the observation, reusing `earlier` if the next step allows it."""
     if earlier and earlier.accounts:
         assumed = copy_with(seen, authentication=earlier)
         if begins_unrelated(planner(assumed, desired)):
@@ -291,7 +291,7 @@ async def _apply_steps(
     *,
     done: list[Step],
 ) -> Observation | None:
-    """The observation after the last step, if one was made."""
+    """Apply the steps in order, and return the observation that the last one made, if any."""
     after = None
     for step in steps:
         interrupts.between_steps()
@@ -304,7 +304,7 @@ async def _apply_steps(
 def _steps_or_error(
     planned: Plan | Refusal, done: list[Step], seen: Observation, desired: Desired
 ) -> Plan | OperationError:
-    """The plan, unless it is a refusal or begins with a step that was just undone."""
+    """Return the plan, or an error if it was refused or repeats a step that was just undone."""
     if isinstance(planned, Refusal):
         return planned.error()
     if planned and (problem := why_in_vain(planned[0], done)):
@@ -317,7 +317,7 @@ def _steps_or_error(
 async def _plan_with_links(
     planner: Planner, seen: Observation, desired: Desired, hosts: Hosts
 ) -> tuple[Observation, Plan | Refusal]:
-    """The plan, and its observation. The links between members are tried only if they matter."""
+    """Return the observation and its plan, testing peer links only if the plan depends on them."""
     planned = planner(seen, desired)
     if needs_links(planned):
         seen = await with_links(seen, desired, hosts)
@@ -337,7 +337,7 @@ def _announce_surprise(error: OperationError) -> None:
 
 
 def _is_surprise(error: OperationError) -> bool:
-    """Whether the step failed because the cluster has changed, so that a new plan may help."""
+    """Return whether the step failed because the cluster changed, so that a new plan may help."""
     if isinstance(error, ScriptError):
         return error.code == CHANGED or error.retryable
     return True

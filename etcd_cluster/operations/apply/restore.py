@@ -1,6 +1,6 @@
-"""Does the steps of a restore.
+"""Applies the steps of a restore.
 
-Each change on a host is complete or absent, so the same command finishes an interrupted restore.
+Each change on a host is atomic, so the same command can finish an interrupted restore.
 """
 
 import json
@@ -58,7 +58,7 @@ RestoreStep = (
 async def apply_restore_step(
     step: RestoreStep, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    """The observation after the step, if one was made."""
+    """Apply a restore step, and return the new observation if it made one."""
     names = step.members
     match step:
         case PrepareRestore():
@@ -87,7 +87,10 @@ async def apply_restore_step(
 
 
 async def _end_locks(seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Deletes the locks and leaders of the snapshot. After the commit, they can be new ones."""
+    """Delete the snapshot's stale lock and leader keys.
+
+    This is skipped once the restore is committed, because clients may have created new ones.
+    """
     record = begun_restore(seen)
     if record is None or is_committed(seen) or not record.clients.may_have_locks:
         return
@@ -119,7 +122,7 @@ async def _apply_abort_step(
 
 
 def _firewall_script(name: str, desired: Desired, *, closed: bool) -> Script:
-    """A script of the restore that also closes or opens the firewall for clients."""
+    """Return a restore script that also closes or opens the firewall for clients."""
     variables = firewall_variables(restore_firewall(desired, closed=closed))
     return Script(name, variables)
 
@@ -177,7 +180,7 @@ async def _check_and_record(names: tuple[str, ...], desired: Desired, hosts: Hos
 
 
 def _issues_besides_alarms(seen: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
-    """Alarms are those of the previous cluster: they came with the snapshot."""
+    """Return the health issues, ignoring alarms, which were inherited from the snapshot."""
     return health_issues(seen.with_hosts(*map(_without_alarms, seen.hosts)), desired)
 
 

@@ -1,19 +1,19 @@
-"""The scripts, and variables of scripts, that several steps share."""
+"""Scripts and script variables that several steps share."""
 
 from etcd_cluster.etcd.firewall import ClusterFiles
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
 
-ETCDCTL_SHARE = 0.9  # of limits.step: so etcdctl reports its error before the limit ends
+ETCDCTL_SHARE = 0.9  # fraction of limits.step, so that etcdctl reports its error before the timeout
 
 
 def etcdctl_seconds(desired: Desired) -> str:
-    """The time limit for one long request, such as a snapshot."""
+    """Return the timeout for one long request, such as a snapshot."""
     return str(int(ETCDCTL_SHARE * desired.limits.step))
 
 
 def firewall_variables(files: ClusterFiles) -> dict[str, str]:
-    """The files that depend on the list of members, as the scripts need them."""
+    """Return the script variables for the files that depend on the member list."""
     return {
         "HOSTS_BLOCK": files.hosts,
         "ENDPOINTS": files.endpoints,
@@ -23,12 +23,12 @@ def firewall_variables(files: ClusterFiles) -> dict[str, str]:
 
 
 def switch_script(desired: Desired, name: str, *, restarted: bool) -> Script:
-    """The script that switches the member to its desired file set."""
+    """Return the script that switches the member to its desired file set."""
     file_set = desired.target(name).revision
     variables = {"RESTARTED": "yes" if restarted else "no", **file_set.variables}
     return Script("switch_file_set", variables)
 
 
 def start_and_wait_script(desired: Desired) -> Script:
-    """The script that starts a member, and waits until it answers other members."""
+    """Return the script that starts a member, and waits until it answers other members."""
     return Script("await_serving", {"METRICS": str(desired.metrics_port)})

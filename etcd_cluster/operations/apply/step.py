@@ -1,6 +1,6 @@
-"""Does one step.
+"""Applies one step of a plan.
 
-Each change on a host is complete or absent, so the next run can continue an interrupted one.
+Each change on a host is atomic, so the next run can continue an interrupted one.
 """
 
 import secrets
@@ -59,11 +59,11 @@ from etcd_cluster.operations.state.rebuilds import rebuild_mark
 async def apply_step(
     step: Step, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    """The observation after the step, if one was made.
+    """Apply one step, and return the new observation if it made one.
 
-    An OperationError has the reason if the step cannot be done.
+    Raise OperationError if the step fails.
     """
-    # Not earlier: an etcd that runs as the previous owner would lose access to its data.
+    # Change the owner only now: an etcd that runs as the previous owner would lose access.
     if _starts_etcd(step):
         wrong_owners = [name for name in step.members if seen[name].has_wrong_owner]
         await run_on_hosts(hosts, wrong_owners, lambda _: Script("repair_owner"))
@@ -120,7 +120,7 @@ def _starts_etcd(step: Step) -> bool:
 async def _raise_if_packets_are_lost(
     error: NotHealthyError, desired: Desired, hosts: Hosts
 ) -> None:
-    """Replaces the health issues of the error with their cause, if that is the network."""
+    """Raise an error about the MTU instead of `error` if large packets are being lost."""
     losses = await find_packet_losses(desired, hosts)
     if losses:
         heading = error.problem.partition("\n")[0].rstrip(".:")
@@ -183,7 +183,7 @@ async def _bootstrap(step: Bootstrap, seen: Observation, desired: Desired, hosts
 
 
 async def _start_members(step: Start, seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Starts all at the same time, but in a new cluster the one with the first peer URL before.
+    """Start the members in parallel. In a new cluster, start the lowest peer URL first.
 
     A member of a new cluster asks its peers in the order of their URLs until one answers. It waits
     a second for each peer that does the same at that moment (`isMemberBootstrapped` in etcd).

@@ -1,4 +1,4 @@
-"""Requests to members that are not taken over yet: their checksums, and the snapshot."""
+"""Compares data checksums and takes a snapshot before members are taken over."""
 
 import asyncio
 import json
@@ -25,15 +25,16 @@ REPLACE_MEMBER = ByHand(
 async def ask_former(
     name: str, former: FormerEtcd, arguments: str, desired: Desired, hosts: Hosts
 ) -> str:
-    """The output of etcdctl with these arguments."""
+    """Run etcdctl with `arguments` against the former etcd, and return its output."""
     variables = {**_variables(name, former, desired), "ARGUMENTS": arguments}
     return await hosts.run(name, Script("adoption_request", variables))
 
 
 async def compare_data(seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    """RefusalError if members have different data at one revision.
+    """Raise RefusalError if the members' data differs at the same revision.
 
-    The unit of this program compares them at each start, and would stop a member for good.
+    Our etcd unit enables this comparison at each start, so a member that differs would never start
+    again.
     """
     formers = former_etcds(seen)
     if len(formers) < len(desired.members) or len(formers) == 1:
@@ -59,7 +60,7 @@ async def compare_data(seen: Observation, desired: Desired, hosts: Hosts) -> Non
 async def _read_hashes(
     formers: dict[str, FormerEtcd], revision: int, desired: Desired, hosts: Hosts
 ) -> dict[str, tuple[tuple[int, int], int]]:
-    """For each member: the first and the last revision of its checksum, and the checksum."""
+    """Return ((first revision, last revision), checksum) for each member."""
     arguments = f"-w json endpoint hashkv --rev={revision}"
     outputs = await asyncio.gather(
         *(ask_former(name, former, arguments, desired, hosts) for name, former in formers.items())
@@ -75,7 +76,7 @@ async def _read_hashes(
 async def keep_former_snapshot(
     name: str, former: FormerEtcd, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Keeps a verified snapshot on the host of this member, and prints its path."""
+    """Save a verified snapshot on the member's host, and print its path."""
     variables = {
         **_variables(name, former, desired),
         "RELEASE": desired.target(name).revision.release,

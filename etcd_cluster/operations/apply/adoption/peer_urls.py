@@ -1,4 +1,4 @@
-"""Gives the members of a cluster to adopt the peer URLs by which this program finds them."""
+"""Changes the peer URLs of an adopted cluster to the ones that identify members here."""
 
 from etcd_cluster.operations.apply.adoption.checks import ask_former, compare_data
 from etcd_cluster.operations.observe.wait import wait_healthy
@@ -12,10 +12,10 @@ from etcd_cluster.operations.state.observed import Observation
 async def update_peer_urls(
     step: UpdatePeerUrls, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Does the step. An OperationError has the reason if that fails."""
+    """Set the configured peer URLs in the member list, and wait until the cluster is healthy."""
     await compare_data(seen, desired, hosts)  # its refusal must come before the first change
     formers = former_etcds(seen)
-    # The leader drops a change of members while it has not applied the one before.
+    # The leader drops a membership change until it has applied the previous one.
     through = max(formers, key=lambda name: seen[name].is_leader)
     for name in step.members:
         member_id = seen.statuses[name].member_id

@@ -30,8 +30,8 @@ from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.member_list import without_members
 from etcd_cluster.operations.state.observed import Identity, Observation
 
-LOCKED = 75  # exit code: another run has the host, so the script has changed nothing
-STOP_SECONDS = 90  # a kubelet reads its manifests every 20 s, and gives a pod 30 s to end
+LOCKED = 75  # exit code: another run holds the host's lock, so nothing was changed
+STOP_SECONDS = 90  # a kubelet reads its manifests every 20 s, and gives a pod 30 s to exit
 REQUEST_SECONDS = 3
 REMOVE_CAUSE = way(
     ByHand(task="correct_change", words="remove the cause in the configuration or on the host"), UP
@@ -41,7 +41,7 @@ REMOVE_CAUSE = way(
 async def apply_adoption_step(
     step: Step, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Does the step. An OperationError has the reason if that fails."""
+    """Apply one step of an adoption, or raise OperationError."""
     if isinstance(step, UpdatePeerUrls):
         await update_peer_urls(step, seen, desired, hosts)
         return
@@ -93,7 +93,10 @@ async def _take_over(
 
 
 def _without_unhealthy_others(name: str, seen: Observation, desired: Desired) -> Desired:
-    """After a killed run, others can be down. This member has not caused that."""
+    """Return the desired state without the unhealthy members other than `name`.
+
+    After a killed run, other members can be down for reasons unrelated to this one.
+    """
     unhealthy = frozenset(issue.member for issue in health_issues(seen, desired))
     return without_members(seen, desired, unhealthy - {name})
 
@@ -138,7 +141,7 @@ async def _give_back(name: str, former: FormerEtcd, desired: Desired, hosts: Hos
     script = Script("adoption_give_back", _return_variables(name, former, desired))
     if "resumed" in await hosts.run(name, script):
         print_progress(f"{name}: the former etcd did not serve, so the member was started again")
-    # The stack that gives a member back has not lost it to another one.
+    # Skip the ownership check: a member that was given back was not lost to another stack.
     await wait_healthy(copy_with(desired, known_cluster=""), hosts, "step")
 
 
@@ -171,7 +174,7 @@ def _final_error(name: str, former: FormerEtcd, error: NotHealthyError) -> NotHe
 
 
 def _former_variables(former: FormerEtcd, desired: Desired) -> dict[str, str]:
-    """The variables of shell/adoption.sh."""
+    """Return the variables for shell/adoption.sh."""
     process = former.process
     return {
         "TOKEN": adopted_token(desired.token_prefix, former.cluster_id),
@@ -190,7 +193,7 @@ def _former_variables(former: FormerEtcd, desired: Desired) -> dict[str, str]:
 
 
 def _return_variables(name: str, former: FormerEtcd, desired: Desired) -> dict[str, str]:
-    """The variables of shell/adoption_return.sh."""
+    """Return the variables for shell/adoption_return.sh."""
     return {
         **_former_variables(former, desired),
         **request_variables(former, desired, name, REQUEST_SECONDS),

@@ -1,4 +1,4 @@
-"""Reloads a client, and finds out whether it works."""
+"""Reloads a client and checks that it works."""
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 from math import ceil
@@ -19,17 +19,20 @@ from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KE
 from etcd_cluster.operations.state.desired import Desired
 
 TRY_SECONDS = 5  # for each member
-SPARE = 20  # seconds for a script, besides those of its command
+SPARE = 20  # seconds that a script may take in addition to its command
 LONGEST_LOG_LINE = 400
 TIMED_OUT = {"124", "137"}  # exit codes of `timeout`
 
 
 class ClientFailedError(Exception):
-    """Why a client does not work."""
+    """A client failed its reload or its check."""
 
 
 async def try_files(target: ClientTarget, endpoints: Sequence[str], hosts: Hosts) -> str:
-    """The errors if no member accepts the desired files from this host; empty if one does."""
+    """Connect from the client's host with the new files, and return the errors.
+
+    The result is empty if at least one member accepts the connection.
+    """
     texts = target.texts
     script = client_script(
         "try",
@@ -45,14 +48,14 @@ async def try_files(target: ClientTarget, endpoints: Sequence[str], hosts: Hosts
 
 
 async def reload_client(target: ClientTarget, hosts: Hosts) -> None:
-    """Runs `reload` once; ClientFailedError if it fails."""
+    """Run the client's `reload` command once. Raise ClientFailedError if it fails."""
     client = target.client
     if failure := await _run_command(target, client.reload, client.timeout, hosts):
         raise ClientFailedError(f"{client_key(client.name)}.reload {failure}")
 
 
 async def wait_for_check(target: ClientTarget, hosts: Hosts) -> None:
-    """Repeats `check` until it passes; ClientFailedError after the timeout."""
+    """Repeat the client's `check` until it passes. Raise ClientFailedError on timeout."""
 
     async def run_check(seconds_left: float) -> str:
         failure = await _run_command(target, target.client.check, seconds_left, hosts)
@@ -64,7 +67,10 @@ async def wait_for_check(target: ClientTarget, hosts: Hosts) -> None:
 async def wait_until_ready(
     target: ClientTarget, desired: Desired, hosts: Hosts, ending: Collection[str] = ()
 ) -> None:
-    """Waits for an API server with the flags of its manifest, after the `ending` processes."""
+    """Wait until the API server is ready and runs with the flags of its manifest.
+
+    `ending` lists the old processes, which must exit first.
+    """
 
     async def ask_api_server(_seconds_left: float) -> str:
         return _why_not_ready(await observe_reachable(target, desired, hosts), ending)
@@ -78,19 +84,19 @@ async def wait_until_ready(
 
 
 async def _read_log(target: ClientTarget, seconds: float, hosts: Hosts) -> str:
-    """The kubelet deletes the log of a pod when a rollback replaces its manifest."""
+    """Return the API server's recent log, which the kubelet deletes after a rollback."""
     script = client_script("log", target, POD_LOGS=kubeadm.POD_LOGS, AGE=str(ceil(seconds) + SPARE))
     try:
         printed = await hosts.run(target.name, script, SPARE)
     except (ScriptError, UnreachableError):
-        return ""  # the rollback must go on
+        return ""  # the rollback must continue
     return "".join(f"\n  {line[:LONGEST_LOG_LINE]}" for line in printed.splitlines())
 
 
 async def observe_reachable(
     target: ClientTarget, desired: Desired, hosts: Hosts
 ) -> ObservedClientHost:
-    """The host; UnreachableError if it does not answer."""
+    """Observe a client host. Raise UnreachableError if it does not answer."""
     host = await observe_client(target, hosts, desired.limits.observe)
     if host.unreachable:
         raise UnreachableError(target.name, host.unreachable)
@@ -112,7 +118,7 @@ def _why_not_ready(host: ObservedClientHost, ending: Iterable[str]) -> str:
 async def _wait_until_passed(
     check: Callable[[float], Awaitable[str]], target: ClientTarget, hosts: Hosts
 ) -> None:
-    """Like a member, a client must pass twice in a row: a reload can take effect late."""
+    """Wait until `check` passes twice in a row, because a reload can take effect late."""
     limit = target.client.timeout
     end = hosts.clock() + limit
     report_at = hosts.clock() + QUIET
@@ -132,7 +138,7 @@ async def _wait_until_passed(
 
 
 async def _run_command(target: ClientTarget, command: str, seconds: float, hosts: Hosts) -> str:
-    """How the command has failed; empty if it has succeeded."""
+    """Run a command on the client host, and return its failure, or "" on success."""
     limit = ceil(seconds)
     script = client_script("command", target, COMMAND=command, SECONDS_EACH=str(limit))
     code, _, output = (await hosts.run(target.name, script, limit + SPARE)).partition("\n")

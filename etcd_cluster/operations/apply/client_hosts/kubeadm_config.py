@@ -1,4 +1,4 @@
-"""Writes the part `etcd` of the ConfigMap kubeadm-config, through the API server of one node."""
+"""Updates the `etcd` section of the kubeadm-config ConfigMap through one node's API server."""
 
 import json
 from http import HTTPStatus
@@ -23,7 +23,10 @@ SECONDS = 40  # an API server waits up to 30 for a webhook
 async def update_kubeadm_config(
     step: UpdateKubeadmConfig, target: ClientTarget, host: ObservedClientHost, hosts: Hosts
 ) -> None:
-    """The API server refuses the request if the ConfigMap has changed since it was observed."""
+    """Write the endpoints and certificate paths to the kubeadm-config ConfigMap.
+
+    Raise ChangedError if the ConfigMap has changed since it was observed.
+    """
     server = host.api_server
     if server is None or server.config is None:
         raise _not_updated(target, "it was not read")

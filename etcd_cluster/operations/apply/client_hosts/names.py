@@ -1,4 +1,4 @@
-"""Tries the name of a member on the host of a client, before the client gets it."""
+"""Checks that a client host can resolve a member's DNS name before the client uses it."""
 
 from collections.abc import Collection, Sequence
 
@@ -19,7 +19,7 @@ SECONDS_EACH = 12  # a resolver waits 5 s for each name server that is down
 async def require_names(
     target: ClientTarget, added: Collection[str], desired: Desired, hosts: Hosts
 ) -> None:
-    """OperationError unless each name in the `added` endpoints leads to its member.
+    """Raise OperationError unless each DNS name in the `added` endpoints reaches its member.
 
     A client's own check passes as long as one of its endpoints works.
     """
@@ -55,7 +55,10 @@ async def require_names(
 
 
 def name_fault(member: Member, answer: str, members: Sequence[Member]) -> str:
-    """Why the name does not lead to the member; empty if it does. Another address can forward."""
+    """Return why the member's DNS name does not reach it, or "" if it does.
+
+    An unknown address is accepted if its port is open, because it may forward to the member.
+    """
     state, _, found = answer.partition(" ")
     addresses = found.split()
     name = member.endpoint_name

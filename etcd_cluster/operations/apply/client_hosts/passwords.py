@@ -1,4 +1,4 @@
-"""Changes a password in etcd and on the hosts of its client, or in neither place."""
+"""Changes a client's password in etcd and on its hosts, and rolls both back on failure."""
 
 from dataclasses import dataclass, field
 
@@ -23,7 +23,7 @@ from etcd_cluster.operations.state.observed import Observation
 async def change_password(
     step: ChangePassword, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Returns when the step is done; an OperationError has the reason if it cannot be done."""
+    """Set the password in etcd, then on each client host. Roll back if a host fails."""
     previous = await _previous_state(step, seen, desired, hosts)
     await apply_account_step(step, seen, desired, hosts)
     if previous is None:  # no host could log in, so the new password stays in any case
@@ -43,7 +43,7 @@ async def change_password(
 async def _previous_state(
     step: ChangePassword, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Desired | None:
-    """The desired state with the password that works now; None if no host has it."""
+    """Return the desired state with the currently valid password, or None if no host has it."""
     targets = client_targets(desired)
     for update in step.updates:
         [name] = update.members
@@ -57,7 +57,7 @@ async def _previous_state(
 
 
 def _with_password(desired: Desired, name: str, password: SecretStr) -> Desired:
-    """The desired state with only this client."""
+    """Return the desired state reduced to one client, with the given password."""
     [user] = [user for user in desired.users if user.name == name]
     [client] = [client for client in desired.declared if client.name == name]
     user = copy_with(user, password=password)
@@ -67,7 +67,7 @@ def _with_password(desired: Desired, name: str, password: SecretStr) -> Desired:
 
 @dataclass
 class _PasswordRollback:
-    """Gives the previous password to etcd, and to the hosts that have the new one."""
+    """Restores the previous password in etcd and on the hosts that were already updated."""
 
     step: ChangePassword
     seen: Observation

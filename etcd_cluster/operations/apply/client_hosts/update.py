@@ -47,7 +47,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, way
 from etcd_cluster.operations.state.observed import Observation
 
-# Seconds. A kubelet sees a manifest within 20, and kills a pod that has not ended 30 later.
+# Seconds. A kubelet notices a manifest change within 20 s, and kills the pod 30 s later.
 POD_GRACE = 30
 KUBELET_GRACE = 60
 RESTART_SECONDS = 120  # an API server uses the whole grace period, and then has to start
@@ -57,7 +57,7 @@ NO_OTHER = "No other host of a client was changed after it."
 async def apply_client_step(
     step: ClientStep, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Returns when the step is done; an OperationError has the reason if it cannot be done."""
+    """Apply a step that changes client hosts, or raise OperationError."""
     if isinstance(step, UpdateClient) and step.keeps_certificates:
         desired = with_only_endpoints(desired)
     targets = client_targets(desired)
@@ -82,7 +82,10 @@ async def update_client(
     hosts: Hosts,
     restore_password: Callable[[], Awaitable[None]] | None = None,
 ) -> None:
-    """Updates one host. If that fails, `restore_password` first gives etcd the previous one."""
+    """Update a client's files on one host, and roll them back if its check fails.
+
+    `restore_password` is called before the rollback, to restore the previous password in etcd.
+    """
     [host] = [host for host in seen.client_hosts if host.name in step.members]
     target = client_targets(desired)[host.name]
     drops_member = len(seen.member_list) > len(step.endpoints)
@@ -111,15 +114,15 @@ def _start_script(step: StartApiServers, target: ClientTarget, host: ObservedCli
 
 @dataclass(frozen=True)
 class _ClientChange:
-    """One step UpdateClient. `before` is its host."""
+    """One UpdateClient step in progress. `before` is the host as observed before it."""
 
     step: UpdateClient
     target: ClientTarget
     before: ObservedClientHost
     desired: Desired
     hosts: Hosts
-    drops_member: bool  # which leaves after this step
-    keeps_password: bool  # also after a failure, because etcd has no other one
+    drops_member: bool  # a member leaves the cluster after this step
+    keeps_password: bool  # keep the new password on failure, because etcd accepts no other
     restore_password: Callable[[], Awaitable[None]] | None
 
     async def apply(self) -> None:
@@ -130,13 +133,16 @@ class _ClientChange:
         try:
             await self._write_and_check()
         except UnreachableError as error:
-            # Unlike before a change, this is no warning: the change may be the cause.
+            # This is an error, not a warning: the change may have made the host unreachable.
             problem = f"{error}. Its files may be changed, and were not checked. {NO_OTHER}"
             bring_back = way(repair_action(self.target, "host"), UP)
             raise OperationError(problem, bring_back, remove_host_way(self.target)) from None
 
     async def _try_files(self) -> None:
-        """/readyz would pass over an open connection, also with files that do not work."""
+        """Raise OperationError if no member accepts a connection with the new files.
+
+        /readyz cannot show this: it passes over an already open connection.
+        """
         if errors := await checks.try_files(self.target, self.step.endpoints, self.hosts):
             reach = ByHand(
                 task="reach_members",
@@ -164,12 +170,12 @@ class _ClientChange:
             print_progress(f"{self.target.name}: its previous files are in {kept}")
 
     async def _reload_and_check(self, files: Collection[str], host: ObservedClientHost) -> None:
-        """`host` is from before these files have changed."""
+        """Reload and check the client. `host` was observed before `files` changed."""
         ending: tuple[str, ...] = ()
         if self.step.reload == "reload":
             await checks.reload_client(self.target, self.hosts)
         elif self.step.reload == "restart" and host.api_server and MANIFEST not in files:
-            # With another manifest, the kubelet ends them.
+            # If the manifest changed, the kubelet restarts the processes itself.
             ending = host.api_server.processes
             values = {"PROCESSES": " ".join(ending), "GRACE": str(POD_GRACE)}
             await self.hosts.run(host.name, client_script("restart", self.target, **values), 60)
@@ -179,7 +185,7 @@ class _ClientChange:
             await checks.wait_for_check(self.target, self.hosts)
 
     async def _roll_back(self, reason: str) -> OperationError:
-        """The error of the step, after the previous files are back."""
+        """Restore the previous files, and return the error to raise for the step."""
         name = self.target.name
         print_progress(f"{name}: {reason}")
         if self.restore_password:
@@ -260,7 +266,7 @@ class _ClientChange:
         return with_flags(server.manifest, flags)
 
     def _record(self) -> ClientRecord:
-        """It has the digests of the files that are the desired ones after this step."""
+        """Return the host's new record, with the digests of the files that will be up to date."""
         changed = set(changed_texts(self.before, self.target)).difference(self.step.files)
         texts = {name: text for name, text in self.target.texts.items() if name not in changed}
         digests = {name: text_digest(text) for name, text in texts.items()}
@@ -276,9 +282,9 @@ class _ClientChange:
         )
 
     def _missing_files(self) -> list[str]:
-        """The files of this step that stay also if it fails: the client cannot start without them.
+        """Return the new files that a rollback keeps, because the client needs them to start.
 
-        A client that is set up with other files lacks only those that an earlier run has written.
+        If the client is set up with other files, only those that an earlier run wrote count.
         """
         before = self.before
         needed = set(self.target.paths)
@@ -288,7 +294,7 @@ class _ClientChange:
         return [name for name in self.step.files if name in needed and name not in before.files]
 
     def _replaces_foreign_files(self) -> bool:
-        """This program has no other copy of them."""
+        """Return whether the step overwrites files that this stack has no other copy of."""
         before = self.before
         replaced = set(changed_texts(before, self.target)).intersection(
             self.step.files, before.files

@@ -1,4 +1,4 @@
-"""Waits for clients at the end of a run. No member depends on them, so no wait is an error."""
+"""Waits for clients at the end of a run. No member depends on them, so timeouts are not errors."""
 
 import asyncio
 from collections.abc import Iterable
@@ -18,7 +18,7 @@ BOOT_PAUSE = 3.0  # seconds between two attempts
 
 
 def started_api_servers(done: Iterable[Step]) -> list[str]:
-    """The API servers that these steps have started."""
+    """Return the names of the API servers that the steps started."""
     starts = [step for step in done if isinstance(step, StartApiServers)]
     return sorted({name for step in starts for name in step.members})
 
@@ -26,7 +26,7 @@ def started_api_servers(done: Iterable[Step]) -> list[str]:
 async def wait_for_api_servers(
     names: Iterable[str], desired: Desired, hosts: Hosts
 ) -> dict[str, str]:
-    """Why each of them has not become ready; empty for one that has."""
+    """Wait for the API servers, and return why each is not ready ("" if it is)."""
     targets = client_targets(desired)
 
     async def wait_for(name: str) -> tuple[str, str]:
@@ -42,7 +42,7 @@ async def wait_for_api_servers(
 
 
 async def wait_for_new_machines(seen: Observation, desired: Desired, hosts: Hosts) -> bool:
-    """Whether a host has answered whose machine may have been created in this run."""
+    """Wait for client hosts that may still be booting, and return whether any came up."""
     targets = client_targets(desired)
     silent = [targets[host.name] for host in seen.client_hosts if host.unreachable]
     booting = [one for one in silent if one.host.patience and not one.last_delivered(desired)]

@@ -21,7 +21,7 @@ from etcd_cluster.operations.state.restores import Origin
 
 
 class _Recording(NamedTuple):
-    """The script that records a member, and its host as it is after that."""
+    """The script that records a member, and the host's expected state afterwards."""
 
     script: Script
     host: ObservedHost
@@ -30,7 +30,7 @@ class _Recording(NamedTuple):
 async def record_members(
     names: tuple[str, ...], healthy: Observation, desired: Desired, hosts: Hosts
 ) -> Observation:
-    """Records these healthy members. Returns the observation as it is after that."""
+    """Record the identities of healthy members, and return the updated observation."""
     recordings = {name: _prepare_recording(healthy[name], desired) for name in names}
     await run_on_hosts(hosts, names, lambda name: recordings[name].script)
     return healthy.with_hosts(*(recording.host for recording in recordings.values()))
@@ -39,8 +39,8 @@ async def record_members(
 async def record_new_member(
     name: str, healthy: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Records a healthy member that has joined the cluster."""
-    # It gets the origin of the others, because it can be the last member that is left.
+    """Record the identity of a healthy member that has joined the cluster."""
+    # Copy the restore origin from the others, in case this member outlives them all.
     origin = next(iter(healthy.origins), None)
     await hosts.run(name, _prepare_recording(healthy[name], desired, origin).script)
 
@@ -75,7 +75,10 @@ def _prepare_recording(
 
 
 def _last_good_file_set(host: ObservedHost, desired: Desired) -> str | None:
-    """Of a healthy member. An outdated one needs it too: its next change may have to roll back."""
+    """Return the file set to record as the last good one of a healthy member.
+
+    An outdated member needs one too, because its next change may have to be rolled back.
+    """
     is_current_running = host.running == host.current
     if is_current_running or not is_outdated(host, desired.target(host.name)):
         return host.current

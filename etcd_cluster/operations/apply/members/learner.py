@@ -19,9 +19,9 @@ BEHIND = "in sync with leader"  # etcd refuses to promote a learner that has not
 async def promote_learner(
     entry: Entry, name: str, through: ObservedHost, endpoint: str, desired: Desired, hosts: Hosts
 ) -> None:
-    """Returns when the member is a voter.
+    """Promote the learner to a voter, retrying until it has caught up.
 
-    limits.step starts again whenever the member has received more data.
+    The limits.step timeout restarts whenever the learner has received more data.
     """
     is_promoted = False
     reason = "not tried yet"
@@ -50,18 +50,18 @@ async def promote_learner(
 async def _refusal_reason(
     error: ScriptError, name: str, through: ObservedHost, hosts: Hosts
 ) -> str:
-    """How much the learner has received, and the error if etcd refuses for another reason."""
+    """Return the learner's progress, plus etcd's error if lag is not the reason."""
     size = through.status.db_size // MIB if through.status else 0
     progress = progress_text(await received_mebibytes(name, hosts), size)
     if BEHIND in error.stderr:
         return progress
-    # Only the last line: the others have the time, which would look like progress.
+    # Use only the last line: the others contain timestamps, which would look like progress.
     last_line = error.stderr.splitlines()[-1]
     return f"{progress}; {last_line.removeprefix('Error: ')}"
 
 
 def progress_text(received: str, size: int) -> str:
-    """How many MiB the learner has, and of how many, if that says something.
+    """Format the MiB that the learner has received, with the total unless it is reached.
 
     etcd grows its file ahead of the data, so the learner can have more than the size.
     """
@@ -71,7 +71,7 @@ def progress_text(received: str, size: int) -> str:
 
 
 async def _count_restarts(name: str, desired: Desired, hosts: Hosts) -> int:
-    """How often systemd has restarted the learner. To wait for one that crashes would not help."""
+    """Return how often systemd has restarted the learner, to detect a crash loop."""
     seen = await observe(desired, hosts)
     return seen[name].unit.restarts if name in seen.reached else 0
 
@@ -79,7 +79,7 @@ async def _count_restarts(name: str, desired: Desired, hosts: Hosts) -> int:
 async def _not_promoted_error(
     name: str, reason: str, desired: Desired, hosts: Hosts
 ) -> NotHealthyError:
-    """etcd reports only that the learner is not in sync. The cause is on the learner's host."""
+    """Build the error from the learner's host, because etcd reports only "not in sync"."""
     seen = await observe(desired, hosts)
     if name in seen.reached and is_down(seen[name]):
         outlook = "etcd does not run"

@@ -1,4 +1,4 @@
-"""Does the steps that add, start, promote, remove and record members."""
+"""Applies the steps that add, start, promote, remove and record members."""
 
 from urllib.parse import urlsplit
 
@@ -38,7 +38,7 @@ from etcd_cluster.operations.state.rebuilds import rebuild_mark
 async def apply_membership_step(
     step: Step, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Returns when the step is done; an OperationError has the reason if it cannot be done."""
+    """Apply a step that changes the membership, or raise OperationError."""
     [name] = step.members
     match step:
         case RemoveMember():
@@ -66,10 +66,10 @@ async def apply_membership_step(
 
 
 def _best_voter(seen: Observation, desired: Desired, *, besides: str) -> ObservedHost:
-    """The voter with quorum that has applied the most entries.
+    """Choose the voter, other than `besides`, through which to change the member list.
 
-    The member list is changed through its host. A healthy voter comes first. But a learner or an
-    alarm is a health issue of every member, and they still vote.
+    It must have quorum. Working links count first, then health, then the applied index. Health is
+    not required: a learner or an alarm makes every member unhealthy, but they still vote.
     """
     issues = health_issues(seen, with_other_members(seen, desired, besides))
     unhealthy = {issue.member for issue in issues}
@@ -86,22 +86,23 @@ def _best_voter(seen: Observation, desired: Desired, *, besides: str) -> Observe
     away = entry.name if entry else besides
 
     def rank(name: str) -> tuple[bool, bool, bool, int, str]:
-        unlinked = unlinked_members(seen, name)  # it leads next, if the leader is removed
+        unlinked = unlinked_members(seen, name)  # it takes over if the leader is removed
         return unlinked <= {away}, not unlinked, name not in unhealthy, applied[name], name
 
     return seen[max(applied, key=rank)]
 
 
 def _voter_to_ask(seen: Observation, desired: Desired, learner: str) -> tuple[ObservedHost, str]:
-    """The host that sends the requests about this learner, and the endpoint of its own member."""
+    """Return the host and the endpoint for requests about this learner."""
     through = _best_voter(seen, desired, besides=learner)
     return through, desired.member(through.name).loopback_client_url
 
 
 def _promoter(seen: Observation, desired: Desired, learner: str) -> tuple[ObservedHost, str]:
-    """The host that promotes the learner, and the member that it asks.
+    """Return the host and the endpoint for the request that promotes the learner.
 
-    With authentication, that must be the leader: a follower does not pass on the common name.
+    With authentication, the endpoint must be the leader's: a follower does not forward the common
+    name.
     """
     voter = _best_voter(seen, desired, besides=learner)
     through = next((host for host in seen.hosts_with_quorum if host.is_leader), voter)
@@ -136,7 +137,7 @@ def _member_of(entry: Entry) -> Member:
 
 
 async def _check_and_record(name: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Checks the health of the cluster with the new member, and records that member.
+    """Check the health of the cluster with the new member, and records that member.
 
     Members that were down before are not checked: later steps repair them.
     """

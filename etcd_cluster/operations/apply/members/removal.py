@@ -1,4 +1,4 @@
-"""Removes a member, so that its clients and the other members do not wait for it."""
+"""Removes a member without stalling its clients or the other members."""
 
 from urllib.parse import urlsplit
 
@@ -15,9 +15,9 @@ from etcd_cluster.operations.state.observed import Entry, Observation, ObservedH
 async def remove_member(
     entry: Entry, through: ObservedHost, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Removes the member through the host of another one.
+    """Remove a member from the cluster, sending the request from the host `through`.
 
-    Moves leadership and stops the member first, if possible.
+    If possible, move leadership away and stop the member first.
     """
     endpoint = desired.member(through.name).loopback_client_url
     if through.status and through.status.leader == entry.id:
@@ -38,7 +38,7 @@ async def remove_member(
 
 
 def _answering_host(entry: Entry, seen: Observation, desired: Desired, hosts: Hosts) -> str:
-    """The name of the member's host; empty if it is not known, or the member does not answer."""
+    """Return the name of the member's host, or "" if it is unknown or the member is down."""
     name = _host_name(entry, desired)
     if name in seen.reached:
         answers = name in seen.statuses
@@ -59,7 +59,7 @@ def _host_name(entry: Entry, desired: Desired) -> str:
 async def _try_to_stop(
     name: str, entry: Entry, through: str, seen: Observation, desired: Desired, hosts: Hosts
 ) -> bool:
-    """Whether the member was stopped. The cluster keeps its quorum meanwhile.
+    """Stop the member if the cluster keeps its quorum, and return whether it was stopped.
 
     A running member still accepts requests when it is removed, and does not answer them for up to
     12 seconds. If it is stopped, its clients use other members at once.

@@ -1,4 +1,4 @@
-"""Does the steps that change the storage version. etcd does them for all members at once."""
+"""Applies the steps that change the storage version, which etcd does for all members at once."""
 
 from functools import partial
 
@@ -24,7 +24,7 @@ DowngradeStep = Downgrade | CancelDowngrade | FinishVersionChange
 async def apply_downgrade_step(
     step: DowngradeStep, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Returns when etcd has done the step. An error names the members that are not ready."""
+    """Enable, cancel or finish a downgrade. A timeout reports the members that are not ready."""
     match step:
         case Downgrade():
             if downgrade_target(seen) != step.minor:
@@ -41,7 +41,7 @@ async def apply_downgrade_step(
 async def request_downgrade(
     arguments: str, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Has etcd `validate`, `enable` or `cancel` a downgrade."""
+    """Ask etcd to `validate`, `enable` or `cancel` a downgrade."""
     # etcdctl 3.5 has no `downgrade`.
     through = leader_among(seen[name] for name in _storage_versions(seen))
     endpoint = desired.member(through).loopback_client_url
@@ -49,18 +49,21 @@ async def request_downgrade(
 
 
 async def cancel_unreported_downgrade(through: ObservedHost, endpoint: str, hosts: Hosts) -> None:
-    """etcd 3.5 does not report a downgrade. So no plan can cancel it without a member of 3.6."""
+    """Cancel any downgrade if `through` runs etcd 3.5.
+
+    etcd 3.5 does not report a downgrade, so the planner cannot see one without a 3.6 member.
+    """
     if through.status and through.status.minor == "3.5":
         await hosts.run(through.name, Script("cancel_unreported_downgrade", {"ENDPOINT": endpoint}))
 
 
 async def wait_for_version(minor: str, desired: Desired, hosts: Hosts) -> None:
-    """Returns when all members are healthy, have this storage version, and no downgrade."""
+    """Wait until all members are healthy at this storage version, with no downgrade enabled."""
     await wait_healthy(desired, hosts, "step", partial(_version_change_issues, minor))
 
 
 def _storage_versions(seen: Observation) -> dict[str, str]:
-    """The minor version of the data of each member whose release reports it."""
+    """Return the minor storage version of each member that reports one."""
     return {
         name: minor_version(status.storage)
         for name, status in seen.statuses.items()

@@ -36,9 +36,9 @@ ABOUT_OTHERS = (
 async def roll_member(
     step: Roll, seen: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    """Switches the member to its new file set and checks the cluster.
+    """Switch the member to its new file set, check the cluster, and roll back on failure.
 
-    If the check fails, rolls the member back.
+    Return the new observation, or None if it does not cover all members.
     """
     name = step.members[0]
     host = seen[name]
@@ -62,13 +62,16 @@ async def roll_member(
             raise
         await _roll_back(step, host, checked, hosts, error, is_alone=len(desired.members) == 1)
     await hosts.run(name, Script("mark_last_good", {"REVISION": target.revision.id}))
-    if checked != desired:  # the observation does not have all members
+    if checked != desired:  # the observation does not cover all members
         return None
     return healthy.with_hosts(copy_with(healthy[name], last_good=target.revision.id))
 
 
 async def _record_running_file_set(host: ObservedHost, hosts: Hosts) -> ObservedHost:
-    """A killed run leaves an older last good file set, whose release may not read the data."""
+    """Mark the running file set as the last good one, and return the updated host.
+
+    A killed run can leave an older one marked, whose release may be unable to read the data.
+    """
     if host.current is None or host.running != host.current or host.last_good == host.current:
         return host
     await hosts.run(host.name, Script("mark_last_good", {"REVISION": host.current}))
@@ -78,7 +81,7 @@ async def _record_running_file_set(host: ObservedHost, hosts: Hosts) -> Observed
 def _issues_after_switch(
     target: DesiredMember, seen: Observation, desired: Desired
 ) -> tuple[HealthIssue, ...]:
-    """The member must also run its new file set: the previous process may still be healthy."""
+    """Return the health issues, including a member that still runs its previous file set."""
     issues = health_issues(seen, desired)
     if not issues and is_restart_needed(seen[target.name], target):
         return (HealthIssue(member=target.name, words="it still runs its previous file set"),)
@@ -94,7 +97,7 @@ async def _roll_back(
     *,
     is_alone: bool,
 ) -> NoReturn:
-    """Raises `failure`, with the result of the rollback."""
+    """Roll the member back if possible, then raise `failure` extended with the outcome."""
     name = host.name
     file_set = host.last_good or host.current
     release = host.last_good_release if host.last_good else host.release
@@ -136,11 +139,10 @@ async def _roll_back(
 async def _is_release_too_old(
     name: str, release: str | None, desired: Desired, hosts: Hosts
 ) -> bool:
-    """Whether the only member of a cluster does not start with its previous minor version.
+    """Return whether a single-member cluster fails to start with its previous minor version.
 
-    The data of such a cluster have the later minor version a few seconds after the new release
-    started, healthy or not, and no other member can report it. So only a start shows whether the
-    previous release can still read the data.
+    Its data is migrated a few seconds after the new release starts, healthy or not, and no other
+    member can report that. Only a start shows whether the previous release can still read the data.
     """
     if not is_minor_upgrade(release, desired.target(name).revision.version):
         return False

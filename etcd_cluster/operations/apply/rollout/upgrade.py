@@ -1,4 +1,4 @@
-"""Checks and a snapshot before the first member runs a later minor version."""
+"""Runs checks and takes a snapshot before the first member is upgraded to a new minor version."""
 
 import asyncio
 from functools import partial
@@ -30,7 +30,7 @@ class _RaftLog(NamedTuple):
 async def check_before_upgrade(
     minor: str, seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Returns when the new minor version can read all data, and the leader has a snapshot."""
+    """Ensure that the new minor version can read all data, and save a snapshot."""
     names = [target.name for target in desired.members]
     if minor == "3.6":
         await _refuse_v2_data(names, hosts)
@@ -56,12 +56,12 @@ async def _refuse_v2_data(names: list[str], hosts: Hosts) -> None:
 async def _force_raft_snapshots(
     names: list[str], seen: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Has all members write a raft snapshot, if a raft log has entries of etcd 3.5.
+    """Make all members write a raft snapshot if any raft log contains etcd 3.5 entries.
 
     etcd 3.7 panics on such entries after the newest raft snapshot (3.7.3, wal and apply of
     entries). The only request that makes etcd 3.6 write a raft snapshot on every member is a
-    downgrade (ClusterVersionSet). So this enables a downgrade to 3.5 and cancels it.
-    No member restarts.
+    downgrade (ClusterVersionSet). So this enables a downgrade to 3.5 and cancels it. No member
+    restarts.
     """
     logs = await _read_raft_logs(names, hosts)
     if not any(log.has_old_entries for log in logs.values()):
