@@ -1,7 +1,7 @@
-"""Reads whether etcd has authentication, and its users and roles.
+"""Reads etcd's authentication status, users and roles.
 
-No health check asks, because etcd writes each such question into its log. Only a login shows
-whether a password is right.
+Health checks skip this, because etcd logs each such request. Passwords can only be verified by
+logging in.
 """
 
 import asyncio
@@ -34,19 +34,19 @@ NO_PASSWORD = "for no password user"  # noqa: S105  in that error
 
 
 async def observe_with_accounts(desired: Desired, hosts: Hosts) -> Observation:
-    """What every host reports, with all that a whole plan needs."""
+    """Observe all hosts, including the accounts that a complete plan needs."""
     return await with_accounts(await observe(desired, hosts), desired, hosts)
 
 
 async def with_accounts(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
-    """The observation with the accounts, if the configuration has the key `authentication`."""
+    """Add etcd's accounts to the observation if `authentication` is configured."""
     if desired.authentication is None:
         return seen
     return copy_with(seen, authentication=await read_accounts(seen, desired, hosts))
 
 
 async def read_accounts(seen: Observation, desired: Desired, hosts: Hosts) -> ObservedAccounts:
-    """The answers of the first member with quorum whose host is not denied."""
+    """Read the accounts through the first member with quorum that does not deny the request."""
     observed = ObservedAccounts(complaint="no member has quorum")
     for host in sorted(seen.hosts_with_quorum, key=lambda host: host.former is not None):
         try:
@@ -97,7 +97,7 @@ def _served_names(
 
 
 def parse_common_name(certificate: bytes) -> str:
-    """The user of this certificate in PEM format; empty if it has none, or is damaged."""
+    """Return the common name of a PEM certificate, or "" if it has none or is damaged."""
     # Slow to import.
     from cryptography import x509  # noqa: PLC0415
 
@@ -127,7 +127,7 @@ def _script(host: ObservedHost, desired: Desired) -> Script:
 
 
 def parse_accounts(through: str, printed: str, desired: Desired) -> ObservedAccounts:
-    """Parses the output of shell/accounts.sh."""
+    """Parse the output of shell/accounts.sh."""
     answers: dict[str, dict[str, str]] = {"status": {}, "user": {}, "role": {}, "login": {}}
     refused: dict[str, str] = {}
     try:

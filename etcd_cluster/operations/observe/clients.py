@@ -6,21 +6,21 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.rejections import client_name
 from etcd_cluster.operations.state.sockets import parse_sockets
 
-# A connection that the member refuses ends sooner, and so does that of a single command.
+# Rejected connections and those of one-off commands close sooner than this.
 LASTING_SECONDS = 2.0
 # etcd also connects to itself, and timers run etcdctl. Both use the files of the member.
 OWN_PROGRAMS = {"etcd", "etcdctl"}
 
 
 async def read_connections(name: str, desired: Desired, hosts: Hosts) -> set[str]:
-    """The address and the port of each connection to the client port of this member."""
+    """Return ADDRESS:PORT of each client connected to this member."""
     script = Script("connections", {"PORT": str(desired.client_port)})
     printed = await hosts.run(name, script, desired.limits.observe)
     return client_sources(printed, desired.client_port)
 
 
 def client_sources(printed: str, port: int) -> set[str]:
-    """The address and the port of each client in the output of connections.sh."""
+    """Parse the output of connections.sh into ADDRESS:PORT of each client."""
     sockets = parse_sockets(printed)
     sources = {socket.peer for socket in sockets if socket.is_at(port)}
     for socket in sockets:
@@ -30,7 +30,7 @@ def client_sources(printed: str, port: int) -> set[str]:
 
 
 async def lasting_clients(name: str, desired: Desired, hosts: Hosts) -> set[str]:
-    """The clients that keep a connection to this member."""
+    """Return the clients that stay connected to this member for LASTING_SECONDS."""
     earlier = await read_connections(name, desired, hosts)
     if not earlier:
         return set()

@@ -19,9 +19,9 @@ REQUESTS = 6  # each request to etcd may take limits.observe divided by this: 3 
 
 
 async def observe(desired: Desired, hosts: Hosts, seconds: float | None = None) -> Observation:
-    """What every host reports. A host that does not answer in time is listed as unreachable.
+    """Observe all members' hosts. One that does not answer in time is listed as unreachable.
 
-    `seconds` is a further limit for each host, which includes the login.
+    `seconds` is an additional timeout for each host, which includes connecting.
     """
     names = [target.name for target in desired.members if target.name in hosts.names]
     results = await asyncio.gather(
@@ -79,7 +79,7 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
 
 
 def _owner_of_answering_host(error: UnreachableError, desired: Desired) -> str:
-    """Return the other member whose host key the host has presented, or an empty string."""
+    """Return the other member whose SSH host key the host presented, or ""."""
     if not error.presented_key:
         return desired.key_owners.get(error.name, "") if error.refused else ""
     members = (*desired.members, *desired.departed)
@@ -91,7 +91,7 @@ def _has_former_etcd(host: ObservedHost, desired: Desired) -> bool:
 
 
 async def _failed_peer_urls(seen: Observation, desired: Desired, hosts: Hosts) -> tuple[str, ...]:
-    """The members that are in the member list but not in the configuration, and do not answer."""
+    """Return the peer URLs of the members that are no longer configured and do not answer."""
     leaving = leaving_urls(seen, desired)
     through = next((host.name for host in seen.hosts if host.entries is not None), None)
     if not leaving or through is None:
@@ -109,12 +109,15 @@ async def _failed_peer_urls(seen: Observation, desired: Desired, hosts: Hosts) -
 
 
 def request_seconds(desired: Desired) -> int:
-    """The time limit for one request of an observation."""
+    """Return the timeout for one etcd request during an observation."""
     return max(1, int(desired.limits.observe / REQUESTS))
 
 
 async def received_mebibytes(name: str, hosts: Hosts) -> str:
-    """How many MiB of data the member has. A new member answers clients only when it has all."""
+    """Return how many MiB of data a new member has received, as text for a message.
+
+    This asks the host, because the member answers clients only after it has received everything.
+    """
     try:
         return (await hosts.run(name, Script("received"))).strip()
     except (UnreachableError, ScriptError):

@@ -1,4 +1,4 @@
-"""Reads what the findings need, and no health check does. It uses the logins that exist."""
+"""Reads the facts that findings need beyond a health check, over the existing SSH connections."""
 
 import asyncio
 
@@ -15,7 +15,7 @@ from etcd_cluster.operations.state.observed import Observation
 async def with_inspections(
     seen: Observation, desired: Desired, hosts: Hosts, *, whole: bool = False, rejected: bool = True
 ) -> Observation:
-    """The observation with all that `findings` reads. Unreachable hosts are not tried again.
+    """Add everything that `findings` needs to the observation, skipping unreachable hosts.
 
     With `whole`, hosts read every byte of their release.
     """

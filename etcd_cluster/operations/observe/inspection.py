@@ -22,7 +22,7 @@ from etcd_cluster.operations.state.inspection import Inspection, Probe
 async def inspect_hosts(
     names: Sequence[str], desired: Desired, hosts: Hosts, *, whole: bool
 ) -> dict[str, Inspection]:
-    """The hosts of these members, by their names."""
+    """Inspect the hosts of these members, and return the results by name."""
     values = {
         "PORTS": f"{desired.client_port} {desired.peer_port}",
         "METRICS_PORT": str(desired.metrics_port),
@@ -40,7 +40,7 @@ async def inspect_hosts(
 
 
 def parse_inspection(printed: str) -> Inspection:
-    """Parses the output of inspect.sh. Each line has a word, and then a value."""
+    """Parse the output of inspect.sh. Each line has a word, and then a value."""
     values: defaultdict[str, list[str]] = defaultdict(list)
     for line in printed.splitlines():
         word, blank, value = line.partition(" ")
@@ -78,7 +78,10 @@ def _parse_certificates(lines: list[str]) -> dict[str, datetime]:
 
 
 def _expiries_in_file(file: str, encoded: str) -> Iterator[tuple[str, datetime]]:
-    """When the certificates expire. A file that is not valid has none, and is in `changed`."""
+    """Yield (name, expiry) for the certificates in a file.
+
+    An invalid file yields nothing. It is reported in `changed` instead.
+    """
     with suppress(ValueError, IndexError):
         first, *others = x509.load_pem_x509_certificates(base64.b64decode(encoded))
         yield file, first.not_valid_after_utc

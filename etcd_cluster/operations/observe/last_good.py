@@ -15,7 +15,7 @@ from etcd_cluster.operations.state.restores import LastGood
 
 
 async def read_last_good(names: Iterable[str], hosts: Hosts) -> dict[str, LastGood]:
-    """The last good file sets, by the names of the members that have one."""
+    """Return the last good file set of each member that has one, by name."""
     members = list(names)
     outputs = await asyncio.gather(*(hosts.run(name, Script("last_good")) for name in members))
     file_sets = zip(members, map(_parse_last_good, outputs), strict=True)
@@ -23,7 +23,7 @@ async def read_last_good(names: Iterable[str], hosts: Hosts) -> dict[str, LastGo
 
 
 def _parse_last_good(printed: str) -> LastGood | None:
-    """None if there is none, or if its certificates are damaged."""
+    """Parse last_good.sh's output. Return None if it is empty or a certificate is damaged."""
     try:
         values = dict(line.split(" ", 1) for line in printed.splitlines())
         certificates = x509.load_pem_x509_certificates(base64.b64decode(values.pop("certificates")))

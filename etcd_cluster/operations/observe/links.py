@@ -1,6 +1,6 @@
-"""Tries the links between running members. Plans need that, and health checks do not.
+"""Tests the network links between running members, for plans but not for health checks.
 
-Each try is a new connection, because a firewall may pass only those that are open.
+Each test opens a new connection, because a firewall may allow only established ones.
 """
 
 import asyncio
@@ -18,11 +18,11 @@ from etcd_cluster.operations.state.member_list import listed_entry, running_memb
 from etcd_cluster.operations.state.observed import BrokenLink, Observation
 
 Route = tuple[str, str]  # from the first member to the second
-FRESH_SECONDS = 2.0  # for which links that have all worked are not tried again
+FRESH_SECONDS = 2.0  # how long a successful test of all links stays valid
 
 
 async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
-    """The observation with the links that have failed twice, while their members ran."""
+    """Test the peer links, and add those that fail twice to the observation."""
     if seen.links_worked_at is not None and hosts.clock() < seen.links_worked_at + FRESH_SECONDS:
         return seen
     everyone, desired = await _with_departed_voters(seen, desired, hosts)
@@ -42,9 +42,9 @@ async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Obser
 
 
 async def with_client_ports(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
-    """The observation with the members that answer on their own host, and not on another one.
+    """Test each member's client port from another host, and add failures to the observation.
 
-    One host tries each. The preflight asks for these routes, unless its check `reach` is skipped.
+    The preflight requires these routes, unless its `reach` check is skipped.
     """
     if "reach" in desired.preflight.skip or any(host.has_begun_restore for host in seen.hosts):
         return seen
@@ -71,13 +71,13 @@ async def with_client_ports(seen: Observation, desired: Desired, hosts: Hosts) -
 
 
 def _after_target(route: Route) -> tuple[bool, str]:
-    """Sorts the member before the target last, so that each host tries one port."""
+    """Return a sort key that puts the target's predecessor last, so each host tests one port."""
     source, target = route
     return source < target, source
 
 
 async def do_all_links_work(seen: Observation, desired: Desired, hosts: Hosts) -> bool:
-    """Whether every link works at the first try, which has a second with the usual limits."""
+    """Return whether every peer link works at the first attempt (1 s with the default limits)."""
     everyone, desired = await _with_departed_voters(seen, desired, hosts)
     routes = _expected_routes(everyone, desired)
     failed, untried = await _try_routes(routes, desired, hosts, handshake=True)
@@ -87,7 +87,7 @@ async def do_all_links_work(seen: Observation, desired: Desired, hosts: Hosts) -
 async def _with_departed_voters(
     seen: Observation, desired: Desired, hosts: Hosts
 ) -> tuple[Observation, Desired]:
-    """Both states with the members that have left the configuration, but still vote."""
+    """Add the members that are no longer configured but still vote to both states."""
     names = {entry.name for entry in seen.member_list if entry.peer_url not in seen.failed}
     names.difference_update(desired.names)
     voters = tuple(member for member in desired.departed if member.name in names)
@@ -100,7 +100,11 @@ async def _with_departed_voters(
 
 
 def _expected_routes(seen: Observation, desired: Desired) -> set[Route]:
-    """From members that run or start, to members that answer and whose firewall has the first."""
+    """Return the routes that should work.
+
+    The source must be running or starting. The target must answer, and its firewall must list the
+    source.
+    """
     members = [
         host
         for host in seen.hosts
@@ -123,7 +127,7 @@ async def _try_routes(
     handshake: bool,
     plane: str = "peer",
 ) -> tuple[set[Route], dict[str, str]]:
-    """The routes that have failed, and the hosts that could not try theirs, with the reason."""
+    """Test the routes. Return the failed ones, and the reason for each host that could not test."""
     untried: dict[str, str] = {}
     port = desired.peer_port if plane == "peer" else desired.client_port
 

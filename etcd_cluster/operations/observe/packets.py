@@ -13,7 +13,7 @@ SECONDS = 20
 
 
 async def find_packet_losses(desired: Desired, hosts: Hosts) -> list[PacketLoss]:
-    """The losses between all members. A host or a peer port that does not answer has none."""
+    """Return the routes that lose large packets, skipping hosts and ports that do not answer."""
     names = [target.name for target in desired.members if target.name in hosts.names]
     losses = await asyncio.gather(*(_losses_from(name, desired, hosts) for name in names))
     return list(chain.from_iterable(losses))

@@ -36,7 +36,7 @@ LINE_LENGTH = 300  # longer lines of the journal are cut after so many character
 
 
 def parse_host(member: Member, printed: str) -> ObservedHost | Unreachable:
-    """The host whose script printed this; Unreachable if the output is not valid."""
+    """Parse the output of observe.sh. Return Unreachable if it is invalid."""
     try:
         return _build_host(member, _split_values(printed))
     except (ValueError, KeyError, TypeError, AttributeError, yaml.YAMLError) as error:
@@ -45,7 +45,7 @@ def parse_host(member: Member, printed: str) -> ObservedHost | Unreachable:
 
 
 def _split_values(printed: str) -> defaultdict[str, str]:
-    """The values by name; ValueError if the end is missing.
+    """Split the output into values by name. Raise ValueError if it is truncated.
 
     The first line is a mark. A line with this mark and a name precedes each value.
     """
@@ -120,7 +120,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
 
 @cache
 def _certificate_names(text: str) -> tuple[str, ...]:
-    """Those of the first certificate; none if it is missing or damaged."""
+    """Return the DNS names of the first certificate, or () if it is missing or damaged."""
     try:
         extensions = x509.load_pem_x509_certificate(text.encode()).extensions
         names = extensions.get_extension_for_class(x509.SubjectAlternativeName).value
@@ -142,7 +142,7 @@ def _number_or_zero(text: str) -> int:
 
 
 def _parse_links(links: str) -> tuple[str | None, str | None]:
-    """The names of a file set and of its release."""
+    """Return the names of a file set and its release, from their link targets."""
     file_set_path, release_path = [*links.splitlines(), "", ""][:2]
     file_set = file_set_path.rpartition("/")[2]
     release = release_path.rpartition("/")[2]
@@ -150,7 +150,7 @@ def _parse_links(links: str) -> tuple[str | None, str | None]:
 
 
 def shorten_journal_line(line: str) -> str:
-    """Of a JSON line of etcd, only the level, the message and the error remain."""
+    """Truncate a journal line, reducing etcd's JSON to the level, message and error."""
     try:
         entry = json.loads(line)
         text = f"{entry['level']}: {entry['msg']}"
@@ -191,7 +191,7 @@ def _parse_initial(text: str) -> InitialSettings | None:
 
 
 def parse_status(text: str) -> EndpointStatus | None:
-    """The JSON of `etcdctl endpoint status`; None if it is empty."""
+    """Parse the JSON of `etcdctl endpoint status`. Return None for empty text."""
     if not text:
         return None
     status = json.loads(text)[0]["Status"]
@@ -219,7 +219,7 @@ def _downgrade_target(info: dict[str, Any]) -> str:
 
 
 def parse_member_list(text: str) -> tuple[Entry, ...] | None:
-    """The JSON of `etcdctl member list`; None if it is empty."""
+    """Parse the JSON of `etcdctl member list`. Return None for empty text."""
     if not text:
         return None
     entries = map(_parse_entry, json.loads(text)["members"])
@@ -237,7 +237,7 @@ def _parse_entry(member: dict[str, Any]) -> Entry:
 
 
 def _complaint(values: Mapping[str, str]) -> str:
-    """Why the member does not answer; empty if that is not known."""
+    """Return why the member does not answer; empty if that is not known."""
     if values["other_port"]:
         return (
             "etcd was started with another ports.client, which cannot change in a running cluster: "
@@ -249,7 +249,7 @@ def _complaint(values: Mapping[str, str]) -> str:
 
 
 def parse_etcdctl_error(text: str) -> str:
-    """The `error` of etcdctl's last JSON line, or that line."""
+    """Return the `error` field of etcdctl's last line, or the whole line if it has none."""
     if not text:
         return ""
     last_line = text.splitlines()[-1]

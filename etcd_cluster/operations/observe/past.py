@@ -1,4 +1,4 @@
-"""Parses the lines of the journal that inspect.sh has chosen. Pure."""
+"""Parses the journal lines that inspect.sh selects. Pure."""
 
 import json
 import re
@@ -18,7 +18,10 @@ Journal = Sequence[tuple[float, str]]
 
 
 def parse_past(lines: Sequence[str], restarts: int) -> RecentPast:
-    """`restarts` is NRestarts of the unit, which each start by a person or by this program ends."""
+    """Extract crashes, slow writes and elections from journal lines.
+
+    `restarts` is the unit's NRestarts, which every explicit start resets.
+    """
     matches = filter(None, map(LINE.fullmatch, lines))
     journal = [(float(match[1]), match[2]) for match in matches]
     ends = list(_ends(journal))[-restarts:] if restarts else []
@@ -30,7 +33,7 @@ def parse_past(lines: Sequence[str], restarts: int) -> RecentPast:
 
 
 def _ends(journal: Journal) -> Iterator[ProcessEnd | None]:
-    """One for each restart by systemd. None for a start that has failed: that is a health issue."""
+    """Yield one item per automatic restart: None for a failed start, which is a health issue."""
     end, was_ready = ProcessEnd(time=0), True  # the journal can begin after the start
     for time, text in journal:
         if text.startswith("Starting "):
@@ -49,7 +52,7 @@ def _ends(journal: Journal) -> Iterator[ProcessEnd | None]:
 
 
 def _slow_writes(journal: Journal) -> Iterator[tuple[float, float]]:
-    """etcd logs each fsync of its log that takes more than a second (storage/wal/wal.go)."""
+    """Yield (time, seconds) for each WAL fsync that etcd logged as over 1 s (wal/wal.go)."""
     for time, text in journal:
         if '"msg":"slow fdatasync"' in text and (took := GO_DURATION.fullmatch(_took(text))):
             hours, minutes, seconds = (float(part or 0) for part in took.groups())
@@ -64,7 +67,7 @@ def _took(text: str) -> str:
 
 
 def _elections(journal: Journal) -> Iterator[float]:
-    """Without the first one after a start, and without those that the previous leader asked for."""
+    """Yield when this member won an election, except after a start or a leadership transfer."""
     is_expected = False
     for time, text in journal:
         if text.startswith("Starting ") or "received MsgTimeoutNow" in text:

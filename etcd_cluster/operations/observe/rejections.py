@@ -13,10 +13,10 @@ from etcd_cluster.operations.state.rejections import Rejection, parse_rejections
 async def rejected_clients(
     names: Iterable[str], desired: Desired, hosts: Hosts
 ) -> tuple[tuple[str, ...], dict[str, str]]:
-    """The address of each such client with the reason, and why journals were not read, by member.
+    """Return "address: reason" for each rejected client, and the read errors by member.
 
-    Clients without a certificate are left out, because probes of load balancers and of monitoring
-    have none.
+    Clients without a certificate are skipped, because load balancer and monitoring probes send
+    none.
     """
     rejections: set[Rejection] = set()
     unread: dict[str, str] = {}
@@ -37,5 +37,5 @@ async def rejected_clients(
 
 
 async def read_rejections(name: str, desired: Desired, hosts: Hosts) -> set[Rejection]:
-    """What one member has rejected in the last minutes; OperationError if that cannot be read."""
+    """Return the connections that a member rejected recently, or raise OperationError."""
     return parse_rejections(await hosts.run(name, Script("rejected"), desired.limits.observe))

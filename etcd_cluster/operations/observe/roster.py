@@ -12,7 +12,7 @@ from etcd_cluster.operations.state.observed import Observation
 async def observe_roster(
     desired: Desired, hosts: Hosts, seconds: float | None = None
 ) -> Observation:
-    """The observation with its part `departed`."""
+    """Observe the configured members, and put the departed ones into `departed`."""
     if not desired.departed:
         return await observe(desired, hosts, seconds)
     others = copy_with(desired, members=desired.departed)

@@ -1,4 +1,4 @@
-"""Opens the backup store. That takes a second or more, so only `status` does it."""
+"""Lists the backups in the backup store. This takes a second or more, so only `status` does it."""
 
 from pydantic import ValidationError
 
@@ -13,13 +13,13 @@ from etcd_cluster.operations.state.backups.store_causes import cause_named_in
 from etcd_cluster.operations.state.observed import Observation
 
 SECONDS = 20  # for one host
-MARGIN = 5  # seconds more for SSH: no signal ends a process that waits for a lost mount
-NEXT_HOST_WITHIN = 5  # seconds: a store that is silent is not asked again
+MARGIN = 5  # extra seconds for SSH: a process that hangs on a lost mount cannot be killed
+NEXT_HOST_WITHIN = 5  # seconds: after a slower failure, no other host is tried
 TIMED_OUT = (124, 137)  # the exit codes of `timeout`
 
 
 async def with_store(seen: Observation, hosts: Hosts) -> Observation:
-    """The observation with the backups that the store has now. The leader is asked last."""
+    """Add the backups in the backup store to the observation, asking the leader's host last."""
     with_backups = [host for host in seen.hosts if host.backups]
     script = Script("open_store", {"SECONDS_EACH": str(SECONDS)})
     began = hosts.clock()

@@ -26,25 +26,25 @@ class Share:
 
     @property
     def keys(self) -> int:
-        """The number of all its keys."""
+        """The total number of keys."""
         return self.read + self.skipped
 
     @property
     def size(self) -> int:
-        """Bytes; an estimate if keys were skipped."""
+        """The size in bytes, estimated if keys were skipped."""
         return self.read_bytes * self.keys // self.read
 
 
 @dataclass(frozen=True)
 class Usage:
-    """The keys of a database."""
+    """The space that keys use in a database."""
 
     shares: dict[str, Share]  # by prefix, the largest first
     unread: int  # keys that belong to no share
 
 
 async def read_usage(name: str, endpoint: str, hosts: Hosts) -> Usage:
-    """The keys that this member has; raises UnreachableError or ScriptError."""
+    """Measure the member's keys by prefix. May raise UnreachableError or ScriptError."""
     shares: defaultdict[bytes, Share] = defaultdict(Share)
     deadline = hosts.clock() + SECONDS
     page, unread = await _read_page(b"", name, endpoint, hosts)
@@ -71,7 +71,7 @@ async def read_usage(name: str, endpoint: str, hosts: Hosts) -> Usage:
 async def _read_page(
     first_key: bytes, name: str, endpoint: str, hosts: Hosts
 ) -> tuple[dict[bytes, int], int]:
-    """The keys from `first_key` on with the lengths of their values, and how many keys follow."""
+    """Return a page of keys from `first_key` with their value lengths, and how many keys follow."""
     start = first_key.partition(b"\0")[0]  # an argument cannot have a zero byte
     escaped = "".join(f"\\x{byte:02x}" for byte in start)
     script = Script("key_sizes", {"ENDPOINT": endpoint, "FROM": escaped, "LIMIT": str(PAGE)})

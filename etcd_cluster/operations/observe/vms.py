@@ -8,7 +8,7 @@ from etcd_cluster.operations.state.observed import Observation, Unreachable
 
 
 async def with_vm_states(seen: Observation, desired: Desired) -> Observation:
-    """Return the observation with the state of each such VM. Without one, it runs no virsh."""
+    """Add the libvirt state of each unreachable VM. If there is none, virsh is not run."""
     on_vms = {member.name for member in desired.members if member.data_volume}
     names = [
         host.name

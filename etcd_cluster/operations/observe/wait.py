@@ -32,7 +32,7 @@ CONTINUES = "The run continues from the current state."
 QUIET = 3.0  # seconds until the first progress line
 EVERY = 10.0  # seconds between two progress lines
 SAME = 60.0  # seconds between two progress lines while nothing changes
-# The parts of a reason that do not make it another reason.
+# The parts that are ignored when reasons are compared.
 CHANGING = re.compile(r"unit \S+, result \S+,|\d+")
 
 
@@ -46,10 +46,10 @@ async def wait_healthy(
     first: Observation | None = None,
     tries_links: bool = False,
 ) -> Observation:
-    """The last observation, when the cluster has passed two health checks this far apart.
+    """Wait for two passing health checks `stable_seconds` apart, and return the last observation.
 
-    Raises NotHealthyError otherwise. `first` is an observation that was just made. The first
-    check uses it. With `tries_links`, the pause between the checks does that for the next plan.
+    Raise NotHealthyError otherwise. The first check uses `first`, a fresh observation, if given.
+    With `tries_links`, the peer links are tested between the checks, for the next plan.
     """
     observations: list[Observation] = []
     links_worked_at: float | None = None
@@ -72,7 +72,7 @@ async def wait_healthy(
 async def wait_for_reachable(
     before: Observation, desired: Desired, hosts: Hosts, limit: LimitName
 ) -> Observation:
-    """Like `wait_healthy`, but hosts that were unreachable before the step are not asked."""
+    """Wait like `wait_healthy`, but skip the hosts that were unreachable before the step."""
     healthy = await wait_healthy(without_unreachable(before, desired), hosts, limit)
     return copy_with(healthy, unreachable=before.unreachable)
 
@@ -87,7 +87,7 @@ async def wait_until(
     limit_per_issue: bool = False,
     in_pause: Callable[[], Awaitable[None]] | None = None,
 ) -> None:
-    """Returns when all checks within `stable_seconds` have passed; NotHealthyError otherwise.
+    """Wait until `check` reports no issues for `stable_seconds`, or raise NotHealthyError.
 
     The limit is for the whole wait. With `limit_per_issue` it starts again whenever the issues
     change. `in_pause` runs after the first check that passes.
@@ -128,7 +128,7 @@ async def wait_until(
 
 
 def _raise_if_hopeless(issues: tuple[HealthIssue, ...], first_restarts: dict[str, int]) -> None:
-    """Raises NotHealthyError if it is useless to wait longer."""
+    """Raise NotHealthyError if it is useless to wait longer."""
     crashing = [
         issue.member for issue in issues if issue.restarts >= first_restarts[issue.member] + CRASHES
     ]
@@ -148,9 +148,9 @@ def _not_healthy_error(problem: str, issues: tuple[HealthIssue, ...]) -> NotHeal
 
 
 class _Progress:
-    """Prints each reason of a wait once.
+    """Prints each reason for waiting once.
 
-    With `numbers_count`, another number in a reason is progress, and so another reason.
+    With `numbers_count`, a reason in which only a number has changed counts as new.
     """
 
     def __init__(self, began: float, *, numbers_count: bool) -> None:

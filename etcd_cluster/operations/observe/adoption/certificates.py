@@ -15,9 +15,9 @@ FOR_CLIENTS = {ExtendedKeyUsageOID.CLIENT_AUTH, ExtendedKeyUsageOID.ANY_EXTENDED
 def parse_certificate(
     files: tuple[str, str, str], chain_text: str, authorities_text: str
 ) -> FormerCertificate | None:
-    """The certificate of a port; None if a file has none.
+    """Parse the certificate of one port. Return None if either text contains no certificate.
 
-    `files` are the paths of the certificate, its key and the trusted authorities.
+    `files` holds the paths of the certificate, its private key and the trusted CAs.
     """
     try:
         chain = x509.load_pem_x509_certificates(chain_text.encode())
@@ -41,7 +41,7 @@ def parse_certificate(
 
 
 def common_name(certificate: x509.Certificate) -> str:
-    """The name that etcd takes as the user; empty if the certificate has none."""
+    """Return the common name, which etcd uses as the user name, or "" if there is none."""
     names = certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
     return str(names[-1].value) if names else ""
 
@@ -49,7 +49,7 @@ def common_name(certificate: x509.Certificate) -> str:
 def _authority_expiry(
     chain: list[x509.Certificate], authorities: list[x509.Certificate]
 ) -> datetime | None:
-    """An authority that was renewed can be there twice. Then the later end counts."""
+    """Return when the issuing CA expires, using the later date if it was renewed."""
     issuers = {one.issuer for one in chain}
     ends = [one.not_valid_after_utc for one in authorities if one.subject in issuers]
     return max(ends, default=None)

@@ -18,7 +18,7 @@ Records = Mapping[str, Mapping[str, str]]  # the values of adoption_record.sh, b
 
 
 async def read_former_cluster(desired: Desired) -> FormerCluster:
-    """Changes nothing. An OperationError has the reason if a script fails."""
+    """Read the cluster to adopt without changing it. Raise OperationError if a script fails."""
     async with Connections(desired.members, desired.limits, patience=0) as hosts:
         seen = await observe_with_accounts(desired, hosts)
         script = Script("adoption_record")
@@ -33,7 +33,7 @@ async def read_former_cluster(desired: Desired) -> FormerCluster:
 def _recorded_formers(
     seen: Observation, desired: Desired, records: Records
 ) -> dict[str, FormerEtcd]:
-    """Of the members that an earlier run of this stack has taken over."""
+    """Return the recorded former etcd of each member that an earlier run took over."""
     return {
         host.name: FormerEtcd.model_validate_json(records[host.name]["member.json"])
         for host in seen.hosts

@@ -28,9 +28,10 @@ SERVER_OPTIONS = ("cert-file", "key-file", "trusted-ca-file")
 async def with_former_etcd(
     host: ObservedHost, desired: Desired, hosts: Hosts, seconds: int
 ) -> ObservedHost | Unreachable:
-    """The host with the etcd that has its peer port. Each request to etcd may take `seconds`.
+    """Add the etcd that listens on the peer port to the host's observation.
 
-    If that etcd is a member of the cluster to adopt, its answers are those of the host.
+    If it belongs to the cluster to adopt, its status and member list become the host's. `seconds`
+    is the timeout for each request to etcd.
     """
     try:
         process = await _read_process(host, desired, hosts)
@@ -82,14 +83,14 @@ async def _with_resolved_names(
     own_address = desired.member(name).address
     resolved = {}
     for host, printed in values.items():
-        # Debian has the name of the host itself as 127.0.1.1.
+        # Debian resolves the host's own name to 127.0.1.1.
         addresses = (own_address if is_loopback(one) else one for one in printed.split())
         resolved[host] = tuple(dict.fromkeys(addresses))
     return copy_with(former, resolved=resolved)
 
 
 def _with_address(entry: Entry, former: FormerEtcd, desired: Desired) -> Entry:
-    """Plans and health checks find a member by the peer URL with its address."""
+    """Replace a DNS name in the entry's peer URL with the address that identifies the member."""
     for member in desired.voters:
         if leads_to(former, entry.peer_url, member.peer_url):
             return copy_with(entry, peer_url=member.peer_url)
@@ -99,11 +100,14 @@ def _with_address(entry: Entry, former: FormerEtcd, desired: Desired) -> Entry:
 def request_variables(
     former: FormerEtcd, desired: Desired, name: str, seconds: int
 ) -> dict[str, str]:
-    """The variables of shell/adoption_etcdctl.sh, for an etcd that can be asked."""
+    """Return the variables for shell/adoption_etcdctl.sh.
+
+    Raise ValueError if the former etcd has no certificate that etcdctl can use.
+    """
     if former.server is None or former.tools is None:
         raise ValueError(f"the etcd on {name} has no certificate for etcdctl")
     certificate, key = former.tools.path, former.tools.key_path
-    if former.process.starter == "stack":  # with authentication, its server certificate is no user
+    if former.process.starter == "stack":  # its server certificate is not an etcd user
         certificate = str(paths.SSL / paths.TOOLS_CERTIFICATE)
         key = str(paths.SSL / paths.TOOLS_KEY)
     return {
@@ -119,7 +123,7 @@ def request_variables(
 async def read_values(
     name: str, script: Script, desired: Desired, hosts: Hosts
 ) -> defaultdict[str, str]:
-    """The values that a script prints with `print_value`, by name."""
+    """Run a script, and return the values that it prints with `print_value`, by name."""
     values: defaultdict[str, str] = defaultdict(str)
     for line in (await hosts.run(name, script, desired.limits.observe)).splitlines():
         key, _, encoded = line.partition(" ")
@@ -168,7 +172,7 @@ def _tls_files(process: FormerProcess, prefix: str) -> tuple[str, str, str]:
 
 
 def _listed_members(text: str) -> tuple[tuple[str, str, str], ...]:
-    """With all their URLs: an entry of the observation has only the first ones."""
+    """Parse the member list into (name, peer URLs, client URLs), keeping all URLs, unlike Entry."""
     members = json.loads(text)["members"] if text else []
     listed = [
         (one.get("name", ""), ",".join(one["peerURLs"]), ",".join(one.get("clientURLs") or ()))

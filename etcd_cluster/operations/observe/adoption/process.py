@@ -15,7 +15,7 @@ UNITS = tuple(
     f"{place}/systemd/system/etcd.service"
     for place in ("/etc", "/usr/local/lib", "/usr/lib", "/lib")
 )
-# The places of this program in which a former etcd can have files of its own.
+# Our own directories in which a former etcd may also keep files.
 OWN_PLACES = tuple(f"{paths.ROOT}/{name}" for name in ("cfg", "check", "ssl"))
 OWN_LINKS = (str(paths.CURRENT), f"{paths.ROOT}/proved")
 PREFIXES = {"client-transport-security": "", "peer-transport-security": "peer-"}
@@ -24,7 +24,10 @@ FLAG_NAMES = {"allowed-cn": "cert-allowed-cn", "allowed-hostname": "cert-allowed
 
 
 def parse_process(values: Mapping[str, str], *, is_of_stack: bool) -> FormerProcess:
-    """The process. `is_of_stack`: the host has the identity of a member of this program."""
+    """Parse the values that adoption_process.sh printed.
+
+    `is_of_stack` means that the host runs a member that another stack manages.
+    """
     unit = dict(line.split("=", 1) for line in values["unit"].splitlines())
     existing = values["existing"].splitlines()
     starter = _starter(values, unit, existing, is_of_stack=is_of_stack)
@@ -113,7 +116,10 @@ def _starter_text(starter: Starter, unit: Mapping[str, str], cgroup: str) -> str
 def _moved_files(
     starter: Starter, unit: Mapping[str, str], existing: Sequence[str], configuration: str
 ) -> tuple[str, ...]:
-    """What starts the former etcd comes last: it is also the last that is put back."""
+    """Return the files that the takeover moves away.
+
+    The unit or manifest that starts the former etcd comes last, so that it is also restored last.
+    """
     if starter == "stack":
         return ()
     files = [path for path in existing if path in {*OWN_PLACES, f"{paths.UNIT}.d"}]
@@ -128,13 +134,13 @@ def _moved_files(
 
 
 def _drop_in_folders(unit: Mapping[str, str]) -> list[str]:
-    """Wherever they are, systemd would apply them to the unit of this program too."""
+    """Return the drop-in directories of etcd.service, which would also apply to our unit."""
     folders = set(map(posixpath.dirname, unit.get("DropInPaths", "").split()))
     return sorted(folder for folder in folders if folder.endswith("/etcd.service.d"))
 
 
 def _options(values: Mapping[str, str]) -> dict[str, str]:
-    """The options that etcd uses, with absolute paths of files, and without passwords."""
+    """Return etcd's effective options, with absolute file paths and without passwords."""
     if values["file"]:
         options = options_in_file(values["file_text"])
     else:
@@ -150,7 +156,7 @@ def _options(values: Mapping[str, str]) -> dict[str, str]:
 
 
 def options_in_file(text: str) -> dict[str, str]:
-    """The options in a configuration file of etcd, by the names of their flags."""
+    """Parse an etcd configuration file into options, keyed by flag name."""
     options = {}
     for key, value in (yaml.safe_load(text) or {}).items():
         if key in PREFIXES:
@@ -170,7 +176,7 @@ def _flag_value(value: object) -> str:
 
 
 def options_in_variables(variables: Sequence[str]) -> dict[str, str]:
-    """The options in variables such as ETCD_DATA_DIR=/var/lib/etcd."""
+    """Parse environment variables such as ETCD_DATA_DIR=/var/lib/etcd into options."""
     options = {}
     for variable in filter(None, variables):
         name, _, value = variable.removeprefix("ETCD_").partition("=")
@@ -179,7 +185,7 @@ def options_in_variables(variables: Sequence[str]) -> dict[str, str]:
 
 
 def options_in_arguments(arguments: Sequence[str]) -> dict[str, str]:
-    """The options in flags: `--name=value`, `--name value`, or `--name` for true."""
+    """Parse flags into options: `--name=value`, `--name value`, or `--name` for true."""
     options = {}
     waiting = ""  # the flag before this argument, if it had no value
     for argument in filter(None, arguments):

@@ -31,7 +31,7 @@ LONGEST_ANSWER = 200
 
 
 def parse_client_host(name: str, printed: str) -> ObservedClientHost:
-    """The host that has printed this."""
+    """Parse the output of client_hosts_observe.sh for one client on one host."""
     values = values_by_word(printed)
     server = _parse_api_server(values) if values["manifest"] else None
     endpoints = server.flags.get(kubeadm.SERVERS, "") if server else _text(values, "endpoints")
@@ -53,7 +53,7 @@ def parse_client_host(name: str, printed: str) -> ObservedClientHost:
 
 
 def certificate_expiry(text: str) -> datetime | None:
-    """The end of the first certificate in this text; None if it has none."""
+    """Return when the first certificate in the text expires, or None if there is none."""
     try:
         return x509.load_pem_x509_certificate(text.encode()).not_valid_after_utc
     except ValueError:

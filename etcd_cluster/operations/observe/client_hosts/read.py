@@ -1,4 +1,4 @@
-"""Observes the hosts of clients. It is apart from the members, whose health checks do not wait."""
+"""Observes client hosts, separately from members so that health checks do not wait for them."""
 
 import asyncio
 from collections.abc import Sequence
@@ -27,7 +27,7 @@ DURING_RESTORE = 0.2  # /readyz waits for etcd, whose ports are closed until the
 
 
 async def with_client_hosts(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
-    """The observation of the members, with what the hosts of clients report now."""
+    """Observe the client hosts, and add them to the observation."""
     if not desired.declared:
         return seen
     is_restoring = any(host.has_begun_restore for host in seen.hosts)
@@ -39,9 +39,10 @@ async def with_client_hosts(seen: Observation, desired: Desired, hosts: Hosts) -
 async def observe_with_clients(
     desired: Desired, hosts: Hosts, seconds: float = 0, member_seconds: float | None = None
 ) -> Observation:
-    """Members and clients at the same time, and then the links between the members.
+    """Observe members and clients in parallel, then test the links between members.
 
-    `seconds` replaces limits.observe for the clients. `member_seconds` limits each member further.
+    `seconds` replaces limits.observe for the clients. `member_seconds` is an additional timeout for
+    each member.
     """
     seen, observed = await asyncio.gather(
         observe_roster(desired, hosts, member_seconds),
@@ -66,7 +67,7 @@ async def _observe_all(
 async def _observe_in_turns(
     targets: Sequence[ClientTarget], hosts: Hosts, seconds: float, readyz: float
 ) -> list[ObservedClientHost]:
-    """The clients of one host. Each has the whole time, but an unreachable host takes it once."""
+    """Observe the clients of one host in batches, skipping the rest if the host is unreachable."""
     observed: list[ObservedClientHost] = []
     while waiting := targets[len(observed) :]:
         reads = [observe_client(target, hosts, seconds, readyz) for target in waiting[:AT_ONCE]]
@@ -80,7 +81,7 @@ async def _observe_in_turns(
 async def observe_client(
     target: ClientTarget, hosts: Hosts, seconds: float, readyz: float = READYZ_SECONDS
 ) -> ObservedClientHost:
-    """One host. It is unreachable if it does not answer in this time."""
+    """Observe one client on one host, which counts as unreachable after `seconds`."""
     if target.host.is_future:
         return ObservedClientHost(name=target.name)
     from etcd_cluster.operations.observe.client_hosts import parse  # noqa: PLC0415
@@ -94,7 +95,7 @@ async def observe_client(
         SECONDS_EACH=f"{readyz:g}",
     )
     try:
-        async with asyncio.timeout(seconds):  # unlike that of `run`, it includes the login
+        async with asyncio.timeout(seconds):  # unlike the timeout of `run`, includes connecting
             printed = await hosts.run(target.name, script)
         return parse.parse_client_host(target.name, printed)
     except UnreachableError as error:
@@ -102,7 +103,7 @@ async def observe_client(
     except ScriptError as error:
         problem = error.reason.removesuffix(
             f", then run {typed_command()} again"
-        )  # the fix has that
+        )  # the fix already says this
         reason = f"its files cannot be read: {problem}"
         return ObservedClientHost(name=target.name, unreachable=reason, is_unreadable=True)
     except TimeoutError:
