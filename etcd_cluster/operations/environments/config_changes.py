@@ -1,4 +1,4 @@
-"""The changes of a stack's configuration that make it run what another stack runs.
+"""Computes the configuration changes that promote another stack's release, settings and image.
 
 Pure, except for checksum files.
 """
@@ -32,7 +32,7 @@ SOURCES = ("directory", "archive", "url")
 
 
 def promoted_values(runs: Mapping[str, str], exceptions: tuple[str, ...]) -> dict[str, str]:
-    """What a promotion takes from the other stack: not its profile, but the values of it."""
+    """Return the values to promote, with the other stack's profile expanded into its settings."""
     of_profile = values.profile_settings(runs.get(PROFILE))
     skips_profile = is_excepted(PROFILE, exceptions)
     promoted = {}
@@ -48,9 +48,9 @@ def promoted_values(runs: Mapping[str, str], exceptions: tuple[str, ...]) -> dic
 def settings_changes(
     own: Draft, runs: Mapping[str, str], exceptions: tuple[str, ...], profile: str | None = None
 ) -> ConfigChanges:
-    """The changes of `settings`.
+    """Return the changes to `settings` that promote the other stack's values.
 
-    `runs` has the values that the other stack runs. `profile` is the profile of the own stack.
+    `runs` holds the values that the other stack runs. `profile` is this stack's profile.
     """
     current = values.settings_values(own.settings) if own.settings else {}
     promoted = promoted_values(runs, exceptions)
@@ -68,7 +68,7 @@ def settings_changes(
 
 
 def with_written_options(changes: ConfigChanges, settings: object) -> ConfigChanges:
-    """The changes, which also replace a changed option that the file has under another name."""
+    """Extend `changes` to replace `settings.extra` options that the file spells differently."""
     extra = settings.get("extra") if isinstance(settings, Mapping) else None
     if not isinstance(extra, Mapping):
         return changes
@@ -88,7 +88,7 @@ def with_written_options(changes: ConfigChanges, settings: object) -> ConfigChan
 def release_changes(
     own: Draft, other: Draft, runs: Mapping[str, str], files: Files
 ) -> ConfigChanges:
-    """The changes of `release`.
+    """Return the changes to `release` that promote the other stack's release.
 
     `other` is the configuration of the other stack, which may have changed since its last run.
     """
@@ -121,10 +121,10 @@ def release_changes(
 def with_inherited(
     changes: ConfigChanges, configuration: Mapping[str, object], own_keys: Container[str]
 ) -> ConfigChanges:
-    """The changes, and the values that their top-level keys have only in Pulumi.yaml.
+    """Extend `changes` with the inherited Pulumi.yaml values that they would hide.
 
-    The same top-level key in the stack's file replaces all of these values.
-    `configuration` has both files, and `own_keys` the keys of the stack's file.
+    A top-level key in the stack's file replaces everything below that key in Pulumi.yaml.
+    `configuration` merges both files, and `own_keys` lists the keys of the stack's file.
     """
     inherited_keys = {name for name in map(_top_key, changes) if name not in own_keys}
     all_changes: ConfigChanges = {}
@@ -155,7 +155,7 @@ def _leaves(key: str, value: object) -> Iterator[tuple[str, str]]:
 
 
 def _own_source(own: ReleaseSource | None, runs: Mapping[str, str]) -> tuple[str, str] | None:
-    """The own directory or mirror with the new version in its name: one of SOURCES, and a value."""
+    """Return this stack's release source as (kind, location), with the new version substituted."""
     new_version = values.release_version(runs[RELEASE])
     own_version = str(getattr(own, "version", ""))  # a draft does not have values with errors
     if own_version in {"", new_version}:
@@ -171,7 +171,7 @@ def _own_source(own: ReleaseSource | None, runs: Mapping[str, str]) -> tuple[str
 def _other_source(
     other: ReleaseSource | None, runs: Mapping[str, str], files: Files
 ) -> tuple[str, str] | None:
-    """The source in the configuration of the other stack, if that stack still runs it."""
+    """Return the other stack's configured release source, if it still runs that release."""
     if _release_id(other, files) != runs[RELEASE]:
         return None
     for kind in SOURCES:
@@ -181,7 +181,7 @@ def _other_source(
 
 
 def _release_id(release: ReleaseSource | None, files: Files) -> str:
-    """Identifies the release; empty if the configuration has none, or only a part of it."""
+    """Return the release's directory name, or "" if its configuration is missing or incomplete."""
     try:
         return release_spec(release, files).store if release else ""
     except AttributeError:  # a draft does not have values with errors
@@ -189,7 +189,7 @@ def _release_id(release: ReleaseSource | None, files: Files) -> str:
 
 
 def image_changes(other: Draft, runs: Mapping[str, str], files: Files) -> ConfigChanges:
-    """The changes of `image`."""
+    """Return the changes to `image` that promote the other stack's image."""
     if other.image is None or not _is_running(other.image, runs, files):
         raise OperationError(
             "the configuration of the other stack does not have the image that its VMs run"

@@ -20,13 +20,13 @@ from yaml.nodes import CollectionNode, MappingNode, Node, ScalarNode
 
 KeyPath = tuple[str, ...]  # the keys from the top of the file
 NEEDS_NO_QUOTES = re.compile(r"[\w./][\w./+@%:-]*[\w./+@%-]|\w")
-LIKE_A_NUMBER = re.compile(r"[\d_]{19,}|[\d_.]+[eE][-+]?\d+|0\w+")  # programs read different values
+LIKE_A_NUMBER = re.compile(r"[\d_]{19,}|[\d_.]+[eE][-+]?\d+|0\w+")  # parsers disagree on these
 BLOCK_STYLES = {"|", ">"}
 MISSING = -1
 
 
 class NotEditableError(Exception):
-    """The file has a form in which a value cannot be changed alone."""
+    """The file is written in a way that prevents changing one value in isolation."""
 
 
 class _Entry(NamedTuple):
@@ -37,9 +37,9 @@ class _Entry(NamedTuple):
 
 
 def edit_yaml(text: str, changes: Mapping[KeyPath, str | None]) -> str:
-    """The text with these values, where None removes a key.
+    """Return the YAML text with `changes` applied. A value of None removes the key.
 
-    NotEditableError if this would change anything else.
+    Raise NotEditableError if anything else would change.
     """
     try:
         expected = _load_data(text)
@@ -55,12 +55,12 @@ def edit_yaml(text: str, changes: Mapping[KeyPath, str | None]) -> str:
         actual = _load_data(text)
     except yaml.YAMLError:
         raise NotEditableError from None
-    if actual != expected:  # places share a value: an alias, or a merge key
+    if actual != expected:  # an alias or a merge key shares the value
         raise NotEditableError
     return text
 
 
-# The same changes in the data of the file. They show that the new text is correct.
+# The same changes on the parsed data, used to verify the edited text.
 
 
 def _load_data(text: str) -> Any:  # noqa: ANN401  mappings, lists and texts
@@ -68,7 +68,7 @@ def _load_data(text: str) -> Any:  # noqa: ANN401  mappings, lists and texts
 
 
 def _copy_with_texts(loaded: object) -> object:
-    """What was loaded, with numbers as text, and nothing in two places."""
+    """Deep-copy loaded YAML, converting scalars to strings and unsharing aliased values."""
     if isinstance(loaded, dict):
         return {str(key): _copy_with_texts(value) for key, value in loaded.items()}
     if isinstance(loaded, list):
@@ -79,7 +79,6 @@ def _copy_with_texts(loaded: object) -> object:
 
 
 def _value_at(data: object, path: KeyPath) -> object:
-    """The part of the data at this path; None if there is none."""
     for key in path:
         if not isinstance(data, dict):
             return None
@@ -97,7 +96,7 @@ def _set_in_data(data: dict[str, Any], path: KeyPath, value: str) -> None:
 
 
 def _remove_from_data(data: dict[str, Any], path: KeyPath) -> None:
-    """Removes a key that exists, and the mappings above it that have no other key."""
+    """Remove an existing key, and any parent mappings that become empty."""
     key, rest = path[0], path[1:]
     if rest:
         _remove_from_data(data[key], rest)
@@ -109,7 +108,7 @@ def _remove_from_data(data: dict[str, Any], path: KeyPath) -> None:
 
 
 def _entries_on_path(text: str, path: KeyPath) -> list[_Entry]:
-    """An entry for each key of the path. The list ends where a key or a mapping is missing."""
+    """Return an entry for each key of the path, stopping at a missing key or mapping."""
     entries = []
     node: Node | None = yaml.compose(text, Loader=yaml.SafeLoader)
     for key in path:
@@ -147,7 +146,6 @@ def _set_value(text: str, path: KeyPath, value: str) -> str:
 
 
 def _append_key(text: str, mapping: MappingNode, path: KeyPath, value: str) -> str:
-    """The text with a new last key in this mapping."""
     entry = f"{_format_scalar(path[0])}: {_format_value(path[1:], value)}"
     if not mapping.value:  # {}
         start, end = mapping.start_mark.index, mapping.end_mark.index
@@ -185,7 +183,7 @@ def _remove_key(text: str, path: KeyPath) -> str:
 
 
 def _value_end(node: Node) -> int:
-    """Where the last value ends. PyYAML ends an indented mapping only after the next comments."""
+    """Return the index where the value ends, without the trailing comments that PyYAML includes."""
     if not isinstance(node, CollectionNode) or node.flow_style or not node.value:
         return int(node.end_mark.index)
     if isinstance(node, MappingNode):
@@ -194,13 +192,13 @@ def _value_end(node: Node) -> int:
 
 
 def _last_line_end(text: str, value_end: int) -> int:
-    """The index of the line break after a value. A block of text includes its line break."""
+    """Return the index of the line break after a value. A block scalar includes its own."""
     index = text.find("\n", value_end - 1)
     return len(text) if index < 0 else index
 
 
 def _format_value(keys: Sequence[str], value: str, style: str | None = None) -> str:
-    """The value, in a mapping for each of these keys."""
+    """Format the value, nested in one flow mapping for each of `keys`."""
     text = _format_scalar(value, style)
     for key in reversed(keys):
         text = f"{{{_format_scalar(key)}: {text}}}"
@@ -208,7 +206,7 @@ def _format_value(keys: Sequence[str], value: str, style: str | None = None) -> 
 
 
 def _format_scalar(value: str, style: str | None = None) -> str:
-    """The value in the quotes of `style`. Without a style, it has quotes only if it needs them."""
+    """Quote the value in `style`. Without a style, quote it only if necessary."""
     if style == "'":
         return "'" + value.replace("'", "''") + "'"
     if _is_ambiguous(value) or style == '"':

@@ -1,4 +1,4 @@
-"""Finds the keys that were edited since the last `pulumi up` that has ended. Pure."""
+"""Finds the configuration keys that were edited since the last completed `pulumi up`. Pure."""
 
 import json
 from collections.abc import Iterable, Iterator
@@ -17,14 +17,14 @@ from etcd_cluster.operations.environments.values import (
 )
 from etcd_cluster.operations.stack.recorded import LastRun, RecordedInput
 
-# CRITICAL: this output of the component must be a secret. It has encrypted values in plain, and
+# CRITICAL: this component output must be a secret. It contains decrypted values, and
 # digests of passwords and keys.
 APPLIED = "applied_configuration"
 
 
 @dataclass(frozen=True, kw_only=True)
 class Edit:
-    """A place that has another value."""
+    """A configuration key whose value has changed."""
 
     place: Place
     before: ConfiguredValue
@@ -32,7 +32,7 @@ class Edit:
 
     @property
     def key(self) -> str:
-        """The place as the configuration names it."""
+        """The key's path, as written in the configuration."""
         return key_path(self.place)
 
     @property
@@ -41,11 +41,11 @@ class Edit:
         return self.before.is_secret or self.after.is_secret
 
     def marks(self, kind: type[Mark]) -> list[Mark]:
-        """What the schema declares for this key: its effect, or its cautions."""
+        """Return the schema's annotations of this kind for the key, such as its effect."""
         return marks_at(Configuration, self.place, kind)
 
     def is_below(self, *patterns: Place) -> bool:
-        """Whether it is at or below one of these places. `*` stands for every name."""
+        """Return whether the key is at or below one of `patterns`, where `*` matches any name."""
         return any(
             len(self.place) >= len(pattern)
             and all(wanted in {"*", own} for wanted, own in zip(pattern, self.place, strict=False))
@@ -54,9 +54,10 @@ class Edit:
 
 
 def find_edits(before: Values, after: Values) -> tuple[Edit, ...]:
-    """The differences, in the order of the schema.
+    """Return the differences between two configurations, in schema order.
 
-    A key that only one side has counts as not set on the other. So with its default, it is no edit.
+    A key that exists on only one side counts as unset on the other, so it is not an edit if it has
+    its default value.
     """
     edits = []
     for place in {**after, **before}:
@@ -70,7 +71,7 @@ def find_edits(before: Values, after: Values) -> tuple[Edit, ...]:
 
 
 def outer_edits(edits: Iterable[Edit]) -> Iterator[Edit]:
-    """The edits without those inside of a mapping that is added or removed."""
+    """Yield the edits, except those inside a mapping that was added or removed."""
     edits = list(edits)
     groups = {edit.place for edit in edits if edit.before.is_group or edit.after.is_group}
     for edit in edits:
@@ -79,7 +80,7 @@ def outer_edits(edits: Iterable[Edit]) -> Iterator[Edit]:
 
 
 def configuration_record(values: Values) -> str:
-    """The value of the output APPLIED after a run with these values."""
+    """Serialize the values for the APPLIED output."""
     entries = []
     for place, value in values.items():
         fields = {name: field for name, field in asdict(value).items() if field}
@@ -88,7 +89,7 @@ def configuration_record(values: Values) -> str:
 
 
 def recorded_values(last: LastRun) -> Values | None:
-    """The values of the last run; None if it was one of a release before 0.5.0."""
+    """Return the values of the last run, or None if a release before 0.5.0 made it."""
     entries = json.loads(last.applied_configuration or "{}").get("values")
     if entries is None:
         return None
@@ -96,7 +97,7 @@ def recorded_values(last: LastRun) -> Values | None:
 
 
 def applied_values(last: LastRun, rollout: RecordedInput, now: Values) -> Values:
-    """The values of the last run. What it has not recorded is taken from `now`."""
+    """Return the values of the last run, using `now` for any that it did not record."""
     if (recorded := recorded_values(last)) is not None:
         return recorded
     return with_rollout_values(_with_recorded_settings(now, last.healthy_since or {}), rollout)
@@ -119,7 +120,10 @@ def _with_recorded_settings(values: Values, history: History) -> Values:
 
 
 def with_rollout_values(values: Values, rollout: RecordedInput) -> Values:
-    """The values with those that every release has recorded, also in a run that has failed."""
+    """Override `values` with the members, version, ports and networks of the rollout's input.
+
+    Every release records these, even in a failed run.
+    """
     if not rollout.members:
         return values
     names = {member.name for member in rollout.members}

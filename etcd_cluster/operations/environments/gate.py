@@ -1,4 +1,4 @@
-"""Which changes of a stack have to wait for another stack, and until when. Pure."""
+"""The promotion gate: decides which changes must wait for another stack, and for how long. Pure."""
 
 import json
 from collections.abc import Iterable, Mapping, Sequence
@@ -41,32 +41,32 @@ class Change:
     key: str
     previous: str
     value: str
-    # Of a profile: the settings that it changes. These are checked instead of its name.
+    # For a profile change: the settings that it changes, which are checked instead of its name.
     settings: tuple["Change", ...] = ()
 
     def __str__(self) -> str:
-        """The key with both values."""
+        """Format the change as `key: previous -> value`."""
         previous, value = format_pair(self.key, self.previous, self.value)
         return f"{self.key}: {previous} -> {value}"
 
 
 def is_gated(key: str, exceptions: Iterable[str] = ()) -> bool:
-    """Whether changes of this key wait for the other stack."""
+    """Return whether changes of this key wait for the other stack."""
     is_promoted = key in {RELEASE, PROFILE} or key.startswith(SETTINGS)
     return is_promoted and not is_excepted(key, exceptions)
 
 
 def is_excepted(key: str, exceptions: Iterable[str]) -> bool:
-    """Whether the key, or a key above it, is one of the exceptions."""
+    """Return whether the key, or a key above it, is one of the exceptions."""
     return any(f"{key}.".startswith(f"{exception}.") for exception in exceptions)
 
 
 def gated_changes(
     own: History, values: Mapping[str, str], exceptions: Iterable[str]
 ) -> list[Change]:
-    """The changes of effective values that wait for the other stack.
+    """Return the changes to effective values that must first run in the other stack.
 
-    A return to an earlier value of this stack does not wait.
+    Reverting to an earlier value of this stack is not gated.
     """
     own = effective_history(own)
     exceptions = tuple(exceptions)
@@ -96,7 +96,7 @@ def _changes_by_key(history: History, values: Mapping[str, str]) -> dict[str, Ch
 
 
 def _is_caused_by(change: Change, profile: Change) -> bool:
-    """Whether the setting changes from the value of the previous profile to that of the new one."""
+    """Return whether the setting changes from the previous profile's value to the new one's."""
     if change.key not in PROFILE_KEYS:
         return False
     is_previous = change.previous == profile_value(change.key, profile.previous)
@@ -104,16 +104,16 @@ def _is_caused_by(change: Change, profile: Change) -> bool:
 
 
 def describe_source(source: str) -> str:
-    """The other stack as messages name it."""
+    """Return the name of the other stack for messages."""
     return f"the stack of {source}" if is_outputs_file(source) else source
 
 
 def reasons_to_wait(
     changes: Iterable[Change], promotion: Promotion, history: History, now: datetime
 ) -> list[str]:
-    """The changes that have to wait, each with the reason below it.
+    """Return one text for each change that must wait, with the reasons below it.
 
-    `history` is that of the other stack.
+    `history` is the other stack's history.
     """
     history = effective_history(history)
     texts = []
@@ -131,7 +131,7 @@ def reasons_to_wait(
 def reason_to_wait(
     change: Change, source: str, history: History, healthy_for: timedelta, now: datetime
 ) -> str:
-    """Why the change has to wait for the other stack, which has this history; else empty."""
+    """Return why the change must wait, given the other stack's history, or "" if it need not."""
     other = describe_source(source)
     all_periods = periods(history, change.key)
     counted = _periods_that_count(all_periods, change.value)
@@ -162,7 +162,7 @@ def reason_to_wait(
 
 
 def _next_steps(source: str, healthy_for: timedelta) -> str:
-    """The end of a fix: what follows a change of the other stack."""
+    """Return the end of the advice: what to do after changing the other stack."""
     text = ""
     if is_outputs_file(source):
         text += f", write {source} again"
@@ -180,7 +180,7 @@ def _periods_that_count(all_periods: Sequence[Period], value: str) -> list[Perio
 
 
 def _is_taken_back(all_periods: Sequence[Period], index: int) -> bool:
-    """Whether the stack returned to an earlier value after this one: maybe this one was bad."""
+    """Return whether the stack reverted this value, which suggests that it was bad."""
     if index + 1 == len(all_periods):
         return False
     next_value = all_periods[index + 1].value
@@ -211,7 +211,7 @@ def _why_no_period_counts(
 
 
 def refusal_text(stack: str, source: str, reasons: Iterable[str], override: str) -> str:
-    """The message for changes that have to wait."""
+    """Return the message for changes that have to wait."""
     other = describe_source(source)
     lines = [f"nothing was changed, because this change of {stack} has to wait for {other}:"]
     lines += [f"  {reason}" for reason in reasons]
@@ -226,5 +226,5 @@ def refusal_text(stack: str, source: str, reasons: Iterable[str], override: str)
 
 
 def format_time(time: datetime) -> str:
-    """The time, to the minute."""
+    """Format the time in UTC, to the minute."""
     return f"{time.astimezone(UTC):%Y-%m-%d %H:%M} UTC"

@@ -1,6 +1,6 @@
-"""The values that a cluster ran, each with the time of its first health check.
+"""The history of the values that a cluster ran, each with the time of its first health check.
 
-They are an output of its stack.
+It is stored as a stack output.
 """
 
 from collections.abc import Mapping
@@ -15,8 +15,8 @@ from etcd_cluster.operations.stack.recorded import LastRun
 History = Mapping[str, Mapping[str, str]]  # key -> time -> the value since then
 
 OUTPUT = "healthy_since"
-KEPT = 10  # values of each key
-TIME_FORMAT = "%Y-%m-%dT%H:%M:%SZ"  # sorted as text, such times are in their order
+KEPT = 10  # values kept per key
+TIME_FORMAT = "%Y-%m-%dT%H:%M:%SZ"  # sorts chronologically as text
 
 
 class Period(NamedTuple):
@@ -28,7 +28,7 @@ class Period(NamedTuple):
 
 
 def history_from_outputs(stack: str, last: LastRun) -> History:
-    """The history in the outputs of this stack or file; OperationError if there is none."""
+    """Return the history from the outputs of a stack or file, or raise OperationError."""
     history = last.healthy_since
     if history and _is_valid(history):
         return history
@@ -48,7 +48,7 @@ def history_from_outputs(stack: str, last: LastRun) -> History:
 
 
 def _is_valid(history: History) -> bool:
-    """Whether all times and values have their form: a file can have been edited."""
+    """Return whether all times and values are well-formed. A file may have been edited."""
     try:
         for times in history.values():
             if not times:
@@ -63,20 +63,20 @@ def _is_valid(history: History) -> bool:
 
 
 def running_values(history: History) -> dict[str, str]:
-    """The values that the cluster runs now. Settings with their default have no key."""
+    """Return the values that the cluster runs now, omitting settings at their default."""
     last = {key: times[max(times)] for key, times in history.items()}
     return {key: value for key, value in last.items() if value != DEFAULT}
 
 
 def changed_keys(history: History, values: Mapping[str, str]) -> tuple[str, ...]:
-    """The keys whose value is not the one that the cluster runs now."""
+    """Return the keys whose value differs from what the cluster runs now."""
     running = running_values(history)
     keys = sorted({*running, *values})
     return tuple(key for key in keys if running.get(key) != values.get(key))
 
 
 def with_health_check(history: History, values: Mapping[str, str], now: datetime) -> History:
-    """The history after a health check with these values. It stays the same if no value changed."""
+    """Return the history with the changed values recorded as healthy since `now`."""
     keys = changed_keys(history, values)
     if not keys:
         return history
@@ -91,26 +91,26 @@ def with_health_check(history: History, values: Mapping[str, str], now: datetime
 
 
 def _not_later_than(latest: str, times: Mapping[str, str]) -> dict[str, str]:
-    """The values, with `latest` instead of later times.
+    """Clamp all timestamps to `latest`.
 
-    If the clock went back, later times were wrong, or this one is.
-    In both cases, no value has run for longer than the result shows.
+    If the clock went back, later times were wrong, or this one is. In both cases, no value has run
+    for longer than the result shows.
     """
     return {min(time, latest): times[time] for time in sorted(times)}
 
 
 def timestamp(time: datetime) -> str:
-    """The time in the form of a history."""
+    """Format the time as a history timestamp."""
     return time.astimezone(UTC).strftime(TIME_FORMAT)
 
 
 def first_timestamp(history: History) -> str:
-    """The time of the first health check in the history; empty if there is none."""
+    """Return the time of the first health check in the history; empty if there is none."""
     return min((time for times in history.values() for time in times), default="")
 
 
 def periods(history: History, key: str) -> list[Period]:
-    """Each value of the key, with the time in which the cluster ran it. The oldest comes first."""
+    """Return each value of the key with the period in which the cluster ran it, oldest first."""
     times = history.get(key) or {first_timestamp(history): DEFAULT}
     values = [times[time] for time in sorted(times)]
     starts = [datetime.fromisoformat(time) for time in sorted(times)]

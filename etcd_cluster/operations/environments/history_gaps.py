@@ -1,4 +1,4 @@
-"""Adds to a history what version 0.2.0 left out of it. Pure.
+"""Fills in the settings that version 0.2.0 did not record in a history. Pure.
 
 That version did not record a setting that had etcd's default, even if the profile had another
 value. So its history is the same for the 5s of the profile `kubernetes` and for a configured 10m.
@@ -18,7 +18,7 @@ from etcd_cluster.operations.stack.recorded import (
     RolloutOutput,
 )
 
-# No configuration has this value, so no change counts as run during its time.
+# Matches no configured value, so its period counts for no promotion.
 UNKNOWN = "not recorded"
 CONFIG_MARK = "==> etcd.yml "
 PROFILE_LINES = {  # what etcd.yml has if the profile applies
@@ -28,7 +28,7 @@ PROFILE_LINES = {  # what etcd.yml has if the profile applies
 
 
 def doubtful_keys(history: History) -> list[str]:
-    """The keys for which the history does not show whether the value of the profile applies."""
+    """Return the keys for which the history does not show whether the profile's value applies."""
     runs = running_values(history)
     if runs.get(PROFILE) != KUBERNETES:
         return []
@@ -36,7 +36,7 @@ def doubtful_keys(history: History) -> list[str]:
 
 
 def completed_history(history: History, resources: Resources, now: datetime) -> History:
-    """The history with the values that the members have instead of those of the profile."""
+    """Return the history, corrected where the members do not use the profile's value."""
     installs = [resource for resource in resources if CONFIG_MARK in _text_with_settings(resource)]
     completed = dict(history)
     for key in doubtful_keys(history):
@@ -53,14 +53,18 @@ def completed_history(history: History, resources: Resources, now: datetime) -> 
 
 
 def _text_with_settings(resource: RecordedResource) -> str:
-    """After a failed first run of a later version, the component of the member has the file."""
+    """Return the resource's text that may contain a member's etcd.yml.
+
+    Normally that is the install command. After a failed first run of a later version, it is an
+    input of the member's component.
+    """
     if shown := resource.inputs.get("etcd.yml"):
         return f"{CONFIG_MARK}\n{shown}"
     return str(resource.outputs.get("create", ""))
 
 
 def _rollout_end(installs: Resources, resources: Resources) -> datetime | None:
-    """When the last rollout ended; None unless it gave all members the files that they have now."""
+    """Return when the last rollout ended, or None unless it activated all installed files."""
     rollout = next(filter(_is_complete_rollout, resources), None)
     if rollout is None:
         return None

@@ -19,18 +19,18 @@ from etcd_cluster.operations.environments.values import (
 
 
 def profile_value(key: str, profile: str | None) -> str:
-    """The value of one of PROFILE_KEYS with this profile, if the configuration does not set it."""
+    """Return the default value of a key in PROFILE_KEYS under this profile."""
     return profile_settings(profile).get(key) or effective_value(key, None) or NOT_SET
 
 
 def effective_values(values: Mapping[str, str]) -> dict[str, str]:
-    """The values, with a value for each of PROFILE_KEYS."""
+    """Return `values` with any missing PROFILE_KEYS filled in from the profile."""
     of_profile = {key: profile_value(key, values.get(PROFILE)) for key in PROFILE_KEYS}
     return {**of_profile, **values}
 
 
 def effective_history(history: History) -> History:
-    """The history, with the values that each of PROFILE_KEYS really had."""
+    """Return the history with the effective value of each key in PROFILE_KEYS filled in."""
     if not history:
         return history
     effective = {key: _effective_times(history, key) for key in PROFILE_KEYS}

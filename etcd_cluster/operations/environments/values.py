@@ -26,9 +26,9 @@ MACHINE_SIZES = ("vcpus", "memory", "root_disk", "data_disk")
 
 
 def comparable_values(spec: ClusterSpec) -> dict[str, str]:
-    """The values by their keys, as text.
+    """Return the values to compare between stacks, as text by key.
 
-    A setting that neither the profile nor the configuration sets has no key.
+    A setting is omitted if neither the profile nor the configuration sets it.
     """
     values = {RELEASE: spec.release.store}
     if spec.release.sha256:
@@ -44,7 +44,7 @@ def comparable_values(spec: ClusterSpec) -> dict[str, str]:
 
 
 def feature_values(spec: ClusterSpec) -> dict[str, str]:
-    """The other values that change how etcd behaves. No promotion copies them."""
+    """Return the feature switches that affect etcd's behavior but are never promoted."""
     features = {
         "authentication": bool(spec.authentication),
         "clients.*.gateway": bool(spec.gateway_clients),
@@ -54,9 +54,9 @@ def feature_values(spec: ClusterSpec) -> dict[str, str]:
 
 
 def settings_values(model: BaseModel) -> dict[str, str]:
-    """The settings of etcd that differ from their default, and those of PROFILE_KEYS that are set.
+    """Return the non-default etcd settings, and any PROFILE_KEYS that are set explicitly.
 
-    Attributes that a draft does not have are left out.
+    Attributes that a draft lacks are skipped.
     """
     texts = {}
     for place, value in model_values(model, ("settings",)):
@@ -67,7 +67,7 @@ def settings_values(model: BaseModel) -> dict[str, str]:
 
 
 def profile_settings(profile: str | None) -> dict[str, str]:
-    """The settings that this profile sets."""
+    """Return the settings that this profile sets."""
     return settings_values(copy_with(Settings(), **PROFILE_VALUES.get(profile or "", {})))
 
 
@@ -76,7 +76,7 @@ def _is_written(settings: BaseModel, key: str) -> bool:
 
 
 def differing_keys(first: Mapping[str, str], second: Mapping[str, str]) -> list[str]:
-    """The keys with different effective values. VMs are compared if both clusters have some."""
+    """Return the keys whose values differ. VM keys count only if both clusters have VMs."""
     keys = {key for key in {*first, *second} if first.get(key) != second.get(key)}
     keys.discard(RELEASE_SHA256)  # the release already has a digest of it
     if keys.isdisjoint(PROFILE_KEYS):
@@ -91,19 +91,19 @@ def _has_vms(values: Mapping[str, str]) -> bool:
 
 
 def format_pair(key: str, first: str | None, second: str | None) -> tuple[str, str]:
-    """Two different values of a key, for people: with the default, and without needless digests."""
+    """Format two values of a key for display, showing defaults and omitting needless digests."""
     if key == RELEASE and first and second and not is_same_version(first, second):
         return release_version(first), release_version(second)
     return _format_with_default(key, first), _format_with_default(key, second)
 
 
 def is_same_version(first: str, second: str) -> bool:
-    """Whether two releases have the same version; their files can differ."""
+    """Return whether two releases have the same version; their files can differ."""
     return release_version(first) == release_version(second)
 
 
 def release_version(release: str) -> str:
-    """The version in a value of RELEASE."""
+    """Return the version in a value of RELEASE."""
     return release.partition("-")[0]
 
 
@@ -115,7 +115,7 @@ def _format_with_default(key: str, value: str | None) -> str:
 
 
 def effective_value(key: str, value: str | None) -> str | None:
-    """The value that applies. If the key is not set: the default, or None if there is none."""
+    """Return the value, or the key's default if it is unset, or None if it has no default."""
     name = key.removeprefix(SETTINGS)
     if name == PROFILE:
         return "etcd" if value in {None, DEFAULT} else value
@@ -127,7 +127,7 @@ def effective_value(key: str, value: str | None) -> str | None:
 
 
 def image_values(spec: ImageSpec) -> dict[str, str]:
-    """The image of the VMs, without the rest of its URL, which can have a token."""
+    """Return the values that identify the VM image, omitting its URL, which may contain a token."""
     texts = {
         "source": urlsplit(spec.source).path.rpartition("/")[2],
         "sha256": spec.checksum,
@@ -139,5 +139,5 @@ def image_values(spec: ImageSpec) -> dict[str, str]:
 
 
 def as_text(model: BaseModel, name: str) -> str:
-    """The value of this field as a configuration file has it."""
+    """Return the field's value as it is written in a configuration file."""
     return dict(model_values(model, ()))[(name,)].text
