@@ -1,4 +1,4 @@
-"""Writes arguments.py from the schema of the configuration. Type checkers need it as a file."""
+"""Generates arguments.py from the configuration schema, because type checkers need a real file."""
 
 import json
 import keyword
@@ -57,13 +57,13 @@ class EtcdClusterArgs(OptionalArgs, total=False):
     release: ReleaseArgs
     members: Mapping[str, MemberArgs]
 '''
-ANY_NAME = "*"  # in a place, the name of an entry
+ANY_NAME = "*"  # matches any entry name in a configuration path
 MEMBERS = {"members": {kind: {"kind": kind} for kind in ("libvirt", "ssh")}}
 Classes = dict[str, str]  # the source of each class by its name, in the order of definition
 
 
 def arguments_source() -> str:
-    """The text of arguments.py."""
+    """Return the source code of arguments.py."""
     classes: Classes = {}
     hints = _hints(Configuration, (), classes)
     del hints["release"], hints["members"]
@@ -93,7 +93,7 @@ def _hint(annotation: object, place: Place, classes: Classes) -> str:
     if is_model(annotation):
         return _model_hint(annotation, place, classes)
     if models := variants(annotation):
-        # For `may_be_late`, each kind of member stands under its own name.
+        # For `may_be_late`, each kind of member is keyed by its tag.
         hints = [_model_hint(model, (*place[:-1], tag), classes) for tag, model in models.items()]
         return " | ".join(hints)
     if get_origin(annotation) is dict:

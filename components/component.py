@@ -1,4 +1,4 @@
-"""The base of all components."""
+"""The base class of all components, and helpers for Outputs and coroutines."""
 
 import asyncio
 from collections.abc import Coroutine, Iterator, Sequence
@@ -11,7 +11,7 @@ Result = TypeVar("Result")
 
 
 class Component(pulumi.ComponentResource):
-    """A component. Stacks have recorded its type token: another one replaces all its resources."""
+    """A component resource. Changing its type token would replace all its resources."""
 
     def __init__(
         self,
@@ -24,17 +24,17 @@ class Component(pulumi.ComponentResource):
         super().__init__(token, name, shown, opts)
 
     def child(self, **options: Any) -> pulumi.ResourceOptions:  # noqa: ANN401  any option
-        """Resource options for a child of this component."""
+        """Return the resource options for a child of this component."""
         return pulumi.ResourceOptions(parent=self, **options)
 
 
 def in_turn(value: pulumi.Output[str], after: Sequence[pulumi.Resource]) -> pulumi.Output[str]:
-    """The value, known after these resources were created or updated.
+    """Return `value` as an Output that resolves after these resources are created or updated.
 
-    So a resource with this input waits for them. Unlike `depends_on`, this is not recorded in the
+    A resource with this input waits for them. Unlike `depends_on`, this is not recorded in the
     state. When a delete fails, Pulumi follows every path through the recorded graph
-    (`markAsDependency`, 3.250). If each machine depends on the one before, there are soon millions
-    of paths.
+    (`markAsDependency`, 3.250). If each machine depended on the previous one, there would soon be
+    millions of paths.
     """
 
     async def wait_for_urns() -> str:
@@ -45,10 +45,10 @@ def in_turn(value: pulumi.Output[str], after: Sequence[pulumi.Resource]) -> pulu
 
 
 def gather(value: object) -> pulumi.Output[Any]:
-    """The value with the results of the Outputs in its dicts and lists.
+    """Resolve the Outputs nested in dicts and lists, like `Output.from_input` but faster.
 
-    `Output.from_input` makes several Outputs for each key and each plain value, again at every
-    depth. For the inputs of commands, that is a tenth of the time of a run.
+    `Output.from_input` creates several Outputs for each key and plain value, at every depth. For
+    the inputs of commands, that took a tenth of a run's time.
     """
     outputs = list(_outputs_in(value))
     return pulumi.Output.all(*outputs).apply(lambda results: _with_results(value, iter(results)))
@@ -73,9 +73,10 @@ def _with_results(value: object, results: Iterator[object]) -> object:
 
 
 def run_in_thread(work: Coroutine[Any, Any, Result]) -> Result:
-    """The result, before any resource is registered.
+    """Run a coroutine in a new thread and block until it returns its result.
 
-    The thread of the program has an event loop, which cannot wait for another one.
+    Use this for values that are needed before any resource is registered. The program's own thread
+    already runs an event loop, so it cannot run a second one.
     """
     with ThreadPoolExecutor(1) as thread:
         return thread.submit(asyncio.run, work).result()

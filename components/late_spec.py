@@ -1,4 +1,4 @@
-"""The configured cluster, some of whose values are Outputs of other resources."""
+"""A cluster configuration in which some values are Outputs of other resources ("late" values)."""
 
 import asyncio
 from collections.abc import Callable, Iterator, Mapping
@@ -17,30 +17,30 @@ from etcd_cluster.config.spec import ClusterSpec
 Value = TypeVar("Value")
 Known = dict[Place, object]
 
-# It waits for its machine, and one machine is replaced after the other.
+# This Output is awaited separately: it waits for its machine, and machines are replaced in turn.
 AWAITED_ALONE = "machine_id"
 
 
 @dataclass(kw_only=True)
 class LateSpec:
-    """`spec` has a LateValue in place of each Output, and `value` reads those."""
+    """A configuration with Outputs. `spec` has a LateValue for each, and `value` resolves them."""
 
     spec: ClusterSpec
-    title: str = ""  # whose arguments these are
+    title: str = ""  # names the source of the arguments in error messages
     arguments: Mapping[str, Any] = field(default_factory=dict)
     outputs: Mapping[Place, pulumi.Output[Any]] = field(default_factory=dict)
     _checked: "asyncio.Future[tuple[Known, ClusterSpec]] | None" = None
 
     def is_late(self, *prefixes: Place) -> bool:
-        """Whether there is an Output at or below one of these places."""
+        """Return whether there is an Output at or below one of these configuration paths."""
         return bool(self._outputs_below(prefixes))
 
     def value(self, read: Callable[[ClusterSpec], Value], *prefixes: Place) -> pulumi.Output[Value]:
-        """What `read` finds in the values at or below these places, after they were checked.
+        """Return `read(spec)` once the Outputs at or below these paths are resolved and validated.
 
-        CRITICAL: name no place that `read` does not need. The result depends on the resources of
-        all these values. If one of them is replaced, Pulumi first deletes what has the result in a
-        trigger: with the addresses of all members, every member would leave.
+        CRITICAL: pass only paths that `read` needs. The result depends on the resources behind all
+        these Outputs. If one is replaced, Pulumi first deletes every resource with the result in a
+        trigger. With the addresses of all members, every member would leave.
         """
         outputs = self._outputs_below(prefixes)
         if not outputs:
@@ -58,21 +58,21 @@ class LateSpec:
         return pulumi.Output.secret(result) if has_secret else result
 
     def with_addresses(self, read: Callable[[ClusterSpec], Value]) -> pulumi.Output[Value]:
-        """What `read` finds in the addresses of all members. Never use it in a trigger."""
+        """Return `read(spec)` once all member addresses are known. Never use it in a trigger."""
         return self.value(read, *self.address_places)
 
     @property
     def address_places(self) -> list[Place]:
-        """The places of the addresses of all members."""
+        """The configuration paths of all member addresses."""
         return [("members", name, "address") for name in self.spec.members]
 
     async def checked(self) -> ClusterSpec:
-        """The cluster with the values that this run knows; RunError if they are not valid."""
+        """Return the spec with all known Outputs except `machine_id`, or raise RunError."""
         _, spec = await self._check_once()
         return spec
 
     async def with_known_values(self) -> ClusterSpec:
-        """The same with the IDs of machines too, so it waits for all machines."""
+        """Return the spec with all known Outputs. This waits for every machine's `machine_id`."""
         known, spec = await self._check_once()
         further = {
             place: await output.future()
@@ -109,7 +109,7 @@ class LateSpec:
 
 
 def read_arguments(title: str, arguments: Mapping[str, Any]) -> LateSpec:
-    """The cluster of these arguments; RunError with the errors of all but the Outputs."""
+    """Parse the arguments of a cluster. Raise RunError if a plain value is invalid."""
     outputs = {}
     violations = []
     for place, value in _unusual_values(arguments, ()):
@@ -126,7 +126,7 @@ def read_arguments(title: str, arguments: Mapping[str, Any]) -> LateSpec:
 
 
 def is_output(value: object) -> bool:
-    """Whether Pulumi waits for this value."""
+    """Return whether the value is an Output or an awaitable."""
     return isinstance(value, pulumi.Output) or isawaitable(value)
 
 
@@ -142,7 +142,7 @@ def _parse_or_refuse(
 
 
 def _unusual_values(value: object, place: Place) -> Iterator[tuple[Place, object]]:
-    """The values that JSON does not have, with their places."""
+    """Yield the path and value of everything that JSON cannot represent."""
     if isinstance(value, Mapping):
         for key, inner in value.items():
             if isinstance(key, str | int):

@@ -1,6 +1,6 @@
-"""Starts operations: a local command whose standard input is the desired state as JSON.
+"""Creates the local commands that run operations, with the desired state as JSON on stdin.
 
-A stack belongs to a team, so no input names the Python of one machine: start.sh finds it.
+A team shares a stack, so no input refers to the Python of one machine. start.sh finds it.
 """
 
 import os
@@ -24,9 +24,9 @@ NOTHING = "true"
 
 
 def command_line(verb: str, *arguments: str) -> str:
-    """The command line of an operation.
+    """Return the command line that runs an operation.
 
-    It replaces the shell, because an interrupted Pulumi kills only the shell.
+    It uses `exec`, because Pulumi kills only the shell when it is interrupted.
     """
     return " ".join(["exec", IN_CHECKOUT if _is_in_checkout() else PROGRAM, verb, *arguments])
 
@@ -37,16 +37,16 @@ def _is_in_checkout() -> bool:
 
 @cache
 def interpreter() -> tuple[str, ...]:
-    """The program that gets each command line as its last argument."""
+    """Return the interpreter of local commands: /bin/sh with start.sh, stripped of comments."""
     lines = map(str.strip, START.read_text().splitlines())
     script = "\n".join(line for line in lines if line and not line.startswith("#"))
     return "/bin/sh", "-c", script, PROGRAM
 
 
 def note_installation() -> None:
-    """Tells the commands of this project which Python runs the program.
+    """Write the path of this Python to a cache file, where start.sh looks first.
 
-    The second line is a file of the package: without it, the note is outdated.
+    The second line names a file of the package. If that file is gone, the cache is stale.
     """
     note = os.fsencode(f"{sys.executable}\n{START}\n")
     with suppress(OSError):  # then start.sh searches
@@ -71,9 +71,9 @@ def local_command(
     opts: pulumi.ResourceOptions | None = None,
     **inputs: Any,  # noqa: ANN401  what Command takes
 ) -> command.local.Command:
-    """A local command. Pulumi prints its progress, and its output is one line of JSON.
+    """Create a local command that logs its progress to stderr and prints one line of JSON.
 
-    With `remembers`, it gets the output of its previous run in its environment.
+    With `remembers`, the command gets the output of its previous run in its environment.
     """
     note_installation()
     # In a checkout, released stacks have no interpreter and need none while the program runs. An

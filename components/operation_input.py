@@ -1,8 +1,8 @@
-"""The standard input of operations: a `Desired`, some of whose values only Pulumi knows.
+"""Builds the stdin of operations: a `Desired` whose values can be Pulumi Outputs.
 
-CRITICAL: stacks have recorded this JSON, and another text runs the command again. So the fields
-have the names of the recorded keys, and a field whose default is None is written only if it is set.
-Each command gets only the fields that it needs, so that other changes do not run it.
+CRITICAL: stacks record this JSON, and any change to the text runs the command again. Fields are
+therefore named like the recorded keys, and a field that defaults to None is written only if it is
+set. Each command gets only the fields that it needs, so that unrelated changes do not run it.
 """
 
 import json
@@ -26,10 +26,10 @@ from etcd_cluster.remote.host import SshLogin, SshTarget
 
 @dataclass(frozen=True, kw_only=True)
 class InputRecord:
-    """An object in the JSON."""
+    """The base class of the objects in the JSON input."""
 
     def as_dict(self) -> dict[str, Any]:
-        """The keys that are written. Their values can be Outputs."""
+        """Return the fields to serialize. Their values can be Outputs."""
         return _written_keys(self, fields(self))
 
 
@@ -57,7 +57,7 @@ def _json_value(value: object) -> object:
 
 @dataclass(frozen=True, kw_only=True)
 class FileSetInput(InputRecord):
-    """Becomes a `FileSet`."""
+    """The input form of `FileSet`."""
 
     release: str
     settings: pulumi.Input[str]
@@ -67,7 +67,7 @@ class FileSetInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class MemberInput(InputRecord):
-    """Becomes a `DesiredMember`."""
+    """The input form of `DesiredMember`."""
 
     name: str
     address: pulumi.Input[str]
@@ -81,13 +81,13 @@ class MemberInput(InputRecord):
     endpoint_name: str | None = None
 
     def without_identity(self) -> "MemberInput":
-        """The member for a command that must not wait until its machine exists."""
+        """Return a copy without the machine identity, so that a command need not wait for it."""
         return replace(self, host_identity="")
 
 
 @dataclass(frozen=True, kw_only=True)
 class UserInput(InputRecord):
-    """Becomes a `DesiredUser`."""
+    """The input form of `DesiredUser`."""
 
     name: str
     has_all: bool
@@ -99,7 +99,7 @@ class UserInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class ClientHostInput(InputRecord):
-    """Becomes a `DesiredClientHost`."""
+    """The input form of `DesiredClientHost`."""
 
     name: str
     login: SshLogin
@@ -108,7 +108,7 @@ class ClientHostInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class ClientInput(InputRecord):
-    """Becomes a `DesiredClient`."""
+    """The input form of `DesiredClient`."""
 
     name: str
     kind: str
@@ -125,7 +125,7 @@ class ClientInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class ClientHostsInput:
-    """The fields of a `DesiredInput` that only stacks with hosts of clients have."""
+    """The fields of `DesiredInput` that are set only if clients have hosts."""
 
     clients: Sequence[ClientInput]
     authorities: Sequence[pulumi.Input[str]]
@@ -134,7 +134,7 @@ class ClientHostsInput:
 
 @dataclass(frozen=True, kw_only=True)
 class LimitsInput(InputRecord):
-    """Becomes `DesiredLimits`."""
+    """The input form of `DesiredLimits`."""
 
     connect: float
     observe: float
@@ -145,7 +145,7 @@ class LimitsInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class PreflightInput(InputRecord):
-    """Becomes a `DesiredPreflight`."""
+    """The input form of `DesiredPreflight`."""
 
     quota: int
     max_wals: int
@@ -159,7 +159,7 @@ class PreflightInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class DesiredInput(InputRecord):
-    """Becomes a `Desired`, which describes the fields."""
+    """The input form of `Desired`, which documents the fields."""
 
     cluster: str
     stack: str
@@ -193,7 +193,7 @@ class DesiredInput(InputRecord):
     recovery_page: pulumi.Input[str] | None = None
 
     def with_client_hosts(self, hosts: ClientHostsInput | None) -> "DesiredInput":
-        """The same with the hosts of clients, if there are any."""
+        """Return a copy with these client hosts, if there are any."""
         if hosts is None:
             return self
         return replace(
@@ -204,7 +204,7 @@ class DesiredInput(InputRecord):
         )
 
     def as_stdin(self) -> pulumi.Output[str]:
-        """The JSON. It is secret, because it has the private keys for the hosts."""
+        """Return the validated JSON as a secret, because it contains the SSH private keys."""
         resolved = gather(self.as_dict())
         return pulumi.Output.secret(resolved.apply(_valid_json))
 
@@ -215,7 +215,7 @@ def _valid_json(desired: dict[str, Any]) -> str:
 
 
 def common_input(spec: ClusterSpec) -> DesiredInput:
-    """The fields that every operation gets. It has no members yet."""
+    """Return the fields that every operation gets, without members."""
     return DesiredInput(
         cluster=spec.name,
         stack=own_name(),
@@ -235,7 +235,7 @@ def common_input(spec: ClusterSpec) -> DesiredInput:
 
 
 def input_with_networks(spec: ClusterSpec) -> DesiredInput:
-    """The same for a preflight, which compares the networks with the rules of the hosts."""
+    """Return the common fields plus the networks, which a preflight checks against firewalls."""
     return replace(
         common_input(spec),
         client_networks=spec.networks.client or None,
@@ -245,7 +245,7 @@ def input_with_networks(spec: ClusterSpec) -> DesiredInput:
 
 
 def preflight_input(spec: ClusterSpec) -> PreflightInput:
-    """What the preflight requires of hosts."""
+    """Return the requirements that the preflight checks on each host."""
     existing = [name for name, member in spec.members.items() if not is_new_machine(member)]
     preflight = PreflightInput(
         quota=spec.settings.quota,
@@ -270,7 +270,7 @@ def _backup_programs(spec: ClusterSpec) -> list[str]:
 
 
 def member_input(host: SshTarget) -> MemberInput:
-    """The member on this host, without its file set. It has the same login as uploads."""
+    """Return the member on this host, without its file set, using the host's SSH settings."""
     return MemberInput(
         name=host.name,
         address=host.address if host.member_address is None else host.member_address,
@@ -281,7 +281,7 @@ def member_input(host: SshTarget) -> MemberInput:
 
 
 async def resolve_member(host: SshTarget) -> DesiredMember | None:
-    """The member, for a connection from within the program; None if a preview has no login yet."""
+    """Resolve a member so that the program can connect to it. Return None if values are unknown."""
     member = member_input(host).without_identity()
     resolved = await gather(member.as_dict()).future()
     return DesiredMember.model_validate(resolved) if resolved else None

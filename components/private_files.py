@@ -1,7 +1,7 @@
-"""Files with secrets on this machine: only their owner can read them, and git ignores them.
+"""Writes local files that contain secrets. Only their owner can read them, and git ignores them.
 
-They wait for the rollout if the stack has no cluster yet, or if they have other secrets now: the
-rollout may find that the hosts belong to a lost stack with the same name.
+Writing waits for the rollout if the stack has no cluster yet, or if the files contain different
+secrets. The rollout may find that the hosts belong to a lost stack with the same name.
 """
 
 import os
@@ -20,19 +20,16 @@ from etcd_cluster.operations.stack.recovery_files import create_private_folder
 
 @dataclass(frozen=True, kw_only=True)
 class WriteGate:
-    """Decides when a run may write the files of its stack.
-
-    A stack whose state is lost can have the same name.
-    """
+    """Delays writing local files until they cannot belong to a lost stack of the same name."""
 
     has_cluster: bool  # since an earlier run
     cluster_id: pulumi.Output[str]  # known when the rollout of this run has succeeded
 
     def run(self, write: Callable[[], None], *, replaces_other_secrets: bool) -> None:
-        """Writes now, or after the rollout, which shows that the hosts belong to this stack.
+        """Call `write` now, or after the rollout has shown that the hosts belong to this stack.
 
-        A stack with a cluster does not wait: clients need renewed certificates also if a member is
-        down.
+        A stack with a cluster waits only to replace different secrets, because clients need renewed
+        certificates even while a member is down.
         """
 
         def write_or_explain(_: object) -> None:
@@ -46,13 +43,13 @@ class WriteGate:
 
 
 def cluster_folders(spec: ClusterSpec) -> Folders:
-    """The folders of this cluster of the current stack."""
+    """Return the local folders of this cluster in the current stack."""
     return Folders.of(pulumi.get_stack(), spec.name, by_name=spec.by_name)
 
 
 @contextmanager
 def explained_errors() -> Iterator[None]:
-    """In this context, a file that cannot be read or written is an error without a traceback."""
+    """Convert an OSError in this context to a RunError, which Pulumi prints without a traceback."""
     try:
         yield
     except OSError as error:
@@ -63,13 +60,13 @@ def explained_errors() -> Iterator[None]:
 
 
 def read_file(path: Path) -> str:
-    """The text of the file; empty if it does not exist."""
+    """Return the text of a file, or "" if it does not exist."""
     with explained_errors():
         return path.read_text(errors="replace") if path.exists() else ""
 
 
 def write_files(target: Path, files: Mapping[str, str]) -> None:
-    """Writes the files with mode 0600, into a directory with mode 0700. Correct files stay."""
+    """Write files with mode 0600 into a directory with mode 0700, skipping unchanged ones."""
     create_private_folder(target)
     for name, content in files.items():
         _write_file(target / name, content)

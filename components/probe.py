@@ -41,7 +41,7 @@ from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lost_fix
 
-# With the default of limits.observe. The rollout waits longer for a slow host.
+# Timeouts at the default `limits.observe`. The rollout waits longer for a slow host.
 SECONDS = 10  # for the host of each member
 CLIENT_SECONDS = 8  # for the host of each client
 NO_CHANGES = Changes()
@@ -57,7 +57,7 @@ class ProbeResult:
     observation: Observation
 
     def joining(self, leaves_first: Mapping[str, bool]) -> list[str]:
-        """Of the members whose memberships are created, those that the plan alone does not show."""
+        """Return the members with a new membership whose join the plan alone would not show."""
         joined = self.observation.identities.keys() - self.recreated
         return [
             name
@@ -81,7 +81,7 @@ def desired_state(resolved: Mapping[str, Any], memory: Memory) -> Desired:
 async def probe_hosts(
     desired: Desired, existing: Collection[str], recreated: Collection[str]
 ) -> ProbeResult | None:
-    """What the hosts of the `existing` members report; None if they were not checked."""
+    """Observe the hosts of the `existing` members. Return None if they could not be checked."""
     members = tuple(member for member in desired.members if member.name in existing)
     not_checked = f"{desired.cluster} was not checked"
     try:
@@ -99,13 +99,16 @@ async def probe_hosts(
 
 
 def _warn_in_preview(text: str) -> None:
-    """`pulumi up` runs the rollout instead, which waits for the hosts, and fails without them."""
+    """Warn only in a preview. `pulumi up` runs the rollout, which waits for the hosts or fails."""
     if pulumi.runtime.is_dry_run():
         pulumi.log.warn(text)
 
 
 def _slowness(desired: Desired) -> float:
-    """Each limit grows with limits.observe. Else slow hosts would run the rollout in every run."""
+    """Return the factor by which `limits.observe` extends the probe's timeouts.
+
+    Without it, slow hosts would trigger the rollout in every run.
+    """
     return max(1, desired.limits.observe / DesiredLimits().observe)
 
 
@@ -129,14 +132,14 @@ def _connection_fix(seen: Observation, desired: Desired) -> Fix:
 
 
 def print_warnings(result: ProbeResult) -> None:
-    """Prints what needs attention, but changes no plan."""
+    """Print the findings that need attention but do not affect the plan."""
     with own_advice(result.desired):
         for finding in findings(result.observation, result.desired):
             pulumi.log.warn(str(finding))
 
 
 def with_state(output: RolloutOutput, result: ProbeResult) -> RolloutOutput:
-    """What a rollout without steps would report."""
+    """Return `output` with the state that a rollout without any steps would report."""
     desired = copy_with(result.desired, known_cluster=output.cluster_id)
     verdict = judge_cluster(result.observation, desired)
     warnings = len(verdict.findings) + bool(result.observation.unreachable)
@@ -144,7 +147,7 @@ def with_state(output: RolloutOutput, result: ProbeResult) -> RolloutOutput:
 
 
 async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
-    """The health issues of another stack's members, and the reason if they were not checked."""
+    """Return the health issues of another stack, and the reason if it could not be checked."""
     try:
         desired, seen = await _observe_stack(stack, cluster)
     except OperationError as error:
@@ -157,7 +160,7 @@ async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
 
 
 async def cluster_ids(stack: str, cluster: str) -> tuple[str, ...]:
-    """The IDs of the clusters on the hosts of the stack's last run; none if the check fails."""
+    """Return the cluster IDs on the hosts of a stack's last run, or nothing if the check fails."""
     try:
         _, seen = await _observe_stack(stack, cluster)
     except OperationError:
@@ -166,7 +169,7 @@ async def cluster_ids(stack: str, cluster: str) -> tuple[str, ...]:
 
 
 async def _observe_stack(stack: str, cluster: str) -> tuple[Desired, Observation]:
-    """The desired state of the stack's last run, and what its hosts report now."""
+    """Return the desired state of a stack's last run, and what its hosts report now."""
     desired = without_client_hosts(await asyncio.to_thread(export.read_desired, stack, cluster))
     return desired, await observe_now(desired)
 
@@ -174,7 +177,7 @@ async def _observe_stack(stack: str, cluster: str) -> tuple[Desired, Observation
 async def observe_now(
     desired: Desired, seconds: float | None = None, *, inspects: bool = False
 ) -> Observation:
-    """What the hosts report now, each within `seconds`. Does not wait for a host to boot."""
+    """Observe the hosts, allowing `seconds` for each, without waiting for any to boot."""
     client_seconds = CLIENT_SECONDS * _slowness(desired)
     async with Connections(all_logins(desired), desired.limits, patience=0) as hosts:
         seen = await observe_with_clients(desired, hosts, client_seconds, seconds)
@@ -183,7 +186,7 @@ async def observe_now(
 
 
 def is_repair_needed(result: ProbeResult) -> bool:
-    """Whether the rollout must repair a cluster whose configuration did not change."""
+    """Return whether the rollout must repair a cluster whose configuration did not change."""
     if result.recreated:  # then its inputs change
         return False
     if _has_slow_host(result.observation):
@@ -232,11 +235,11 @@ def early_refusal(
 def review_run(
     result: ProbeResult, joining: Collection[str], installing: Collection[str], changes: Changes
 ) -> Review:
-    """Decide what this run does with the cluster. The preview and `pulumi up` both ask this.
+    """Decide what this run does with the cluster, for both the preview and `pulumi up`.
 
-    If hosts have lost files (`installing`), a refusal is only a warning. These files may be its
-    reason, and a restore needs them too. So `pulumi up` has to start, and it refuses after the
-    installation.
+    If hosts have lost files (`installing`), a refusal is only a warning. The missing files may be
+    its cause, and a restore needs them too. `pulumi up` therefore starts, and refuses after the
+    installation if necessary.
     """
     desired = result.desired
     # Pulumi installs the desired file sets before the plan starts.
@@ -259,7 +262,7 @@ def review_run(
 
 
 def _with_plan(review: Review, expected: Preview, installation: list[str]) -> Review:
-    """The review with the plan or the refusal. The steps of `installation` come first."""
+    """Add the plan or the refusal to the review, after the steps in `installation`."""
     if expected.refusal and installation:
         refusal = f"Without the missing files, 'pulumi up' would be refused: {expected.refusal}"
         steps = PlanText((*installation, "check the cluster again"))

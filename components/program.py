@@ -89,11 +89,11 @@ class Cluster(Component, ClusterOutputs):
         self._set_outputs(late, parts, memory)
 
     def client_for_both(self, client: str, other: "Cluster") -> pulumi.Output[dict[str, str]]:
-        """The `ca_certificate`, `certificate` and `key` with which a client can use `other` too.
+        """Return the `ca_certificate`, `certificate` and `key` that let a client use `other` too.
 
-        An API server has one set of files for all its clusters, also with
-        --etcd-servers-overrides. The result is a secret, and waits until both are healthy.
-        The files of this client in .clients work for both too.
+        An API server uses one set of files for all its etcd clusters, even with
+        --etcd-servers-overrides. The result is a secret, and resolves when both clusters are
+        healthy. The client's files in .clients also work for both.
         """
         clients = self._parts.pki.clients
         if client not in clients:
@@ -136,7 +136,7 @@ class Cluster(Component, ClusterOutputs):
         hosts = ClusterHosts(late, memory, departures, sentinel=sentinel, opts=self._part())
         installed = installations(spec, hosts.hosts, memory)
         checked_hosts = Preflight(spec, hosts.hosts, installed, opts=self._part()).hosts
-        own_hosts = checked_hosts  # a takeover has checked whose they are
+        own_hosts = checked_hosts  # an adoption has already checked their owner
         if not adoption.is_takeover:
             own_hosts = Ownership(spec, hosts.common_input, checked_hosts, installed).hosts
 
@@ -220,10 +220,10 @@ class Cluster(Component, ClusterOutputs):
         return self._parts
 
     def _part(self, *after: pulumi.Input[pulumi.Resource]) -> pulumi.ResourceOptions:
-        """The options of a resource directly below this component.
+        """Return the options for a direct child of this component that depends on `after`.
 
-        Pulumi would hand `protect` down to every certificate and command, and then refuse each
-        renewal and each change of members.
+        Children must not inherit `protect`, or Pulumi would refuse every certificate renewal and
+        every membership change.
         """
         aliases: list[Any] | None = None
         if self._is_stack_cluster:
@@ -232,7 +232,7 @@ class Cluster(Component, ClusterOutputs):
 
 
 def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, RotationPhases]:
-    """Gives `late` the values that count in this run; RunError if the stack may not apply them."""
+    """Update `late` with this run's effective values. Raise RunError if they may not be applied."""
     protection.record_version(memory)
     spec = with_default_profile(late.spec, memory)
     spec = replace(spec, by_name=not memory.is_stack_cluster)
@@ -256,10 +256,10 @@ def _after_checks(
     departures: Departures,
     expected_pki: ExpectedPki,
 ) -> pulumi.ResourceOptions:
-    """The options of the component, which then waits for the checks that need Outputs.
+    """Return component options that make it wait for the checks that need Outputs.
 
-    Every resource waits for its parent, so nothing is changed if a check fails. The state records
-    no dependency for this.
+    Every resource waits for its parent, so nothing changes if a check fails. The state records no
+    dependency for this.
     """
     earlier = neighbours.add_cluster(late)
 
@@ -282,7 +282,7 @@ def _after_checks(
 
 
 def __getattr__(name: str) -> Any:  # noqa: ANN401  what a module can have
-    """Programs for 0.2.0 import EtcdCluster from here."""
+    """Provide `EtcdCluster`, which programs written for 0.2.0 import from this module."""
     if name != "EtcdCluster":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     return etcd_cluster.EtcdCluster

@@ -1,4 +1,4 @@
-"""`EtcdCluster`: the one cluster of a stack, from the stack's configuration to its outputs."""
+"""`EtcdCluster`: a stack's only cluster, read from its configuration and exported as outputs."""
 
 from collections.abc import Mapping
 from typing import Any, Unpack
@@ -34,7 +34,7 @@ _stacks_with_cluster: WeakSet[pulumi.Resource] = WeakSet()
 
 
 class StackComponent(Cluster):
-    """A Cluster whose memory is also in the outputs of the stack, where other stacks read it."""
+    """The `Cluster` behind `EtcdCluster`. It also exports its record for other stacks to read."""
 
     def __init__(self, late: LateSpec) -> None:
         name = late.spec.name
@@ -61,14 +61,14 @@ class EtcdCluster:
     waiting: pulumi.Output[list[str]]  # members that wait for `pause_after`
     endpoints: list[str]  # client URLs
     members: dict[str, dict[str, str]]  # name to `address`, `peer_url` and `client_url`
-    ca_certificate: pulumi.Output[str]  # of the authority for the client port
-    clients: dict[str, KeyPair]  # by name; there always is `admin`
-    operator_key: pulumi.Output[str]  # opens the VMs of the cluster; in OpenSSH's form
+    ca_certificate: pulumi.Output[str]  # of the CA for the client port
+    clients: dict[str, KeyPair]  # by name; always includes `admin`
+    operator_key: pulumi.Output[str]  # the SSH key for the VMs, in OpenSSH format
     kubeadm_external_etcd: str
-    # What control plane nodes have from this cluster, by place.
+    # The files and settings that control plane nodes need, by their location.
     control_plane: pulumi.Output[dict[str, str]]
     etcdctl: str
-    # When each certificate expires. While the authorities are rotated, it also has `phase`.
+    # The expiry time of each certificate, plus `phase` during a CA rotation.
     certificates: dict[str, pulumi.Output[str]]
     # Outputs for Prometheus, by name; empty unless members serve metrics on their addresses.
     monitoring: dict[str, Any]
@@ -104,7 +104,7 @@ class EtcdCluster:
         self.what_was_done = parts.running.result
 
     def export(self) -> None:
-        """Makes all of this the outputs of the stack, under the names of the attributes."""
+        """Export the attributes as stack outputs with the same names."""
         export = self._stack_outputs.export
         admin = self.clients[ADMIN]
         clients = {name: pair.files for name, pair in self.clients.items()}
@@ -155,7 +155,7 @@ def _read_configuration() -> LateSpec:
 
 
 def _read_plain_arguments(arguments: Mapping[str, Any]) -> LateSpec:
-    """Its attributes are plain values, so its arguments have to be too."""
+    """Parse the arguments, and raise RunError for Outputs, which `EtcdCluster` does not support."""
     if "opts" in arguments:
         raise pulumi.RunError(f"{TITLE} has no resource options, but Cluster has: {USE_CLUSTER}")
     late = read_arguments(TITLE, arguments)

@@ -1,4 +1,4 @@
-"""The texts among the outputs of a stack. Pure."""
+"""Formats the values of stack outputs, and the warnings about new client files. Pure."""
 
 import hashlib
 from collections.abc import Sequence
@@ -19,12 +19,12 @@ ROTATION_PAGE = manual_page("certificates")
 
 
 def endpoints(members: Sequence[Member]) -> list[str]:
-    """The client URLs."""
+    """Return the client URLs of the members."""
     return [member.endpoint for member in members]
 
 
 def member_outputs(members: Sequence[Member]) -> dict[str, dict[str, str]]:
-    """Name to address, peer URL and client URL."""
+    """Return the address, peer URL and client URL of each member, by name."""
     return {
         member.name: {
             "address": member.address,
@@ -38,9 +38,9 @@ def member_outputs(members: Sequence[Member]) -> dict[str, dict[str, str]]:
 def kubeadm_external_etcd(
     members: Sequence[Member], credentials: Path, nodes: Sequence[str] = ()
 ) -> str:
-    """The part of a kubeadm ClusterConfiguration (v1beta4) for this cluster, with its files.
+    """Return the external etcd section of a kubeadm ClusterConfiguration (v1beta4).
 
-    `nodes` are the control plane nodes on which `pulumi up` writes these files.
+    `nodes` lists the control plane nodes on which `pulumi up` writes the client files.
     """
     entries = "".join(f"      - {url}\n" for url in endpoints(members))
     comment = _copy_instructions(members, credentials)
@@ -83,10 +83,10 @@ def _servers_flag(members: Sequence[Member]) -> str:
 def control_plane(
     members: Sequence[Member], credentials: Path, not_after: str, generations: Sequence[int] = (1,)
 ) -> dict[str, str]:
-    """What control plane nodes have from this cluster, by its place there.
+    """Return the files and settings that control plane nodes need, by their location.
 
-    Pulumi parses the YAML of `kubeadm_external_etcd` and prints it without its comments. It prints
-    this as it is, and marks what changed. `generations` are those of the authorities in ca.crt.
+    Pulumi parses the YAML of `kubeadm_external_etcd` and prints it without comments. It prints this
+    output unchanged and marks what changed. `generations` lists the CA generations in ca.crt.
     """
     ca_file = f"copy of {credentials / 'ca.crt'}"
     if generations != (1,):
@@ -102,7 +102,7 @@ def control_plane(
 
 
 def new_files_warning(folder: Path, kubernetes: str, generation: int) -> str:
-    """The warning during a rotation: which files clients need, and how to check them."""
+    """Return the rotation warning that lists the new client files and how to verify them."""
     files = folder / kubernetes
     return (
         f"every client needs new files, which this run writes to {folder}/CLIENT. "
@@ -122,7 +122,7 @@ def new_files_warning(folder: Path, kubernetes: str, generation: int) -> str:
 
 
 def other_clients_warning(folder: Path, clients: Sequence[str]) -> str:
-    """The same warning if this run gives some clients their files, but not these."""
+    """Return the rotation warning for the clients whose files must be copied manually."""
     return (
         f"these clients have no hosts in the configuration, and need new files: "
         f"{', '.join(clients)}. Copy them from {folder}/CLIENT, then restart the client "
@@ -131,24 +131,24 @@ def other_clients_warning(folder: Path, clients: Sequence[str]) -> str:
 
 
 def backup_password(operator_key: str) -> str:
-    """The password of the backups.
+    """Derive the backup password from the operator key.
 
-    It lasts as long as the stack, also if `backup` is removed and written again.
+    It stays the same for the life of the stack, even if `backup` is removed and added again.
     """
     text = f"etcd-cluster backup password\n{operator_key.strip()}"
     return hashlib.sha256(text.encode()).hexdigest()
 
 
 def etcdctl_command(binary: str, members: Sequence[Member], credentials: Path) -> str:
-    """An etcdctl command for all members, with the files of the client in `credentials`.
+    """Return an etcdctl command for all members, with the client files in `credentials`.
 
-    etcdctl would connect to the members through a proxy that is set in the environment.
+    It unsets the proxy variables, because etcdctl would otherwise connect through the proxy.
     """
     return f"env -u https_proxy -u HTTPS_PROXY {binary} {etcdctl_options(members, credentials)}"
 
 
 def etcdctl_options(members: Sequence[Member], credentials: Path) -> str:
-    """The options of etcdctl for the endpoints and the files of a client."""
+    """Return the etcdctl options for the endpoints and the client files."""
     urls = ",".join(endpoints(members))
     return (
         f"--endpoints={urls} --cacert={credentials / 'ca.crt'}"

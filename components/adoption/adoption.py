@@ -1,4 +1,4 @@
-"""The cluster that a stack adopts: what it keeps of it, and the phase of its certificates."""
+"""Adopts an existing etcd cluster: records its details and tracks its certificate phase."""
 
 import asyncio
 from dataclasses import replace
@@ -19,15 +19,18 @@ from etcd_cluster.operations.stack.recorded import STASH
 from etcd_cluster.operations.state.adoption.former_etcd import Adopted
 from etcd_cluster.operations.state.authorities import Plane, Rotation, RotationPhases
 
-RECORD, PASSWORD = "-adopted", "-adopted-password"  # the endings of the names of two Stashes
+RECORD, PASSWORD = "-adopted", "-adopted-password"  # name suffixes of two Stash resources
 PAGE = adoption_phases.PAGE
 
 
 class Adoption:
-    """Without `adopt`, and without an earlier adoption, it does nothing and connects to no host."""
+    """The adoption of an existing cluster by this stack.
+
+    Without `adopt` or an earlier adoption, it does nothing and connects to no host.
+    """
 
     def __init__(self, late: LateSpec, memory: Memory) -> None:
-        """RunError if the configuration does not fit what this stack has done before."""
+        """Raise RunError if the configuration conflicts with the history of this stack."""
         self._late = late
         self._memory = memory
         self._has_cluster = memory.is_bootstrapped
@@ -41,7 +44,7 @@ class Adoption:
             _refuse_configuration(late.spec)
 
     def phases(self, spec: ClusterSpec) -> RotationPhases:
-        """The phase of the authorities in this run, of an adoption or of a rotation."""
+        """Return the last completed CA phase and this run's, for an adoption or a rotation."""
         completed = rotation.completed_phase(self._memory.last)
         if self._adopts and not self._memory.last.cluster_id:
             generation = spec.certificates.authority.generation
@@ -68,17 +71,17 @@ class Adoption:
         return RotationPhases(completed=completed, now=now)
 
     def effective(self, spec: ClusterSpec, now: Rotation) -> ClusterSpec:
-        """The cluster with the values of `adopt` and `restored_cluster` that count in this run."""
+        """Return the spec with the `adopt` and `restored_cluster` that apply to this run."""
         adopted = spec.adopt or (self._recorded.cluster_id if self._recorded else None)
         return replace(
             spec,
             adopt=adopted if now.serves_adopted else None,
-            # A new stack has restored nothing. It would change the hosts of another stack.
+            # A new stack has restored nothing, and must not take over another stack's hosts.
             restored_cluster=spec.restored_cluster if self._has_cluster else None,
         )
 
     async def check(self) -> None:
-        """RunError if the adoption cannot go on. No resource may change before this."""
+        """Raise RunError if the adoption cannot continue. Call before any resource changes."""
         if self.is_takeover:
             await self._find()
         elif self._replaces_certificates:
@@ -87,7 +90,7 @@ class Adoption:
             await look.check_names(self._late, self._memory)
 
     def record(self, spec: ClusterSpec, now: Rotation, opts: pulumi.ResourceOptions) -> None:
-        """Keeps what the hosts have shown for all later runs, and warns of former certificates."""
+        """Store the adopted cluster's details in the state, and warn about its certificates."""
         if not self._adopts:
             return
         # A Stash keeps its first value, but hosts can change until their takeover has succeeded.
@@ -108,7 +111,7 @@ class Adoption:
             adopted.apply(lambda value: pulumi.log.warn(warning(value.expires)))
 
     def authorities(self, plane: Plane) -> pulumi.Output[list[str]]:
-        """The former authorities in PEM format; none if the stack has adopted no cluster."""
+        """Return the adopted cluster's CA certificates (PEM), or an empty list."""
         if not self._adopts:
             return pulumi.Output.from_input([])
         return self._adopted().apply(lambda value: list(value.authorities[plane]))
@@ -155,7 +158,10 @@ class Adoption:
             )
 
     def _refuse_new_members(self, spec: ClusterSpec) -> None:
-        """Before Pulumi creates anything, and before a member leaves the host that it has."""
+        """Raise RunError if a member is new or has moved since the adoption.
+
+        This runs before Pulumi creates anything, and before a member leaves its current host.
+        """
         recorded = self._recorded.members if self._recorded else {}
         new = [
             name
@@ -171,7 +177,10 @@ class Adoption:
 
 
 def _has_moved(member: SshMember, recorded_machine: str) -> bool:
-    """An Output is not known yet. Then the planner refuses the member."""
+    """Return whether the member is on a different machine than the recorded one.
+
+    An unresolved Output counts as not moved. The planner refuses such a member later.
+    """
     return not isinstance(member.machine, LateValue) and member.machine != recorded_machine
 
 

@@ -28,9 +28,9 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
-    """What the stack keeps of the cluster, and the password of its backups.
+    """Return the details to record about the cluster, and the password of its backups.
 
-    RunError if the cluster cannot be taken over with this configuration.
+    Raise RunError if the cluster cannot be adopted with this configuration.
     """
     spec = await late.checked()
     desired = await _desired(late, memory)
@@ -52,10 +52,10 @@ async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
 
 
 async def check_names(late: LateSpec, memory: Memory) -> None:
-    """RunError if the certificates of this stack lack a name that the former ones have."""
+    """Raise RunError if this stack's certificates lack a name that the adopted ones contain."""
     desired = await _desired(late, memory)
     if desired is None:
-        return  # `pulumi up` has the logins
+        return  # `pulumi up` will know the SSH credentials
     if refusal := refuse_lost_names(await late.checked(), await _read_cluster(desired)):
         raise pulumi.RunError(f"refused: {refusal}")
 
@@ -102,5 +102,5 @@ def _adopted(spec: ClusterSpec, cluster_id: str, formers: Collection[FormerEtcd]
 
 
 def _authorities(certificates: Iterable[FormerCertificate]) -> tuple[str, ...]:
-    """In an order that no run changes, because another text restarts the members."""
+    """Return the distinct CA certificates, sorted because a new order would restart the members."""
     return tuple(sorted({text for certificate in certificates for text in certificate.authorities}))

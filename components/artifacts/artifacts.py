@@ -1,6 +1,6 @@
-"""Releases and images on this machine.
+"""Downloads, verifies and packs releases and images on the machine that runs Pulumi.
 
-Each is one file, which is created once, and checked before it gets its name.
+Each artifact is a single file. It is created once, and verified before it gets its final name.
 """
 
 import gzip
@@ -18,31 +18,31 @@ import pulumi
 from etcd_cluster.components.artifacts.unpacking import unpacked_content
 from etcd_cluster.operations.downloads import DownloadError, copy_response, open_url
 
-SECONDS = 60  # without data from a server
-FASTEST = 1  # level of gzip, which already halves the upload
+SECONDS = 60  # timeout while a server sends no data
+FASTEST = 1  # gzip level, which already halves the upload
 # Several hypervisors need the same image at the same time: it is downloaded once.
 _DOWNLOADING = Lock()
 
 
 class ArtifactError(Exception):
-    """A file that is not available, with the reason."""
+    """A release or image could not be downloaded, read or verified."""
 
 
 class Upload(NamedTuple):
-    """A file for hosts, and the checksum that they compare; empty if each program has one."""
+    """A file to upload, with its checksum (empty if each binary in it has its own)."""
 
     file: Path
     sha256: str
 
 
 def file_sha256(path: Path) -> str:
-    """The SHA-256 of a file."""
+    """Return the SHA-256 checksum of a file in hexadecimal."""
     with path.open("rb") as file:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
 
 def url_without_secrets(url: str) -> str:
-    """The URL with its host and file name only: the other parts may contain a token."""
+    """Return the URL with only its host and file name, because other parts may contain a token."""
     parts = urllib.parse.urlsplit(url)
     folders, _, file = parts.path.rpartition("/")
     ellipsis = ".../" if folders else ""
@@ -50,13 +50,16 @@ def url_without_secrets(url: str) -> str:
 
 
 def verify_file(path: Path, sha256: str) -> Path:
-    """The file; ArtifactError if it has another checksum."""
+    """Return `path`, or raise ArtifactError if the file has a different checksum."""
     _require_checksum(path, sha256, str(path))
     return path
 
 
 def download_file(url: str, sha256: str, target: Path) -> Path:
-    """The file, downloaded if it is missing; ArtifactError if that fails or gives another file."""
+    """Download `url` to `target` unless a valid copy exists, and return `target`.
+
+    Raise ArtifactError if the download fails or has the wrong checksum.
+    """
     source = url_without_secrets(url)
 
     def report(progress: str) -> None:
@@ -79,9 +82,10 @@ def download_file(url: str, sha256: str, target: Path) -> Path:
 
 
 def pack_directory(directory: Path, checksums: Mapping[str, str], target: Path) -> Path:
-    """The files of a directory as a compressed archive; ArtifactError if one has another checksum.
+    """Pack the files listed in `checksums` into a compressed archive, and return its path.
 
-    The same files give the same archive, because it is an input of uploads.
+    Raise ArtifactError if a file has the wrong checksum. The archive is reproducible, because it is
+    an input of the upload resources.
     """
     if target.exists():
         return target
@@ -99,7 +103,7 @@ def pack_directory(directory: Path, checksums: Mapping[str, str], target: Path) 
 
 
 def unpack_for_hosts(checked: Upload, cache: Path) -> Upload:
-    """The file in a form that every host can read; ArtifactError if it is damaged."""
+    """Return the file in a format that all hosts can read. Raise ArtifactError if it is corrupt."""
     folder = cache / f"unpacked-{checked.sha256}"
     for file in folder.glob("[0-9a-f]*"):
         if file_sha256(file) == file.name:
@@ -133,7 +137,7 @@ def _add_executable(archive: tarfile.TarFile, path: Path) -> None:
 
 
 def _create_atomically(target: Path, create: Callable[[Path], object]) -> Path:
-    """Creates the target under another name first: two runs may create it at the same time."""
+    """Create the file under a temporary name, then rename it, so that concurrent runs are safe."""
     target.parent.mkdir(parents=True, exist_ok=True)
     new = target.with_name(f".{target.name}.{os.getpid()}")
     try:

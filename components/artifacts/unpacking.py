@@ -1,4 +1,4 @@
-"""Removes the packings for which a host would need a further program. gzip and tar need none."""
+"""Unpacks formats that would need an additional tool on the hosts. They only need gzip and tar."""
 
 import bz2
 import lzma
@@ -12,10 +12,10 @@ XZ = b"\xfd7zXZ\0"
 
 
 def unpacked_content(file: Path) -> bytes | None:
-    """The program or tar archive in this file; None if hosts get the file as it is.
+    """Return the binary or tar archive inside the file, or None if hosts can use the file as is.
 
-    ValueError if it is damaged. The result is an input of uploads, so it is not compressed again:
-    another machine could get other bytes.
+    Raise ValueError if the file is corrupt. The result is an input of the upload resources, so it
+    is not compressed again: compression could produce different bytes on another machine.
     """
     with file.open("rb") as stream:
         start = stream.read(len(DEBIAN))
@@ -35,7 +35,7 @@ def _decompress(packed: bytes) -> bytes:
 
 
 def _data_of_package(package: bytes) -> bytes | None:
-    """None if Python cannot read its compression, such as zstd."""
+    """Return the data archive of a Debian package, or None if its compression is unsupported."""
     position = len(DEBIAN)
     while header := package[position : position + DEBIAN_HEADER]:
         position += DEBIAN_HEADER

@@ -1,4 +1,4 @@
-"""What the program does for etcd's users: their input for operations, and their passwords."""
+"""Builds the etcd users and their passwords for the desired state."""
 
 import hashlib
 from collections.abc import Callable, Mapping
@@ -28,9 +28,10 @@ STAYS_ON = (
 
 
 def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
-    """The cluster, whose tools stay root after the key `authentication` was removed.
+    """Return the spec with `root_tools` set if the recorded tools certificates are for root.
 
-    Authentication can still be on then, and it would lock out any other name.
+    Authentication can still be enabled after the key `authentication` is removed, and it would lock
+    out any other user name.
     """
     requests = of_type(memory.resources, recorded_keys.REQUEST)
     were_root = any(
@@ -43,7 +44,7 @@ def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
 
 
 def print_warnings(spec: ClusterSpec, memory: Memory) -> None:
-    """Prints what does not protect as much as the user may think."""
+    """Warn about access settings that protect less than the user may expect."""
     for warning in access_warnings(spec):
         pulumi.log.warn(warning)
     if spec.authentication is None and memory.recorded_input(ROLLOUT).authentication:
@@ -51,7 +52,7 @@ def print_warnings(spec: ClusterSpec, memory: Memory) -> None:
 
 
 def configured_passwords(late: LateSpec) -> Passwords:
-    """The passwords that the configuration has, as secrets."""
+    """Return the client passwords that are set in the configuration, as secrets."""
 
     def read_password(name: str, spec: ClusterSpec) -> str:
         password = spec.clients[name].password
@@ -72,11 +73,14 @@ def client_passwords(late: LateSpec, opts: pulumi.ResourceOptions) -> Passwords:
 
 
 def passwords_from_keys(late: LateSpec, key_of: Callable[[str], pulumi.Output[str]]) -> Passwords:
-    """Return the configured passwords, and derive the others from the key with a resource name."""
+    """Return the configured passwords, and derive the missing ones from private keys.
+
+    `key_of` returns the private key for a resource name.
+    """
     passwords = dict(configured_passwords(late))
     for name in late.spec.gateway_clients:
         if name not in passwords:
-            # Not the key of its certificate: a rotation replaces that one.
+            # Use a separate key, because a CA rotation replaces the certificate's key.
             key = key_of(f"{late.spec.name}-client-{name}-password")
             passwords[name] = pulumi.Output.secret(key.apply(_digest))
     return passwords
@@ -87,7 +91,7 @@ def _digest(key: str) -> str:
 
 
 def with_users(desired: DesiredInput, spec: ClusterSpec, passwords: Passwords) -> DesiredInput:
-    """The desired state with the users. Without the key `authentication`, it has none."""
+    """Return the desired state with its etcd users, which exist only with `authentication`."""
     users = None
     if spec.authentication:
         names = sorted(spec.certificates.client_names)
@@ -98,9 +102,9 @@ def with_users(desired: DesiredInput, spec: ClusterSpec, passwords: Passwords) -
 
 
 def with_unused_password(desired: DesiredInput, ca_key: pulumi.Output[str]) -> DesiredInput:
-    """The desired state with a password that no client gets.
+    """Return the desired state with a password that is given to no client.
 
-    The hosts of members see it. So it changes with the authority, like the keys that they have.
+    Member hosts can see this password, so it changes with the CA, like their private keys.
     """
     if not desired.authentication:
         return desired

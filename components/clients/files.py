@@ -1,4 +1,4 @@
-"""The credentials of clients as private files on this machine."""
+"""Writes client credentials to private files on the machine that runs Pulumi."""
 
 import shutil
 from collections.abc import Collection, Mapping, Sequence
@@ -25,7 +25,7 @@ from etcd_cluster.version import VERSION
 
 
 def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
-    """Removes the files of all clients but these. Other files stay."""
+    """Remove the credentials of every client that is not in `clients`. Keep unrelated files."""
     for directory in folder.glob("*/"):
         if directory.name not in clients:
             client_directories.remove_client(directory)
@@ -34,9 +34,9 @@ def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
 def files_of_all_runs(
     folders: Folders, signer: KeyPair, memory: Memory, places: tuple[str, ...] = ()
 ) -> pulumi.Output[ClientFiles]:
-    """Where this run and all earlier ones have written files, and which authorities signed.
+    """Return where this run and earlier runs wrote client files, and which CAs signed them.
 
-    `places` are the directories on the hosts of clients.
+    `places` lists the directories on client hosts.
     """
     stdin = memory.command(REMOVAL).stdin
     nothing = ClientFiles(cluster=folders.cluster, stacks=(), authorities=())
@@ -67,10 +67,11 @@ def _warn_of_removed_hosts(before: Sequence[str], now: Collection[str]) -> None:
 def remove_with_stack(
     cluster: str, files: pulumi.Output[ClientFiles], opts: pulumi.ResourceOptions
 ) -> pulumi.Resource:
-    """Makes `pulumi destroy` remove the files of all clients, or fail if it cannot run commands.
+    """Create the resource that removes all client files on `pulumi destroy`.
 
-    `opts` makes it depend on all others, so Pulumi deletes it first. A stack that was refused has
-    written no files, and does not get this resource.
+    `opts` makes it depend on the other resources, so Pulumi deletes it first, and a destroy that
+    cannot run commands fails early. A refused stack has written no files and does not get this
+    resource.
     """
     return operation.local_command(
         f"{cluster}{REMOVAL}",
@@ -89,11 +90,11 @@ def write_after_gate(
     adopted: pulumi.Input[Sequence[str]] = (),
     shared: Collection[str] = (),
 ) -> dict[str, Path]:
-    """Writes the files of all clients. Returns the directory of each one.
+    """Write the files of all clients when `gate` allows it, and return each client's directory.
 
-    Every `pulumi up` writes them, so that another checkout gets them too. `previous_ca` is the
-    `ca_certificate` of the last run. Both can have the `adopted` authorities and the `shared` ones
-    of a company, which are not those of this stack.
+    Every `pulumi up` writes them, so that other checkouts get them too. `previous_ca` is the
+    `ca_certificate` of the last run. It and the current CA bundle can contain `adopted` CAs and a
+    company's `shared` CAs, which do not belong to this stack.
     """
 
     def replace_files(files: Mapping[str, Mapping[str, str]], others: Collection[str]) -> None:
@@ -115,7 +116,7 @@ def write_after_gate(
 
 
 def foreign_directories(folder: Path, own_authorities: str) -> list[Path]:
-    """The directories of clients that have a key, and trust none of these certificates."""
+    """Return the client directories that contain a private key but trust none of these CAs."""
     own = authority_digests(own_authorities)
     directories = sorted(key.parent for key in folder.glob(f"*/{KEY}"))
     with private_files.explained_errors():
@@ -125,7 +126,7 @@ def foreign_directories(folder: Path, own_authorities: str) -> list[Path]:
 def _write_clients(
     folders: Folders, files: Mapping[str, Mapping[str, str]], foreign: Collection[Path]
 ) -> None:
-    if foreign:  # with a lost state, they are the only copy
+    if foreign:  # if their stack's state is lost, these keys are the only copy
         archive = recovery_files.dated_path(folders.recovery, client_directories.ARCHIVE)
         recovery_files.create_private_folder(archive)
         for client in foreign:

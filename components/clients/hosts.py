@@ -1,7 +1,7 @@
-"""The hosts of clients in the input of operations.
+"""Builds the part of the desired state that describes client hosts.
 
-Their files travel with the file sets, so no command has files that the members of its input do not
-accept. `leave` and `restore` change only endpoints.
+Client files are passed together with the members' file sets, so a command never has client files
+that the members in its input would reject. `leave` and `restore` change only the endpoints.
 """
 
 from collections.abc import Mapping, Sequence
@@ -82,7 +82,7 @@ def _host_input(
 
 
 def client_places(spec: ClusterSpec) -> tuple[str, ...]:
-    """Each host of a client, with the directory of its files."""
+    """Return "host name: directory" for every client host."""
     return tuple(
         f"{client_host_name(name, host)}: {client.on_hosts['directory']}"
         for name, client in spec.clients_with_hosts.items()

@@ -1,4 +1,4 @@
-"""After `pulumi stack rename`, no keys stay in the folders with the previous name of the stack."""
+"""Cleans up the local folders of a stack's previous names after `pulumi stack rename`."""
 
 import shutil
 from collections.abc import Collection
@@ -23,7 +23,10 @@ def clear_previous_folders(
     password: pulumi.Output[str],
     gate: private_files.WriteGate,
 ) -> None:
-    """Every `pulumi up` does this, because each colleague has such folders."""
+    """Clear the folders of previous stack names when `gate` allows it.
+
+    Every `pulumi up` does this, because each team member has their own copy of these folders.
+    """
 
     def clear(values: list[Any]) -> None:
         gate.run(lambda: clear_folders(pulumi.get_stack(), *values), replaces_other_secrets=True)
@@ -33,7 +36,7 @@ def clear_previous_folders(
 
 
 def clear_folders(stack: str, files: ClientFiles, spec: ClusterSpec, password: str) -> None:
-    """Removes the clients, and moves the recovery pages. Files of other clusters stay."""
+    """Remove this cluster's client files from the old folders, and move its recovery sheets."""
     current = Folders(stack, files.cluster)
     for name in sorted(set(files.stacks) - {stack}):
         previous = Folders(name, files.cluster)
@@ -56,12 +59,15 @@ def clear_folders(stack: str, files: ClientFiles, spec: ClusterSpec, password: s
 
 
 def _is_same_folder(first: Path, second: Path) -> bool:
-    """The previous one can be a link. On some file systems, `prod` and `Prod` are one folder."""
+    """Return whether both paths are one folder, through a symlink or a case-insensitive name."""
     return first.exists() and second.exists() and first.samefile(second)
 
 
 def _move_pages(pages: Collection[Path], folder: Path, password: str) -> None:
-    """A page can be the only copy of the password. This run may write its own before or after."""
+    """Move recovery sheets into `folder` without overwriting any.
+
+    A sheet can be the only copy of a password. This run may write its own sheet earlier or later.
+    """
     for page in pages:
         recovery_files.create_private_folder(folder)
         target = folder / page.name

@@ -1,8 +1,8 @@
-"""The running cluster: its members, and every change of them. operations/ makes all decisions.
+"""Creates the commands that bootstrap and change the cluster. operations/ makes all decisions.
 
-In a cluster of existing hosts, the rollout adds, removes and rebuilds members, in one order with
-all repairs. `leave` acts only if Pulumi is about to uninstall or delete a machine that may still
-have the member. `join` acts only if another resource can wait for it.
+On existing hosts, the rollout adds, removes and rebuilds members, in one sequence with all repairs.
+`leave` acts only if Pulumi is about to uninstall or delete a machine that may still run the member.
+`join` acts only if another resource may be waiting for it.
 """
 
 import shlex
@@ -39,22 +39,22 @@ from etcd_cluster.remote.host import SshTarget
 
 
 class RunningCluster(Component):
-    """One `membership` for each member, and after all of them one `rollout`.
+    """One `membership` command per member, followed by the bootstrap and the `rollout` command.
 
-    Memberships need no order, because a join or leave that changes the cluster locks the stack. In
-    a bootstrap there is no cluster to join, so no membership waits.
+    Memberships need no order, because a join or leave that changes the cluster locks the stack.
+    During a bootstrap there is no cluster to join, so no membership waits.
     """
 
     cluster_id: pulumi.Output[str]
-    known_cluster: pulumi.Output[str]  # the same, but the preview of a change knows it too
+    known_cluster: pulumi.Output[str]  # the cluster ID, also known in previews
     waiting: pulumi.Output[list[str]]  # members that wait for `pause_after`
     left_out: pulumi.Output[list[str]]  # members whose hosts were unreachable
-    # Clients of the previous authority, and clients that connected without it. Both are None if
+    # Clients that still need the previous CA, and clients that do not. Both are None if
     # this run did not look for them.
     refused: pulumi.Output[Sequence[str] | None]
     accepted: pulumi.Output[Sequence[str] | None]
-    applied: pulumi.Output[bool]  # False if the rollout was left out, for example by --target
-    result: pulumi.Output[list[str]]  # what this run has done, and what is true now
+    applied: pulumi.Output[bool]  # False if the rollout was skipped, for example by --target
+    result: pulumi.Output[list[str]]  # summary of this run and the current state
 
     def __init__(
         self,
@@ -102,7 +102,7 @@ class RunningCluster(Component):
         self.register_outputs({"cluster_id": self.cluster_id, "waiting": self.waiting})
 
     def print_preview(self) -> None:
-        """In a preview, prints the state, the changes and the plan."""
+        """Print the cluster's state, the changes and the plan, if this run is a preview."""
 
         async def print_review(_: object) -> None:
             joining = {name: self._departures.leaves_first(name) for name in self._joining}
@@ -155,7 +155,7 @@ class RunningCluster(Component):
         sentinel: pulumi.Resource,
     ) -> command.local.Command:
         # The command line changes if the machine is replaced, even if `data_identity` does not show
-        # that its data are gone.
+        # that its data is gone.
         join: pulumi.Output[str] = pulumi.Output.from_input(host.identity).apply(
             lambda machine: command_line("join", host.name, "--machine", shlex.quote(machine))
         )
@@ -173,10 +173,10 @@ class RunningCluster(Component):
         )
 
     def _first_join(self, member: str, join: str) -> str:
-        """The command that creates the membership.
+        """Return the `create` command line of a membership.
 
-        A member that leaves before the rollout can wait until another one has joined. So in such a
-        run, members on existing hosts do not leave their join to the rollout.
+        A member that leaves before the rollout may have to wait until another one has joined. In
+        such a run, members on existing hosts join at once instead of during the rollout.
         """
         at_once = f"{join} --now"
         recorded = self._memory.command(f"-{member}{MEMBERSHIP}").outputs
@@ -185,7 +185,10 @@ class RunningCluster(Component):
         return at_once if self._departures.leaving else join
 
     def _membership_hooks(self, member: str) -> pulumi.ResourceHookBinding:
-        """Notes that Pulumi creates or updates the membership: a preview has no output of it."""
+        """Return hooks that record whether Pulumi creates or updates the membership.
+
+        A preview has no command output from which to learn this.
+        """
 
         def note_update(_: pulumi.ResourceHookArgs) -> None:
             self._check.has_changed_membership = True
@@ -202,7 +205,10 @@ class RunningCluster(Component):
         )
 
     def _create_bootstrap(self, desired: DesiredInput) -> pulumi.Output[str]:
-        """The ID of the new cluster. The stack has it also if the rollout fails at a client."""
+        """Create the bootstrap command, and return the ID of the new cluster.
+
+        The stack then keeps the ID even if the rollout later fails on a client host.
+        """
         bootstrap = local_command(
             f"{self._cluster_name}{BOOTSTRAP}",
             stdin=replace(desired, declared=None, users=None).as_stdin(),
@@ -222,8 +228,8 @@ class RunningCluster(Component):
         # change again, and their new output runs the rollout.
         outputs = [_stdout(membership, "a membership") for membership in self._memberships]
         stamps = pulumi.Output.all(*outputs).apply(" ".join)
-        # Later stamps are in the environment. So a preview knows the secret input, as a saved plan
-        # needs it.
+        # Later stamps go into the environment, so that a preview knows the secret input. A saved
+        # plan requires that.
         first_stamps = self._check.first_stamps
         stdin = replace(desired, stamps=stamps if first_stamps is None else first_stamps).as_stdin()
         after_memberships = self.child(depends_on=self._memberships)
@@ -236,7 +242,7 @@ class RunningCluster(Component):
             environment=self._check.rollout_environment(stdin, stamps),
             opts=pulumi.ResourceOptions.merge(after_memberships, self._check.rollout_options(name)),
         )
-        # A resource that is left out of a run has the inputs of an earlier run.
+        # A resource that this run skips keeps the inputs of an earlier run.
         is_applied = pulumi.Output.all(rollout.stdin, stdin).apply(lambda both: both[0] == both[1])
         self.applied = pulumi.Output.unsecret(is_applied.apply(partial(_warn_unless_applied, name)))
         output = _stdout(rollout, "the rollout").apply(RolloutOutput.parse)
@@ -248,10 +254,10 @@ class RunningCluster(Component):
         self.result = self._print_result(output)
 
     def _record_cluster_id(self) -> pulumi.Output[str]:
-        """The ID of the cluster. A preview knows it too, unlike the output of the rollout.
+        """Store the cluster ID in a Stash and return it, so that previews know it too.
 
-        A Stash keeps its first value. So it is replaced if `pulumi up` has accepted a restored
-        cluster, which has another ID.
+        A Stash keeps its first value, so it is replaced when `pulumi up` accepts a restored
+        cluster, which has a new ID.
         """
 
         async def known_or_expected(cluster_id: str) -> str:
@@ -268,28 +274,33 @@ class RunningCluster(Component):
 
 
 def _needs_bootstrap_resource(spec: ClusterSpec, memory: Memory) -> bool:
-    """Clients without hosts get their files only after the rollout, which records the ID too."""
+    """Return whether the bootstrap needs its own resource, separate from the rollout.
+
+    Clients without hosts get their files only after the rollout, which also records the ID.
+    """
     if memory.is_bootstrapped:
         return bool(memory.command(BOOTSTRAP).stdout)
     return bool(spec.clients_with_hosts) and not spec.adopt
 
 
 def _membership_input(desired: DesiredInput) -> DesiredInput:
-    """Without the rotation, because another phase is no reason to run the memberships.
+    """Return the desired state without the rotation phase and the machine identities.
 
-    CRITICAL: no identities of machines here. The next machine is created after the guard of this
-    member, and this guard waits until the member has joined. If the input had the identity of the
-    next machine, the join would wait for it: a deadlock.
+    A new phase is no reason to run the memberships.
+
+    CRITICAL: do not include machine identities. The next machine is created after this member's
+    guard, which waits until the member has joined. If the input contained the next machine's
+    identity, the join would wait for that machine and deadlock.
     """
     members = [member.without_identity() for member in desired.members]
     return replace(desired, members=members, renewal=None)
 
 
 def _stdout(resource: command.local.Command, title: str) -> pulumi.Output[str]:
-    """The output of a command; RunError if Pulumi has left it out, or has gone on after its error.
+    """Return a command's output. Raise RunError if Pulumi skipped it or continued after it failed.
 
-    An unknown value would not do: the program would go on, and export unknown values in place of
-    the outputs that the next run needs.
+    With an unknown value instead, the program would continue and overwrite the outputs that the
+    next run needs.
     """
 
     def require_output(stdout: str | None) -> str:
@@ -313,7 +324,7 @@ def _warn_unless_applied(cluster: str, is_applied: bool) -> bool:
 
 
 def _warn_of_pause(cluster: str, waiting: list[str]) -> list[str]:
-    """Prints the members that a paused change has not reached, in every run. Returns them."""
+    """Warn about the members that a paused change has not reached yet, and return them."""
     if waiting:
         pulumi.log.warn(
             f"the change of {cluster} is paused: {', '.join(waiting)} wait. "

@@ -1,4 +1,4 @@
-"""Builds the desired state of the running cluster. Every check and every command gets this one."""
+"""Builds the desired state of the cluster, which all checks and commands share."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace

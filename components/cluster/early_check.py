@@ -67,7 +67,7 @@ async def refuse_like_preview(
     joining = result.joining(run.created_memberships(departures))
     if not early_refusal(result, joining):
         return
-    # Only a refusal is worth another look at the hosts.
+    # Inspect the hosts for missing files only if the run would be refused.
     installed = installations(late.spec, run.hosts, memory)
     installing = [name for name, host in installed.items() if await host.missing_files()]
     if review := early_refusal(result, joining, installing, changes):
@@ -108,7 +108,7 @@ class ExpectedRun:
 
     @cached_property
     def hosts(self) -> dict[str, SshTarget]:
-        """The host of each member."""
+        """The host of each member, by member name."""
         existing = self.late.spec.members.keys() - self._vms.keys()
         hosts = {name: ssh_target(name, self.late, self._identity(name)) for name in existing}
         return hosts | {name: vm.expected_host(self.late) for name, vm in self._vms.items()}
@@ -144,7 +144,10 @@ class ExpectedRun:
         return {name: RecordedVm(name, spec, self.memory) for name in spec.vm_members}
 
     def _identity(self, name: str) -> pulumi.Output[str]:
-        """CRITICAL: never wait for a `machine_id`. Its machine can wait for another member."""
+        """Return the expected machine identity of a member on an existing host.
+
+        CRITICAL: never wait for a `machine_id`. Its machine may be waiting for another member.
+        """
         if not self.late.is_late(("members", name, AWAITED_ALONE)):
             return machine_identity(self.late, name, self.memory)
         recorded = recorded_member(name, self.memory)

@@ -1,4 +1,4 @@
-"""Records the last completed phase of a rotation of the authorities."""
+"""Records the last completed phase of a CA rotation."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -26,7 +26,10 @@ class RolloutResult:
 
 
 def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Rotation:
-    """The last completed phase after this run; RunError if the run must not end."""
+    """Return the last completed phase after this run.
+
+    Raise RunError if the rotation would end although the rollout skipped a member.
+    """
     if rollout.left_out and now.phase == "done" and last.phase != "done":
         # At the end of the run, Pulumi would delete the previous authorities.
         raise pulumi.RunError(
@@ -34,7 +37,7 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
             "Run 'pulumi up' again when every host answers, or is replaced"
         )
     if not rollout.applied or rollout.waiting or rollout.left_out:
-        return last  # the rollout was left out, or has not reached all members
+        return last  # the rollout was skipped, or has not reached all members
     if now.phase == "check" and rollout.refused is None:
         return last  # the rollout has not looked for clients
     refused = tuple(rollout.refused or ())
@@ -43,7 +46,7 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
 
 
 def record_phase(memory: Memory, phases: RotationPhases, cluster: RunningCluster) -> None:
-    """Records the last completed phase, unless the cluster has never rotated its authorities."""
+    """Record the last completed phase, unless the cluster has never rotated its CAs."""
     before, now = phases.completed, phases.now
     if now == before == Rotation():
         return

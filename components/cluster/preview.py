@@ -1,7 +1,7 @@
 """Decides when the program checks the running cluster.
 
-A preview prints its state and the plan, and `pulumi up` also repairs it. probe.py does the check.
-It is slow to import, so it is imported only if there is a host to check.
+A preview prints the cluster's state and the plan, and `pulumi up` also repairs the cluster. The
+check itself is in probe.py, which is slow to import, so it is imported only if a host exists.
 """
 
 import asyncio
@@ -29,16 +29,16 @@ from etcd_cluster.operations.stack.recorded import ROLLOUT, RecordedMember, Roll
 if TYPE_CHECKING:
     from etcd_cluster.components.probe import ProbeResult
 
-# Variables of the rollout that no program reads: another value runs the rollout.
+# Environment variables of the rollout. Nothing reads them, but a new value makes it run.
 MARK = "ETCD_CLUSTER_RUN"
 STAMPS = "ETCD_CLUSTER_STAMPS"
 ADDED_BY_RUN = frozenset({"stamps", "known_cluster"})  # only the input of the rollout has them
 
-Recorded = Mapping[str, RecordedMember]  # members on existing hosts, as the last run had them
+Recorded = Mapping[str, RecordedMember]  # members on existing hosts, from the last run
 
 
 class ClusterCheck:
-    """One check of all hosts, when it is first needed; none with `probe: false`."""
+    """A lazy check of all hosts that runs at most once, and never with `probe: false`."""
 
     def __init__(
         self,
@@ -62,7 +62,7 @@ class ClusterCheck:
         self.has_rolled_out = False
 
     async def result(self) -> "ProbeResult | None":
-        """What the hosts report; None if no host exists yet, or none was checked."""
+        """Return what the hosts report, or None if no host exists yet or none was checked."""
         if self._result is None:
             self._result = asyncio.ensure_future(self._probe_existing_hosts())
         return await self._result
@@ -89,9 +89,9 @@ class ClusterCheck:
         installing: Collection[str],
         changes: Changes,
     ) -> None:
-        """Prints the state, the changes and the plan; RunError if the change is refused.
+        """Print the state, the changes and the plan. Raise RunError if the change is refused.
 
-        `leaves_first` has the members whose memberships are created.
+        `leaves_first` maps each member whose membership is created to whether it leaves first.
         """
         if self._probe and (result := await self.result()):
             from etcd_cluster.components.probe import print_preview  # noqa: PLC0415
@@ -106,7 +106,7 @@ class ClusterCheck:
         show_review(review.with_changes(changes, find_cautions(changes, recreated)))
 
     def finish_run(self, output: RolloutOutput) -> RolloutOutput:
-        """The result of this run. If the rollout has not run, this also prints the warnings."""
+        """Return the result of this run. If the rollout did not run, also print the warnings."""
         if self.has_rolled_out:
             return output
         output = replace(output, done=None, state=None, warnings=None, problems=None)
@@ -121,9 +121,10 @@ class ClusterCheck:
     def rollout_environment(
         self, stdin: pulumi.Output[str], stamps: pulumi.Output[str]
     ) -> pulumi.Output[Any]:
-        """It changes if the rollout must run although its input may be the same.
+        """Return environment variables that change whenever the rollout must run again.
 
-        A repair gives it a new MARK, and a run of a membership new STAMPS.
+        They force a run even if its input is unchanged. A repair changes MARK, and a membership
+        that has run changes STAMPS.
         """
 
         async def environment() -> pulumi.Input[dict[str, str]] | None:
@@ -154,7 +155,7 @@ class ClusterCheck:
         return is_back or is_repair_needed(result)
 
     async def expected_cluster(self, known: str) -> str:
-        """The ID that the rollout will report. It is another one after a restore."""
+        """Return the cluster ID that the rollout will report, which changes after a restore."""
         result = await self.result() if self._probe else None
         match result.observation.cluster_ids if result else ():
             case [only]:
@@ -162,7 +163,7 @@ class ClusterCheck:
         return self._cluster_id or known
 
     def rollout_options(self, name: str) -> pulumi.ResourceOptions:
-        """Notes whether the rollout runs."""
+        """Return resource options with a hook that records whether the rollout runs."""
 
         def note_rollout(_: pulumi.ResourceHookArgs) -> None:
             self.has_rolled_out = True
@@ -176,14 +177,14 @@ class ClusterCheck:
 async def _resolve_hosts(
     desired: DesiredInput, recorded: Recorded
 ) -> tuple[dict[str, Any], set[str], set[str]]:
-    """The desired state, the members whose hosts exist, and those that get a new machine."""
+    """Return the desired state, the members whose hosts exist, and those that get a new machine."""
     resolved = await gather(with_placeholders(desired.as_dict())).future() or {}
     existing: set[str] = set()
     recreated: set[str] = set()
     for member in resolved.get("members", ()):
         name = member["name"]
         if name in recorded and has_placeholder([member["host"], member["address"]]):
-            # The member is still on its previous machine, and the previous login still works.
+            # The member is still on its previous machine, where the old credentials work.
             member.update(host=recorded[name].host, address=recorded[name].address)
         has_login = not has_placeholder(member["host"])
         if has_login:

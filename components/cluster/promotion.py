@@ -1,9 +1,7 @@
-"""Lets changes wait until another stack has run them.
+"""Blocks changes until another stack has run them successfully (promotion).
 
-It also records what this stack runs, for stacks that follow it.
-
-A failed run keeps the outputs of the last successful one, so a value that never became healthy is
-not recorded.
+It also records what this stack runs, for the stacks that follow it. A failed run keeps the outputs
+of the last successful one, so a value that never became healthy is not recorded.
 """
 
 from collections.abc import Mapping
@@ -46,12 +44,12 @@ from etcd_cluster.operations.stack.export import read_resources
 from etcd_cluster.operations.stack.project import promotion_circle
 from etcd_cluster.operations.stack.recorded import ROLLOUT, LastRun, Resources
 
-# The output with each reason that was written with a change, by time.
+# The output that records the override reasons that were used, by timestamp.
 OVERRIDES = "promotion_overrides"
 
 
 def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -> None:
-    """Records since when the cluster runs each value."""
+    """Record since when the cluster has been healthy with each release and setting."""
     last = memory.last
     previous = _own_history(memory)
     overrides = last.promotion_overrides
@@ -79,7 +77,7 @@ def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -
 
 
 def _is_unused(reason: str, last: LastRun) -> bool:
-    """Whether `promotion.override` has a reason that has allowed no change yet."""
+    """Return whether `promotion.override` gives a reason that no earlier change has used."""
     return bool(reason) and reason not in last.promotion_overrides.values()
 
 
@@ -93,13 +91,13 @@ def _own_history(memory: Memory) -> History:
 
 
 def _own_resources(memory: Memory) -> Resources:
-    """The engine names no parents, but the name of each resource begins with its cluster."""
+    """Return this cluster's resources, matched by name because the engine reports no parents."""
     prefix = f"{memory.cluster}-"
     return [resource for resource in memory.resources if resource.name.startswith(prefix)]
 
 
 def check_changes(spec: ClusterSpec, memory: Memory) -> None:
-    """RunError if a change of this run has to wait for another stack."""
+    """Raise RunError if a change in this run must wait for another stack."""
     promotion = spec.promotion
     if promotion is None:
         return
@@ -131,7 +129,7 @@ def check_changes(spec: ClusterSpec, memory: Memory) -> None:
 
 
 def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> list[gate.Change]:
-    """The changes of this run that have to wait; none in a new or a restored cluster."""
+    """Return the changes that are subject to promotion. A new or restored cluster has none."""
     cluster_id = memory.last.cluster_id
     history = _own_history(memory)
     if not history:
@@ -155,9 +153,10 @@ def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> l
 
 
 def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memory) -> bool:
-    """Whether this is the one run that accepts the cluster in `restored_cluster`.
+    """Return whether this is the run that accepts the cluster named in `restored_cluster`.
 
-    The key may stay in the configuration. After a later `restore` it names a cluster that is gone.
+    The key may remain in the configuration. After a later `restore`, it names a cluster that no
+    longer exists.
     """
     last_restored = memory.recorded_input(ROLLOUT).restored_cluster
     if spec.restored_cluster in {None, last_cluster, last_restored}:
@@ -172,9 +171,9 @@ def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memo
 
 
 def _reasons_to_wait(promotion: Promotion, changes: list[gate.Change], memory: Memory) -> list[str]:
-    """Why the changes have to wait. Without changes, why the next one would have to."""
+    """Return why the changes must wait or, without changes, why the next one would have to."""
     other = promotion.source
-    # The files of stacks describe only stack clusters.
+    # Stack configuration files describe only the clusters of `EtcdCluster`.
     if memory.is_stack_cluster and (stacks := promotion_circle(own_name(), other)):
         order = " waits for ".join(stacks)
         problem = f"promotion.from makes a circle, in which no stack can change first: {order}"
@@ -198,10 +197,10 @@ def _backend_name(stack: str) -> str:
 
 
 def _source_cluster(other: str, memory: Memory, *, has_changes: bool) -> RecordedCluster:
-    """The cluster that this one follows.
+    """Return the cluster in the stack `other` from which changes are promoted.
 
-    With another passphrase, the engine returns only the outputs of that stack, and so only the
-    memory of its stack cluster. The program `pulumi` shows all clusters, but is slower.
+    If that stack has a different passphrase, the engine returns only its stack outputs, which
+    describe only its `EtcdCluster`. The Pulumi CLI shows all clusters, but is slower.
     """
     own = RecordedCluster(name=memory.cluster, is_stack_cluster=memory.is_stack_cluster)
     if is_outputs_file(other):
@@ -230,7 +229,7 @@ def _stack_outputs(other: str) -> LastRun:
 
 
 def _health_issues(other: str, cluster: str) -> list[str]:
-    """The members of the other stack that are unhealthy now; none if its hosts are unreachable."""
+    """Return the other stack's current health issues, or nothing if its hosts are unreachable."""
     from etcd_cluster.components import probe  # noqa: PLC0415  slow to import
 
     issues, why_unchecked = run_in_thread(probe.issues_of_stack(_backend_name(other), cluster))

@@ -14,17 +14,17 @@ from etcd_cluster.components.operation_input import member_input
 def back_up_on_destroy(
     late: LateSpec, hosts: ClusterHosts, password: pulumi.Output[str], opts: pulumi.ResourceOptions
 ) -> pulumi.Resource | None:
-    """A resource that does this when it is deleted; None without `backup`.
+    """Create a resource that takes a backup when it is deleted. Return None without `backup`.
 
-    `opts` makes it depend on all others, so Pulumi deletes it first.
+    `opts` makes it depend on the other resources, so Pulumi deletes it first.
     """
     backup = late.spec.backup
     if backup is None:
         return None
     options = ["--required"] if backup.before_destroy == "required" else []
     members = [member_input(host) for _, host in sorted(hosts.hosts.items())]
-    # The machine that runs `pulumi destroy` may have no page, and the password is deleted with the
-    # stack.
+    # The machine that runs `pulumi destroy` may have no recovery sheet, and the password is deleted
+    # with the stack.
     page = recovery_sheet.current_page(late, password)
     return local_command(
         f"{late.spec.name}-last-backup",

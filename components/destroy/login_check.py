@@ -1,4 +1,4 @@
-"""Stops `pulumi destroy` before it deletes anything, if a host refuses the login."""
+"""Stops `pulumi destroy` before it deletes anything if a host rejects the SSH credentials."""
 
 from dataclasses import replace
 
@@ -12,10 +12,11 @@ from etcd_cluster.components.operation_input import member_input
 def check_logins_on_destroy(
     cluster: str, hosts: ClusterHosts, opts: pulumi.ResourceOptions
 ) -> pulumi.Resource | None:
-    """A resource that does this when it is deleted. `opts` makes Pulumi delete it first.
+    """Create a resource that tests the SSH connections when it is deleted.
 
-    None if all existing hosts need only a key. Passwords and certificates expire, and a machine can
-    lack the program of a proxy command. VMs are deleted without a login.
+    `opts` makes Pulumi delete it first. Passwords and certificates expire, and the tool for a proxy
+    command can be missing. Return None if all existing hosts need only a private key. VMs are
+    deleted without SSH.
     """
     existing = [host for _, host in sorted(hosts.hosts.items()) if not host.data_device]
     targets = [host for host in existing if host.needs_relay]

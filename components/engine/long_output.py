@@ -13,7 +13,10 @@ LIMIT = 120_000  # bytes
 
 
 def transforms(resources: Resources) -> list[pulumi.ResourceTransform]:
-    """They give such a command only its previous standard output. Then it records a short one."""
+    """Return transforms that pass only the previous stdout to commands with oversized stderr.
+
+    Such a command can then start, and records a shorter output.
+    """
     environments = _short_environments(resources)
 
     def shorten(resource: pulumi.ResourceTransformArgs) -> pulumi.ResourceTransformResult | None:
@@ -30,7 +33,7 @@ def transforms(resources: Resources) -> list[pulumi.ResourceTransform]:
 
 
 def _short_environments(resources: Resources) -> dict[str, dict[str, str]]:
-    """The environment for each command whose standard error is too long, by its name."""
+    """Return the environment for each command whose recorded stderr is too long, by name."""
     return {
         command.name: {PREVIOUS: command.stdout}
         for command in of_type(resources, LOCAL_COMMAND)

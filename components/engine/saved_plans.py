@@ -1,7 +1,7 @@
-"""What `pulumi up --plan` needs.
+"""Supports saved plans (`pulumi up --plan`).
 
-It compares each resource with the preview that saved the plan. So their options are the same in
-both, and the preview leaves each value unknown that can be another one later.
+Pulumi compares each resource with the preview that saved the plan. Resource options must be the
+same in both, and the preview must leave every value unknown that could change later.
 """
 
 import os
@@ -15,23 +15,26 @@ from etcd_cluster.operations.stack.pulumi_run import current_run
 
 OPTIONS = {"--save-plan", "--plan", "--strict"}
 VARIABLES = {"PULUMI_OPTION_SAVE_PLAN", "PULUMI_OPTION_PLAN", "PULUMI_OPTION_STRICT"}
-# This version wants an input to be secret in the plan if it is secret in the run. pulumi-command
+# From this version on, a secret input must also be secret in the saved plan. pulumi-command
 # 1.2 cannot return an unknown secret, except as `connection`.
 COMPARES_SECRECY = "3.279.0"
 
 
 def unknown_in_preview(value: object) -> pulumi.Output[Any]:
-    """For a value that depends on the clock, or on what the hosts answer."""
+    """Return `value` as an Output that is unknown in a preview.
+
+    Use this for values that depend on the clock or on the state of the hosts.
+    """
     return pulumi.Output.from_input(UNKNOWN if pulumi.runtime.is_dry_run() else value)
 
 
 def show_unknown_inputs(
     resource: pulumi.ResourceTransformationArgs,
 ) -> pulumi.ResourceTransformationResult | None:
-    """In a preview, gives commands their unknown inputs without the mark of a secret.
+    """Remove the secret flag from the unknown inputs of commands in a preview.
 
-    Newer SDKs keep that mark. pulumi-command then takes the input for an empty secret, and a saved
-    plan would allow no other value. An unknown input has no value that could be printed.
+    Newer SDKs keep that flag. pulumi-command then treats the input as an empty secret, and a saved
+    plan would allow no other value. An unknown input has no value that could leak.
     """
     if not pulumi.runtime.is_dry_run() or not resource.type_.startswith("command:"):
         return None
@@ -70,5 +73,5 @@ def _warn_if_plan_is_refused() -> None:
 
 
 def is_bound_to_plan() -> bool:
-    """Whether this run saves a plan, or follows one."""
+    """Return whether this run saves a plan or applies one."""
     return bool(OPTIONS & current_run().words or VARIABLES & os.environ.keys())

@@ -1,8 +1,8 @@
-"""Reads from the backend what earlier runs have recorded, of this stack or of another one.
+"""Reads the recorded state of this stack or another one from the backend.
 
-It uses no `StackReference`: that is a resource, and if it fails, the program cannot explain why.
-Pulumi Cloud gets the full name of a stack. A self-managed backend gets the name as it was written,
-because its legacy layout refuses the full one.
+It avoids `StackReference`, because the program cannot explain why such a resource failed. Pulumi
+Cloud gets the fully qualified stack name. A self-managed backend gets the name as it was written,
+because its legacy layout rejects qualified names.
 """
 
 import asyncio
@@ -39,26 +39,26 @@ class UnreadableStackError(pulumi.RunError):
 
 
 def own_name() -> str:
-    """The full name of this stack: organization/project/stack."""
+    """Return the fully qualified name of this stack: organization/project/stack."""
     return f"{pulumi.get_organization()}/{pulumi.get_project()}/{pulumi.get_stack()}"
 
 
 def last_outputs(stack: str) -> LastRun:
-    """The memory in the outputs of a stack; empty if no run has ended."""
+    """Return the record of the last run from a stack's outputs. It is empty if no run finished."""
     return LastRun.parse(_read_outputs("readStackOutputs", "name", stack))
 
 
 def recorded_resources() -> Resources:
-    """The resources in the state of this stack, with their types and outputs."""
+    """Return the resources in this stack's state, with their types and outputs."""
     by_urn = _read_outputs("readStackResourceOutputs", "stackName", pulumi.get_stack())
     return engine_resources(by_urn)
 
 
 def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]:
-    """Asks the engine itself.
+    """Call a built-in function of the engine directly over gRPC, and return its outputs.
 
-    `pulumi.runtime.invoke` fails if any resource of the stack has an asset without its content,
-    as Pulumi records it with `ignore_changes`.
+    `pulumi.runtime.invoke` fails if any resource in the stack has an asset without content, which
+    is how Pulumi records assets with `ignore_changes`.
     """
     name = backend_name(stack, own_name())
     request = ResourceInvokeRequest(tok=f"pulumi:pulumi:{function}")
@@ -73,7 +73,7 @@ def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]
         except grpc.RpcError as error:
             return None, str(error.details()).rpartition("returned an error: ")[2]
 
-    # As in the SDK, the event loop runs meanwhile. If no request has begun when the program
+    # As in the SDK, the event loop keeps running. If no request has started when the program
     # returns, the SDK waits for all Outputs in a loop whose cost grows with their square.
     read = asyncio.to_thread(lambda: read_between_writes(invoke, lambda answer: answer[1]))
     response, reason = _sync_await(read)
@@ -84,7 +84,7 @@ def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]
 
 
 def _plain(value: object) -> Any:  # noqa: ANN401  what JSON can have
-    """The value with its secrets in plain, and without keys that have no value."""
+    """Convert a protobuf value to plain Python, unwrapping secrets and dropping null entries."""
     if isinstance(value, ListValue):
         return [_plain(item) for item in value.items()]
     if not isinstance(value, Struct):

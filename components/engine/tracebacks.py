@@ -11,9 +11,9 @@ FRAMES = 7  # six of Pulumi's SDK, and the line that creates the resource
 
 @contextmanager
 def short_stack_traces() -> Iterator[None]:
-    """In this context, Pulumi records the line that creates a resource, but not all its callers.
+    """Limit the stack trace that Pulumi records for each resource created in this context.
 
-    They would be a fifth of the state, which Pulumi writes twice for each resource that changes.
+    Full traces would be a fifth of the state, which Pulumi writes twice per changed resource.
     """
     previous_limit = vars(sys).get("tracebacklimit")
     sys.tracebacklimit = FRAMES
@@ -26,11 +26,10 @@ def short_stack_traces() -> Iterator[None]:
 
 
 def end_without_traceback() -> None:
-    """Lets an interrupt end this process at once.
+    """Make SIGINT terminate this process immediately, without a traceback.
 
-    The engine interrupts the program after a resource has failed. Python would print a traceback,
-    which hides the reason. The program runs in the main thread only if the official language host
-    has started it.
+    The engine interrupts the program after a resource fails, and a traceback would hide the cause.
+    The program runs in the main thread only under the official language host.
     """
     is_main_thread = threading.current_thread() is threading.main_thread()
     if is_main_thread and signal.getsignal(signal.SIGINT) is signal.default_int_handler:

@@ -1,8 +1,8 @@
-"""Checks the hosts that a run gives up, before any resource changes, also without a preview.
+"""Checks the hosts that a run removes or replaces, before any resource changes.
 
-If the previous host still has its member, the new host must first answer, belong to no other stack,
-and pass the preflight. A VM, and a machine whose `machine_id` is an Output, cannot exist that
-early.
+This also happens without a preview. If the old host still runs its member, the new host must be
+reachable, belong to no other stack, and pass the preflight. VMs, and machines whose `machine_id` is
+an Output, do not exist that early.
 """
 
 from collections.abc import Sequence
@@ -32,13 +32,13 @@ from etcd_cluster.operations.state.member_notes import MemberNotes
 
 
 class Departures:
-    """A run that removes no member and replaces no existing host connects to no host for this."""
+    """The members that leave their hosts in this run. If there are none, no host is contacted."""
 
     def __init__(self, late: LateSpec, memory: Memory) -> None:
         self._late = late
         self._memory = memory
         self._inputs = _membership_inputs(memory)
-        # Members that get another existing host. Only those whose previous one still has their
+        # Members that move to another existing host. Only those whose old host still has their
         # files leave before the rollout. Both are known before the first resource is registered.
         self.replaced: frozenset[str] = frozenset()
         self.leaving: frozenset[str] = frozenset()
@@ -46,16 +46,16 @@ class Departures:
 
     @property
     def membership_input(self) -> str:
-        """The recorded input of a member that stays, or else of any. Empty before a bootstrap."""
+        """The recorded input of a membership, preferably one that stays. Empty in a new stack."""
         names = sorted(self._inputs, key=lambda name: name not in self._late.spec.members)
         return self._inputs[names[0]] if names else ""
 
     def leaves_first(self, name: str) -> bool:
-        """Whether this member leaves the cluster before Pulumi creates its membership."""
+        """Return whether this member leaves the cluster before Pulumi creates its membership."""
         return name in self._inputs and name not in self.replaced - self.leaving
 
     async def check(self) -> None:
-        """RunError if the stack may not give up one of these hosts."""
+        """Raise RunError if it is not safe to remove or replace one of the hosts."""
         spec = self._late.spec
         if pulumi.runtime.is_dry_run() and not (spec.probe and await self._are_logins_known()):
             return
@@ -81,7 +81,10 @@ class Departures:
         return all([await output.is_known() for output in outputs])
 
     async def _is_replaced(self, name: str) -> bool:
-        """CRITICAL: it waits for no ID of a machine. That machine can wait for another member."""
+        """Return whether the member moves to a different existing host.
+
+        CRITICAL: never wait for a `machine_id`. Its machine may be waiting for another member.
+        """
         recorded = recorded_member(name, self._memory)
         if self._late.spec.members[name].kind != "ssh" or not recorded:
             return False
@@ -91,7 +94,7 @@ class Departures:
         return bool(identity != recorded.host_identity)
 
     async def _successor(self, name: str) -> DesiredMember | None:
-        """The member on its new host; None if that host need not exist yet."""
+        """Return the member on its new host, or None if that host may not exist yet."""
         if pulumi.runtime.is_dry_run() and is_new_machine(self._late.spec.members[name]):
             return None
         return await resolve_member(ssh_target(name, self._late, pulumi.Output.from_input("")))
@@ -102,7 +105,7 @@ class Departures:
         return tuple(sorted(self.replaced - self._inputs.keys()))
 
     def _roster(self, spec: ClusterSpec) -> Desired:
-        """The members on the machines of the last run, with the logins of this one."""
+        """Return the members on the last run's machines, with the current SSH credentials."""
         recorded = {name: export.parse_desired(stdin) for name, stdin in self._inputs.items()}
         for name in self._newcomers:
             recorded[name] = export.parse_desired(self._memory.command(f"-{name}{VACATE}").stdin)
@@ -128,7 +131,7 @@ class Departures:
 
 
 def _membership_inputs(memory: Memory) -> dict[str, str]:
-    """The recorded input of each membership, by member. No bootstrap begins without it."""
+    """Return the recorded input of each membership, by member. Memberships precede a bootstrap."""
     inputs = {}
     for resource in memory.resources:
         if not resource.is_command(MEMBERSHIP):

@@ -1,4 +1,4 @@
-"""The hosts of a cluster, VMs and existing hosts, each with its guard."""
+"""Creates the hosts of a cluster (VMs and existing hosts), each with its lifecycle commands."""
 
 from dataclasses import replace
 from functools import partial
@@ -41,17 +41,17 @@ async def check_before_vms(spec: ClusterSpec, memory: Memory) -> list[str]:
 
 
 class ClusterHosts(Component):
-    """The hosts, by the name of their member.
+    """The hosts of all members, by member name.
 
-    New VMs boot at the same time, but VMs are replaced one at a time.
+    New VMs boot in parallel, but existing VMs are replaced one at a time.
     """
 
     hosts: dict[str, SshTarget]
     lifecycles: dict[str, Lifecycle]
     operator: tls.PrivateKey
-    vm_key: tls.PrivateKey  # opens all VMs
-    # This component, when it has all its resources: a seed of an earlier release is registered
-    # after its VM is known.
+    vm_key: tls.PrivateKey  # authorized on all VMs
+    # This component, once all its resources are registered. An earlier release's seed is registered
+    # only after its VM is known.
     complete: pulumi.Output[pulumi.Resource]
     common_input: DesiredInput  # its `founder` identifies the cluster of this stack
 

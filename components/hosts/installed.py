@@ -1,11 +1,11 @@
-"""Runs the preflight, an upload and `install` again if a host has lost what they did.
+"""Repeats the preflight, the uploads and `install` on a host that has lost its files.
 
-Pulumi never checks a host. All three are replaced if their trigger changes. The trigger is the
-identity of the machine. Each repetition adds one to a number behind it, and later runs read this
-number from the state. So a host that has everything shows no difference.
+Pulumi never checks a host, but it replaces these resources when their trigger changes. The trigger
+is the machine's identity plus a repetition counter, which later runs read from the state. A host
+that has all its files therefore shows no diff.
 
-If a host with an installation does not answer, its uploads and its `install` keep their recorded
-inputs, so that the run goes on without it.
+If a previously installed host is unreachable, its uploads and `install` keep their recorded inputs,
+so that the run continues without it.
 """
 
 import asyncio
@@ -29,19 +29,19 @@ from etcd_cluster.operations.state.inventory import Inventory, describe_missing
 from etcd_cluster.remote.host import SshTarget
 from etcd_cluster.remote.shell_input import readable_input
 
-# For a preview. `pulumi up` leaves a host out only after the configured limits.
+# Timeouts for a preview. `pulumi up` skips a host only after the configured limits.
 QUICK = DesiredLimits(connect=0, observe=10)
 TRIGGER = re.compile(r"(.*?)(?: \(repeated (\d+)\))?", re.DOTALL)
-WRITERS = ("software-upload", "restic-upload", "install")  # the ends of their names
+WRITERS = ("software-upload", "restic-upload", "install")  # resource name suffixes
 RELAYED = "relayed"  # marks the outputs of a resource that runs the command `relay`
 
 Recorded = Mapping[str, Any]  # the outputs of a resource in the state
 
 
 class HostInstallation:
-    """What the state has recorded for one host, and what the host has.
+    """Compares the recorded installation of one host with the files that are really on it.
 
-    The host is checked once, if that is needed.
+    The host is inspected at most once, and only if necessary.
     """
 
     def __init__(
@@ -71,7 +71,7 @@ class HostInstallation:
         return stdin if isinstance(stdin, str) else ""
 
     def preflight_trigger(self) -> pulumi.Output[str]:
-        """The trigger of the preflight. A reinstalled host is checked like a new one."""
+        """Return the preflight's trigger, which also changes when the host has been reinstalled."""
 
         async def is_empty() -> bool:
             inventory = await self._inventory_after(self._install_resource)
@@ -82,7 +82,7 @@ class HostInstallation:
         return self._trigger(self._preflight_resource, is_empty)
 
     def upload_trigger(self, resource: str, store: str, path: str) -> pulumi.Output[str]:
-        """The trigger of the upload of this release."""
+        """Return an upload's trigger, which also changes when the host has lost the release."""
 
         async def is_needed() -> bool:
             if self._outputs(resource).get("remotePath") != path:
@@ -93,7 +93,7 @@ class HostInstallation:
         return self._trigger(resource, is_needed)
 
     def install_trigger(self) -> pulumi.Output[str]:
-        """The trigger of `install`."""
+        """Return the trigger of `install`, which also changes when the host has lost files."""
 
         async def is_needed() -> bool:
             if missing := await self.missing_files():
@@ -107,9 +107,10 @@ class HostInstallation:
     def register(
         self, resource: str, create: Callable[[bool], pulumi.Resource]
     ) -> pulumi.Input[pulumi.Resource]:
-        """Registers an upload or `install`. `create` gets whether it uses the command `relay`.
+        """Register an upload or `install` by calling `create`, whose argument says to use `relay`.
 
-        For a host that is left out, Pulumi must create no resource, and none of another type.
+        For a skipped host, Pulumi must not create a new resource or change the type of an existing
+        one.
         """
         needs_relay = self._host.needs_relay
         is_new = self.is_new_on_known_host(resource)
@@ -125,18 +126,19 @@ class HostInstallation:
         return create(needs_relay)
 
     def is_new_on_known_host(self, resource: str) -> bool:
-        """Whether the state has `install`, but not this resource. Then it has no inputs to keep."""
+        """Return whether the state contains this host's `install`, but not yet `resource`."""
         return self._probe and bool(self.recorded_input) and not self._outputs(resource)
 
     async def is_left_out(self) -> bool:
-        """Whether `install` has run on this machine, which does not answer now."""
+        """Return whether the host is skipped: `install` ran on it, but it is unreachable now."""
         await self._inventory_after(self._install_resource)
         return self._is_unreachable and await self._has_run(self._install_resource)
 
     def keep_if_left_out(self) -> list[pulumi.ResourceTransform]:
-        """With them, a resource keeps its recorded inputs, and so does not run.
+        """Return transforms that keep a resource from running if its host is skipped.
 
-        The plan then decides what goes on without this host, and names it.
+        The resource keeps its recorded inputs. The plan then decides what can continue without this
+        host, and reports it.
         """
 
         async def keep(
@@ -150,7 +152,7 @@ class HostInstallation:
         return [keep] if self._probe and self.recorded_input else []
 
     async def refuse_csh(self, _: pulumi.ResourceHookArgs) -> None:
-        """The hook before `install`: the login shell can have changed since the preflight."""
+        """Raise RunError before `install` if the login shell has become csh since the preflight."""
         if not await self._has_run(self._preflight_resource):
             return
         inventory = await self._read_inventory_once()
@@ -160,10 +162,10 @@ class HostInstallation:
             raise pulumi.RunError(f"{self._host.name}: {finding.text_with_fix}")
 
     async def is_known_as_own(self, token_prefix: str) -> bool:
-        """Whether the look for lost files has found a member of this stack.
+        """Return whether an inspection that has already started found a member of this stack.
 
-        CRITICAL: it starts no look. That would wait for a replaced machine, which can wait for the
-        caller.
+        CRITICAL: do not start an inspection here. It would wait for a replaced machine, which may
+        be waiting for the caller.
         """
         inventory = await self._inventory if self._inventory else None
         return inventory is not None and inventory.is_own(token_prefix)
@@ -185,7 +187,7 @@ class HostInstallation:
         return self._recorded.get(resource, {})
 
     def _recorded_trigger(self, resource: str) -> tuple[str | None, int]:
-        """The machine on which the resource last ran, and its repetitions there."""
+        """Return the machine on which the resource last ran, and its repetition count."""
         [trigger, *_] = self._outputs(resource).get("triggers") or [None]
         parts = TRIGGER.fullmatch(trigger) if isinstance(trigger, str) else None
         if parts is None:
@@ -193,7 +195,7 @@ class HostInstallation:
         return parts[1], int(parts[2] or 0)
 
     async def _has_run(self, resource: str) -> bool:
-        """Whether the resource has run on this machine."""
+        """Return whether the resource has run on the current machine."""
         identity = await pulumi.Output.from_input(self._host.identity).future()
         machine, _ = self._recorded_trigger(resource)
         return identity is not None and machine == identity
@@ -207,7 +209,7 @@ class HostInstallation:
         return inventory.missing(command, readable_input(self.recorded_input))
 
     async def _inventory_after(self, resource: str) -> Inventory | None:
-        """What the host has; None if the resource has not run on it, or with `probe: false`."""
+        """Return the host's inventory, or None if `resource` never ran on it or `probe` is off."""
         if self._probe and await self._has_run(resource):
             return await self._read_inventory_once()
         return None
@@ -218,7 +220,7 @@ class HostInstallation:
         return await self._inventory
 
     async def _try_read_inventory(self) -> Inventory | None:
-        """None after an error, which the check of the cluster reports."""
+        """Return the inventory, or None on an error, which the cluster check reports later."""
         try:
             return await read_inventory(self._host, self._limits)
         except (OperationError, TimeoutError) as error:
@@ -229,7 +231,7 @@ class HostInstallation:
 def installations(
     spec: ClusterSpec, hosts: Mapping[str, SshTarget], memory: Memory
 ) -> dict[str, HostInstallation]:
-    """One for each host, by the name of its member."""
+    """Return a `HostInstallation` for each host, by member name."""
     configured = DesiredLimits(connect=spec.limits.connect, observe=spec.limits.observe)
     limits = QUICK if pulumi.runtime.is_dry_run() else configured
     return {
@@ -245,9 +247,10 @@ def installations(
 
 
 def _recorded_commands(memory: Memory, host: SshTarget) -> dict[str, Recorded]:
-    """The outputs of its commands, by name. Those of `relay` get the form of pulumi-command.
+    """Return the recorded outputs of a host's commands, by resource name.
 
-    If a run that changed the login has failed, the state has both types with one name.
+    Outputs of `relay` are converted to the format of pulumi-command. After a failed run that
+    changed the SSH credentials, the state contains both resource types under one name.
     """
     prefix = f"{memory.cluster}-{host.name}"
     writers = {f"{prefix}-{part}" for part in WRITERS}
@@ -268,7 +271,7 @@ def _recorded_commands(memory: Memory, host: SshTarget) -> dict[str, Recorded]:
 
 
 async def read_inventory(host: SshTarget, limits: DesiredLimits) -> Inventory | None:
-    """What the host has; None if a preview has no login for it yet."""
+    """Read what is installed on the host. Return None if a preview lacks the SSH credentials."""
     from etcd_cluster.operations.ssh.connections import Connections  # noqa: PLC0415  slow to import
 
     target = await resolve_member(host)

@@ -50,7 +50,7 @@ class Lifecycle(Component):
             stdin=stdin,
             create=pulumi.Output.from_input(host.identity).apply(_echo_command),
             update=command_line("guard", host.name),
-            # The machine: if it is the same as before, guard does not wait.
+            # It remembers the machine, and does not wait if that is unchanged.
             remembers=True,
             opts=self.child(),
         )
@@ -58,5 +58,5 @@ class Lifecycle(Component):
 
 
 def _echo_command(identity: str) -> str:
-    """A command with the same output as `guard` for this machine."""
+    """Return a shell command that prints the same output as `guard` for this machine."""
     return f"echo {shlex.quote(json.dumps({'host_identity': identity}))}"

@@ -1,4 +1,4 @@
-"""The logins to hosts. Each value depends only on the Outputs that it is made of."""
+"""Builds the SSH connection settings of hosts. Each value depends only on the Outputs it uses."""
 
 from collections.abc import Callable
 
@@ -20,7 +20,7 @@ ReadJump = Callable[[ClusterSpec], Hop | None]
 def host_login(
     late: LateSpec, place: Place, declared: ReadHost, *, address: pulumi.Input[str]
 ) -> SshLogin:
-    """The login to the host at this place of the configuration."""
+    """Return the SSH connection settings for the host at the configuration path `place`."""
 
     def route(spec: ClusterSpec) -> Hop:
         return host_route(spec.ssh, str(place[-1]), declared(spec), address="")
@@ -32,7 +32,7 @@ def host_login(
 
 
 def vm_jump_login(late: LateSpec, hypervisor: str) -> SshLogin | None:
-    """The login to the jump host for the VMs of this hypervisor."""
+    """Return the SSH connection settings of the jump host for this hypervisor's VMs, if any."""
 
     def route(spec: ClusterSpec) -> Hop | None:
         return jump_route(spec.ssh, spec.hypervisors[hypervisor].jump)
@@ -41,7 +41,7 @@ def vm_jump_login(late: LateSpec, hypervisor: str) -> SshLogin | None:
 
 
 def _jump_login(late: LateSpec, read: ReadJump, places: list[Place]) -> SshLogin | None:
-    """The login to this jump host. Only the last one can have Outputs, at these places."""
+    """Return the connection settings of a jump host. Only the last hop has Outputs, at `places`."""
     if read(late.spec) is None:
         return None
 
@@ -84,7 +84,7 @@ def _login(
 def _secret(
     late: LateSpec, read: Callable[[ClusterSpec], SecretStr | None], place: Place
 ) -> pulumi.Output[str] | None:
-    """The secret at this place; None if it is not set."""
+    """Return the secret at the configuration path `place`, or None if it is not set."""
 
     def text(spec: ClusterSpec) -> str:
         secret = read(spec)

@@ -1,8 +1,8 @@
-"""Checks whose hosts these are before the first upload or installation, also without a preview.
+"""Checks that no host belongs to another stack, before the first upload or installation.
 
-A new stack can have the name of a lost one, so the rollout would find another cluster too late.
-Every upload and `install` has a hook. The first one observes all existing hosts, and a host of
-another stack fails all hooks. A run that writes nothing runs no hook.
+A new stack can have the name of a lost one, and the rollout would find the other cluster too late.
+Every upload and `install` therefore has a hook, which also runs without a preview. The first hook
+observes all existing hosts, and one host of another stack makes all hooks fail.
 """
 
 import asyncio
@@ -29,9 +29,9 @@ class OwnershipResult:
 
 
 class Ownership:
-    """One check of all existing hosts.
+    """Adds a hook to each host that checks the owner of all existing hosts before any write.
 
-    A hook asks for it, so a run that writes to no host does not wait for it.
+    A run that writes to no host runs no hook, and so does not wait for the check.
     """
 
     hosts: dict[str, SshTarget]  # nothing is written to any of them if one belongs to another stack
@@ -95,7 +95,7 @@ class Ownership:
             cluster_id = await asyncio.to_thread(export.read_cluster_id, desired)
             known = copy_with(desired, known_cluster=cluster_id)
             with own_advice(desired):
-                # The rollout takes over a member again that was given back.
+                # The rollout adopts a member again if its adoption was undone.
                 is_adoption = adoption_stages.members_to_take_over(seen, known)
                 refusal = None if is_adoption else refuse_foreign(seen, known)
         if refusal:

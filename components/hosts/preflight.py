@@ -19,7 +19,10 @@ from etcd_cluster.remote.host import SshTarget
 
 
 class Preflight(Component):
-    """One check for each member. None waits for all machines, which are replaced one at a time."""
+    """One preflight command per member.
+
+    No command waits for all machines, because machines are replaced one at a time.
+    """
 
     hosts: dict[str, SshTarget]  # everything that is installed on them waits for their check
 

@@ -1,4 +1,4 @@
-"""Machines of other resources that a run replaces. Their members can only leave one at a time."""
+"""Refuses runs that would deadlock by replacing several externally managed machines at once."""
 
 import pulumi
 
@@ -15,17 +15,17 @@ ONLY_UPDATED = (
 
 
 def recorded_hosts(late: LateSpec, memory: Memory) -> dict[str, RecordedMember]:
-    """The members that have an existing host since an earlier run, as `vacate` has them."""
+    """Return the SSH members that the state records, by name."""
     names = [name for name, declared in late.spec.members.items() if declared.kind == "ssh"]
     return {name: member for name in names if (member := recorded_member(name, memory))}
 
 
 async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
-    """In a preview, RunError if the replacements of machines would wait for each other.
+    """Raise RunError in a preview if machine replacements would wait for each other.
 
-    A member joins with the addresses and host keys of all members. If one of them comes from a
-    machine that is replaced too, this machine waits until the first member has joined.
-    In a plugin, IDs do not help: the engine calls it only when it has the values of all machines.
+    A member needs the addresses and host keys of all members to join. If one of these comes from a
+    machine that is also replaced, that machine waits until the first member has joined. In the
+    plugin, `machine_id` does not help: the engine calls it only once all machines are known.
     """
     if not pulumi.runtime.is_dry_run() or not late.is_late(("members",)):
         return
@@ -53,7 +53,7 @@ async def _is_login_known(late: LateSpec, name: str) -> bool:
 
 
 def blocked_text(cluster: str, replaced: list[str], unknown: list[str]) -> str:
-    """The refusal, with the ways to do it."""
+    """Return the error message for blocked replacements, with the possible fixes."""
     return (
         f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
         "Members are replaced one at a time, and a member cannot join while the address or the "
@@ -65,7 +65,7 @@ def blocked_text(cluster: str, replaced: list[str], unknown: list[str]) -> str:
 
 
 def blocked_plugin_text(cluster: str, replaced: list[str]) -> str:
-    """The refusal for a program in another language, which has only one way."""
+    """Return the error message for blocked replacements in a program that uses the plugin."""
     return (
         f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
         "Members are replaced one at a time, but Pulumi replaces all machines before the plugin "

@@ -64,7 +64,7 @@ class ExistingHost(Component):
 
 
 def ssh_target(member: str, late: LateSpec, identity: pulumi.Output[str]) -> SshTarget:
-    """The host. Each value depends only on the Outputs that it is made of."""
+    """Return the SSH target of a member. Each of its values depends only on the Outputs it uses."""
     spec = late.spec
     declared = _declared(spec, member)
 
@@ -89,13 +89,13 @@ def ssh_target(member: str, late: LateSpec, identity: pulumi.Output[str]) -> Ssh
 
 
 def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Output[str]:
-    """Another text means another machine: the `machine_id`, or else the host key.
+    """Return the string that identifies a member's machine: its `machine_id`, or its host key.
 
-    A resource that makes host keys gives the same one to the next machine. So without an ID, an
-    Output with another address than before also means another machine.
+    A resource that generates host keys gives the same key to the next machine. Without an ID, an
+    address Output that has changed therefore also indicates a new machine.
 
-    CRITICAL: for the same reason it then depends on the addresses. Through this dependency, the
-    member leaves before Pulumi deletes the machine.
+    CRITICAL: for the same reason, the result then depends on the addresses. This dependency makes
+    the member leave before Pulumi deletes the machine.
     """
     has_id = _declared(late.spec, member).machine_id is not None
     places = [("members", member, key) for key in (["machine_id"] if has_id else LOGIN_KEYS)]
@@ -116,10 +116,10 @@ def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Outp
 
 
 def first_rebuild(member: str, spec: ClusterSpec, memory: Memory) -> int:
-    """The `rebuild` with which the membership was created.
+    """Return the value of `rebuild` with which the membership was created.
 
-    It stays in its trigger, behind the machine. So Pulumi lets no member leave for another number:
-    the plan does that.
+    The membership's trigger keeps this value after the machine identity. Incrementing `rebuild`
+    therefore does not make Pulumi remove the member: the rollout does that.
     """
     triggers = memory.command(f"-{member}{MEMBERSHIP}").outputs.get("triggers")
     recorded = recorded_member(member, memory)
@@ -130,7 +130,7 @@ def first_rebuild(member: str, spec: ClusterSpec, memory: Memory) -> int:
 
 
 def recorded_member(member: str, memory: Memory) -> RecordedMember | None:
-    """The member as `vacate` has it since an earlier run; None if it has no existing host."""
+    """Return the member as its `vacate` command records it, or None if it has no such command."""
     desired = memory.recorded_input(f"-{member}{VACATE}")
     return next(iter(desired.members), None)
 

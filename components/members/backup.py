@@ -1,4 +1,4 @@
-"""What `install` gets for the backups of a member. Without `backup`, it removes them."""
+"""Builds the part of `install` that sets up a member's backups, or removes them."""
 
 import base64
 import re
@@ -40,9 +40,9 @@ class BackupInstallation:
 def backup_password(
     late: LateSpec, operator_key: pulumi.Output[str], adopted: pulumi.Input[str] = ""
 ) -> pulumi.Output[str]:
-    """The password of the backups, as a secret: `backup.password`, or the cluster's own one.
+    """Return the backup password as a secret: `backup.password`, `adopted`, or a derived one.
 
-    `adopted` is the password that the backups of an adopted cluster have had before.
+    `adopted` is the password that an adopted cluster used for its backups.
     """
 
     def configured(spec: ClusterSpec) -> str:
@@ -60,7 +60,7 @@ def backup_password(
 def backup_installation(
     late: LateSpec, member: Member, restic: Software | None, password: pulumi.Output[str]
 ) -> BackupInstallation:
-    """The part that installs the backups of a member, or removes them."""
+    """Return the part of `install` that sets up a member's backups, or removes them."""
     backup = late.spec.backup
     if backup is None or restic is None:
         return BackupInstallation()
@@ -91,7 +91,7 @@ def _secrets_line(backup: BackupSpec, password: str) -> str:
 
 
 def script_files(backup: BackupSpec, drill_at: str) -> dict[str, File]:
-    """The scripts, their table of causes, and the units with their times."""
+    """Return the backup scripts, their table of error causes, and the systemd units."""
     files = {"bin/causes": File(content=store_causes.causes_table())}
     for path in SCRIPTS.iterdir():
         text = library.program_text(path)
@@ -104,16 +104,16 @@ def script_files(backup: BackupSpec, drill_at: str) -> dict[str, File]:
 
 
 def drill_time(cluster: str, member: str) -> str:
-    """The time of day at which this host checks whether a drill is due.
+    """Return the time of day at which this host checks whether a drill is due.
 
-    Each host has its own, and it never changes.
+    It is derived from the names, so it differs between hosts and never changes.
     """
     hour, minute = divmod(zlib.crc32(f"{cluster}/{member}".encode()) % (24 * 60), 60)
     return f"{hour:02}:{minute:02}"
 
 
 def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[str, File]:
-    """The files that a preview can show."""
+    """Return the backup configuration files that contain no secrets, so a preview can show them."""
     settings = {
         "CLUSTER": spec.name,
         "MEMBER": member.name,
@@ -141,12 +141,12 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
 
 
 def secret_files(backup: BackupSpec, password: str) -> dict[str, File]:
-    """The password of the repository, and the login to the store."""
+    """Return the files with the repository password and the backup store's credentials."""
     return _private_files({"password": f"{password}\n", "credentials": backup.login_file})
 
 
 def _private_files(texts: Mapping[str, str | None]) -> dict[str, File]:
-    """The files that are not empty, readable only by their owner."""
+    """Return the non-empty texts as files with mode 0600."""
     return {name: File(content=text, mode="0600") for name, text in texts.items() if text}
 
 
@@ -155,17 +155,20 @@ def _lines(*texts: str | None) -> str:
 
 
 def repository(store: str) -> str:
-    """The store as restic reads it. In a URL, # and ? would end the path, and % begin a code."""
+    """Return the backup store as a restic repository, with %, # and ? escaped in a URL."""
     return store if store.startswith("/") else _url(store).translate(ESCAPED)
 
 
 def previous_repository(store: str) -> str:
-    """Where release 0.2.0 has put the backups of this store; empty if the place is the same."""
+    """Return the repository that release 0.2.0 used for this store, or "" if it is the same."""
     return "" if _url(store) == repository(store) else _url(store)
 
 
 def _url(store: str) -> str:
-    """Only a URL can have a port; an absolute path has two slashes in it."""
+    """Convert an SFTP store to URL form, the only form that allows a port. Leave others unchanged.
+
+    In that form, an absolute path starts with two slashes.
+    """
     sftp = configured.SFTP.fullmatch(store)
     if sftp is None:
         return store
@@ -174,12 +177,12 @@ def _url(store: str) -> str:
 
 
 def _interval(backup: BackupSpec) -> str:
-    """The seconds between two backups."""
+    """Return the number of seconds between two backups."""
     return str(backup.every // timedelta(seconds=1))
 
 
 def _known_host(backup: BackupSpec) -> str:
-    """The line of known_hosts; empty without a host key."""
+    """Return the known_hosts line for the backup store, or "" if it has no host key."""
     if not backup.host_key:
         return ""
     sftp = configured.SFTP.fullmatch(backup.store)

@@ -87,9 +87,10 @@ class Credentials(Component):
 
 
 def served_name(member: str) -> str:
-    """The common name of the server certificate. Clients of the gateway get its rights.
+    """Return the common name of the server certificate, whose permissions gateway clients get.
 
-    No client can have the name of a member, or a name with a blank. But these two always exist.
+    No client can be named like a member or have a space in its name. The users root and admin
+    always exist, though, so a member with such a name gets a prefix.
     """
     return f"member {member}" if member in {ROOT, ADMIN} else member
 
@@ -126,7 +127,10 @@ def _peer_holder(member: str, address: pulumi.Input[str]) -> CertificateHolder:
 
 
 def _tools_holder(member: str, *, is_root: bool) -> CertificateHolder:
-    """Every etcd with authentication has the user root: also after a restore, or an adoption."""
+    """Return the subject of the tools certificate.
+
+    The user root exists in every etcd with authentication, even after a restore or an adoption.
+    """
     name = ROOT if is_root else tools_user(member)
     return CertificateHolder(common_name=name, uses=CLIENT_ONLY)
 
@@ -138,7 +142,7 @@ def _with_chain(certificate: pulumi.Output[str], issuer: Issuer) -> pulumi.Outpu
 
 
 def fingerprint(public: Mapping[str, str]) -> str:
-    """Of certificates and trust bundles. A new key changes it, because its certificate is new."""
+    """Return a digest of certificates and trust bundles. A new private key also changes it."""
     text = "\n".join(f"{name}\n{content}" for name, content in sorted(public.items()))
     return hashlib.sha256(text.encode()).hexdigest()[:FINGERPRINT_DIGITS]
 

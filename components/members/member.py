@@ -1,4 +1,7 @@
-"""Installs the files of a member on its host. The running member does not change."""
+"""Installs a member's files and systemd units on its host, without changing the running member.
+
+The upload and script resources themselves are created by etcd_cluster/remote/commands.py.
+"""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
@@ -28,12 +31,12 @@ SettingsFiles = pulumi.Output[dict[str, str]]  # the files in the settings direc
 
 @dataclass(frozen=True, kw_only=True)
 class SharedInputs:
-    """What is the same for all members."""
+    """The inputs that are the same for all members."""
 
     issuers: Issuers
     password: pulumi.Output[str]  # of the backups
     client_expiry: pulumi.Output[ExpiryByClient]
-    uploads: Mapping[str, Upload]  # each file is read only once, to check it
+    uploads: Mapping[str, Upload]  # shared, so that each file is verified only once
 
 
 class MemberFiles(Component):
@@ -158,7 +161,7 @@ def member_files(
     installed: Mapping[str, HostInstallation],
     opts: pulumi.ResourceOptions,
 ) -> dict[str, MemberFiles]:
-    """The files of all members, by name."""
+    """Create the `MemberFiles` of all members, and return them by name."""
     return {
         name: MemberFiles(late, hosts[name], shared, installed[name], opts=opts)
         for name in sorted(hosts)
@@ -176,11 +179,11 @@ def install_script(
     backups: backup.BackupInstallation,
     client_expiry: pulumi.Output[ExpiryByClient],
 ) -> InstallScript:
-    """The script that installs everything at once.
+    """Return the script that installs everything on a host in one SSH session.
 
-    That is the user, directories, the data volume, time servers, backups and the three stores. The
-    name of a store is a digest of its content. So changed files are added, and the files of the
-    running member stay.
+    It sets up the user, directories, data volume, time servers and backups, and stores the release,
+    settings and credentials. Their directories are named after a digest of their content, so
+    changed files are added next to those of the running member.
     """
     release = spec.release
     parts = ("prepare.sh", "time.sh", "release.sh", backups.script, "timers.sh", "store.sh")

@@ -1,4 +1,4 @@
-"""A page for the day on which this program and its stack are gone: a restore by hand."""
+"""Writes the recovery sheet, which explains how to restore without this tool and its stack."""
 
 import shlex
 from functools import partial
@@ -19,7 +19,7 @@ from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.stack.recovery_files import PAGE
 
 TEMPLATE = Path(__file__).with_suffix(".md")
-SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # as restic has stored it
+SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # its path in the restic repository
 IN_CONFIGURATION = (
     "Set the password above with `pulumi config set --secret --path etcd-cluster:backup.password`"
 )
@@ -29,7 +29,10 @@ AS_ARGUMENT = "Pass the password above as the argument `backup.password`, from a
 def write_after_gate(
     late: LateSpec, password: pulumi.Output[str], gate: private_files.WriteGate
 ) -> None:
-    """Every `pulumi up` writes the page. `pulumi destroy` keeps it, because the backups stay."""
+    """Write the recovery sheet when `gate` allows it, in every `pulumi up` with `backup`.
+
+    `pulumi destroy` keeps the sheet, because it also keeps the backups.
+    """
     if late.spec.backup is None or pulumi.runtime.is_dry_run():
         return
     folder = private_files.cluster_folders(late.spec).recovery
@@ -45,7 +48,7 @@ def write_after_gate(
 
 
 def current_page(late: LateSpec, password: pulumi.Output[str]) -> pulumi.Output[str]:
-    """The text of the page for this run, which has `backup`."""
+    """Return the text of this run's recovery sheet. `backup` must be configured."""
     stack = typed_name(own_name())
 
     def text(values: list[Any]) -> str:
@@ -57,9 +60,9 @@ def current_page(late: LateSpec, password: pulumi.Output[str]) -> pulumi.Output[
 
 
 def write_page(folder: Path, text: str, password: str) -> None:
-    """Writes the page.
+    """Write the recovery sheet into `folder`.
 
-    A page with another password gets a dated name: it may be the only copy of that password.
+    An existing sheet with a different password is renamed, because it may be the only copy of it.
     """
     page = folder / PAGE
     if _has_another_password(folder, password):
@@ -74,13 +77,13 @@ def _has_another_password(folder: Path, password: str) -> bool:
 
 
 def has_password(page: str, password: str) -> bool:
-    """Whether this text of a page has the password."""
+    """Return whether the text of a recovery sheet contains this password."""
     # The pages of 0.2.0 have the password between backticks.
     return f"`{password}`" in page or f"\n{password}\n" in page
 
 
 def is_own_page(page: str, spec: ClusterSpec, password: str) -> bool:
-    """Whether this is a page of this cluster. Another one can have the same `backup.password`."""
+    """Return whether a recovery sheet has this cluster's password and one of its members."""
     return has_password(page, password) and any(member in page for member in _members(spec))
 
 
@@ -89,7 +92,7 @@ def _members(spec: ClusterSpec) -> list[str]:
 
 
 def page_text(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) -> str:
-    """The text of the page."""
+    """Render the recovery sheet."""
     return TEMPLATE.read_text().format(
         cluster=spec.name,
         command=PROGRAM,

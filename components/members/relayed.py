@@ -1,8 +1,7 @@
-"""The functions of remote/commands.py for logins that pulumi-command does not know.
+"""Variants of remote/commands.py for SSH connections that pulumi-command does not support.
 
-The same script and the same file travel through the command `relay`.
-
-Neither type of resource has a `delete`, so a change of the type only installs again.
+They send the same script or file through the `relay` command. Neither resource type has a `delete`,
+so switching between the types only repeats the installation.
 """
 
 import json
@@ -28,7 +27,7 @@ def run_script(
     shown: bool = False,
     opts: pulumi.ResourceOptions,
 ) -> pulumi.Resource:
-    """Runs a script on a host, and again if its text, arguments, input or trigger change."""
+    """Run a script on a host, and again when its text, arguments, input or trigger change."""
     line = command_line("relay", "--", shlex.join(LOGIN_HOME))
     return local_command(
         name,
@@ -49,7 +48,7 @@ def upload_file(
     trigger: pulumi.Input[str],
     opts: pulumi.ResourceOptions,
 ) -> pulumi.Resource:
-    """Uploads a local file, and again if the trigger or the path on the host changes."""
+    """Upload a local file, and again when the trigger or the remote path changes."""
     return local_command(
         name,
         stdin=_request(host, file=str(file), remote_path=remote_path),
@@ -60,7 +59,7 @@ def upload_file(
 
 
 def _request(host: SshTarget, **work: object) -> pulumi.Output[str]:
-    """The JSON of a `RelayRequest`."""
+    """Return a `RelayRequest` as secret JSON."""
     member = member_input(host).without_identity().as_dict()
     request = gather({"member": member, "patience": host.patience, **work})
     return pulumi.Output.secret(request.apply(lambda known: json.dumps(known, sort_keys=True)))

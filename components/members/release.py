@@ -1,6 +1,6 @@
-"""Brings a release to a host: this machine uploads it, or the host downloads it.
+"""Delivers a release to a host, by upload or by download on the host.
 
-Its checksum is always checked.
+The checksum is verified in both cases.
 """
 
 import math
@@ -24,7 +24,7 @@ from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember
 from etcd_cluster.remote import commands
 from etcd_cluster.remote.host import SshTarget
 
-CACHE = Path(".cache/uploads")  # relative, as state outlives a checkout
+CACHE = Path(".cache/uploads")  # relative, because the state outlives a checkout
 MIB = 1024**2
 
 
@@ -32,7 +32,7 @@ class Software(Component):
     """The upload of a release, or nothing if the host downloads it."""
 
     uploaded: str  # the file on the host; empty if the host downloads the release
-    sha256: str  # of the file that the host gets; empty if each program in it has one
+    sha256: str  # of the file that the host gets; empty if each binary in it has its own
     resources: list[pulumi.Input[pulumi.Resource]]  # they must exist before it is installed
 
     def __init__(
@@ -75,7 +75,7 @@ class Software(Component):
 
 
 def files_to_upload(spec: ClusterSpec) -> dict[str, Upload]:
-    """The checked files of etcd and restic that hosts do not download, by their stores."""
+    """Return the verified etcd and restic files to upload, by release directory name."""
     programs: list[SoftwareSpec] = [spec.release]
     if spec.backup:
         programs.append(spec.backup.restic)
@@ -83,7 +83,7 @@ def files_to_upload(spec: ClusterSpec) -> dict[str, Upload]:
 
 
 def _artifact(release: SoftwareSpec) -> Upload:
-    """The file that is uploaded; RunError if it is not available."""
+    """Return the verified file to upload for a release. Raise RunError if it is unavailable."""
     target = CACHE / release.store
     try:
         if isinstance(release, ReleaseSpec) and release.directory is not None:
@@ -104,7 +104,7 @@ def _artifact(release: SoftwareSpec) -> Upload:
 def upload_error_hooks(
     name: str, host: SshTarget, file: Path, uploaded: str
 ) -> pulumi.ResourceHookBinding:
-    """Reports a full disk or a missing SFTP server, which Pulumi's errors do not name."""
+    """Return a hook that reports a full disk or a missing SFTP server after a failed upload."""
     size = file.stat().st_size
 
     async def report_cause(_: pulumi.ErrorHookArgs) -> bool:
@@ -118,7 +118,7 @@ def upload_error_hooks(
 
 
 async def _remove_failed_upload(target: DesiredMember, file: Path, size: int, uploaded: str) -> str:
-    """Removes the incomplete upload. Returns the cause and the fix; empty if it is not known."""
+    """Remove the incomplete upload. Return the cause and the fix, or "" if the cause is unknown."""
     # Imported only after a failure, because the import of the SSH client takes long.
     from etcd_cluster.operations.preflight.uploads import Uploads  # noqa: PLC0415
 
@@ -132,7 +132,7 @@ async def _remove_failed_upload(target: DesiredMember, file: Path, size: int, up
 
 
 def missing_space_text(space: str, size: int) -> str:
-    """The place, the missing disk space and the fix; empty if there is enough disk space. Pure."""
+    """Describe the missing disk space and the fix, or return "" if there is enough. Pure."""
     _, _, place, free, mount = space.strip().split(" ", 4)
     if int(free) >= size:
         return ""

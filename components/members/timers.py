@@ -1,4 +1,4 @@
-"""Programs that timers run on a host: the defragmentation, and metrics for node_exporter."""
+"""Bundles the scripts that systemd timers run: defragmentation and node_exporter metrics."""
 
 import shlex
 from collections.abc import Mapping
@@ -14,13 +14,13 @@ SOURCES = Path(__file__).parents[2] / "etcd"
 
 
 def timer_bundles(spec: ClusterSpec, member: Member, clients: ExpiryByClient) -> dict[str, str]:
-    """The variables of `timers.sh`. The bundle of a program that is turned off is empty."""
+    """Return the variables for `timers.sh`. A disabled feature gets an empty bundle."""
     defrag = pack_public(_source_files("defrag")) if spec.defrag else ""
     return {"DEFRAG": defrag, "TEXTFILE": _textfile_bundle(spec, member, clients)}
 
 
 def settings_file(settings: Mapping[str, str]) -> str:
-    """The variables of a program that a timer runs, as its shell reads them."""
+    """Render settings as shell variable assignments."""
     return "".join(f"{name}={shlex.quote(value)}\n" for name, value in settings.items())
 
 

@@ -1,4 +1,4 @@
-"""What users and other resources get from a cluster."""
+"""The outputs that a cluster provides to users and to other resources."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -24,7 +24,7 @@ from etcd_cluster.operations.environments import history
 
 @dataclass(frozen=True)
 class ClusterParts:
-    """The parts of a cluster. Its methods need a ClusterSpec with all addresses."""
+    """The components of a cluster. Its methods need a spec in which all addresses are known."""
 
     hosts: ClusterHosts
     pki: Pki
@@ -35,34 +35,34 @@ class ClusterParts:
 
     @property
     def expiries(self) -> dict[str, pulumi.Output[str]]:
-        """When each certificate expires. While the authorities are rotated, it also has `phase`."""
+        """The expiry time of each certificate, plus `phase` during a CA rotation."""
         expiries = dict(self.pki.not_after)
         for files in self.members.values():
             expiries.update(files.not_after)
         return expiries
 
     def kubeadm_external_etcd(self, spec: ClusterSpec) -> str:
-        """The lines for a ClusterConfiguration of kubeadm."""
+        """Return the external etcd section of a kubeadm ClusterConfiguration."""
         files = self.client_directories[spec.kubernetes_client]
         client = spec.clients.get(spec.kubernetes_client)
         nodes = sorted(client.hosts) if client and client.kind == "kubeadm" else []
         return outputs.kubeadm_external_etcd(spec.etcd_members, files, nodes)
 
     def control_plane(self, spec: ClusterSpec) -> pulumi.Output[dict[str, str]]:
-        """What control plane nodes have from this cluster, by place."""
+        """Return the files and settings that control plane nodes need, by their location."""
         return self.pki.control_plane(spec, self.client_directories[spec.kubernetes_client])
 
     def etcdctl(self, spec: ClusterSpec) -> str:
-        """A command line for the whole cluster."""
+        """Return an etcdctl command line with all endpoints and the admin credentials."""
         files = self.client_directories[ADMIN]
         return outputs.etcdctl_command(spec.release.etcdctl, spec.etcd_members, files)
 
     def with_memory(self, late: LateSpec, memory: Memory) -> dict[str, pulumi.Input[Any]]:
-        """The outputs of the component in the state, which are `Memory.last` of the next run."""
+        """Return the component's outputs, which the next run reads as `Memory.last`."""
         origin = {"from_arguments": True} if late.spec.from_arguments else {}
         remembered = {
             "cluster_id": self.running.cluster_id,
-            "ca_certificate": self.pki.issuers.client.trusted,  # without those of a company
+            "ca_certificate": self.pki.issuers.client.trusted,  # without a company's CAs
             "risks": [*risk_warnings(late.spec), *self.pki.signatures.warnings],
             "authority_renew_days": late.spec.certificates.authority.renew_days,
             **origin,
@@ -73,9 +73,9 @@ class ClusterParts:
 
 
 class ClusterOutputs:
-    """The attributes of `Cluster`. Each one waits until the cluster is healthy.
+    """The output attributes of `Cluster`. Each one resolves when the cluster is healthy.
 
-    The preview of a change knows those whose values the change does not touch.
+    A preview knows the values that the change does not affect.
     """
 
     cluster_id: pulumi.Output[str]

@@ -11,7 +11,7 @@ from etcd_cluster.operations.invocation import PROGRAM
 
 
 def etcdctl_output(spec: ClusterSpec, credentials: Path) -> str:
-    """A command line that works in the folder of the project, also if etcdctl is not installed."""
+    """Return an etcdctl command for the project folder that needs no installed etcdctl."""
     if spec.release.directory:
         return outputs.etcdctl_command(spec.release.etcdctl, spec.etcd_members, credentials)
     options = outputs.etcdctl_options(spec.etcd_members, credentials)
@@ -19,7 +19,7 @@ def etcdctl_output(spec: ClusterSpec, credentials: Path) -> str:
 
 
 def _own_program() -> str:
-    """The virtual environment of a project need not be activated."""
+    """Return a command that starts this tool without an activated virtual environment."""
     python = Path(sys.prefix, "bin/python")
     if python.is_relative_to(Path.cwd()):
         return f"{python.relative_to(Path.cwd())} -m etcd_cluster.operations"

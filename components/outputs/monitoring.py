@@ -26,7 +26,7 @@ defaultRules:
 
 
 def prometheus_outputs(spec: ClusterSpec) -> dict[str, Any]:
-    """The outputs, by name."""
+    """Return the Prometheus outputs by name, or nothing unless `metrics_listen` is `member`."""
     if spec.settings.metrics_listen != "member":
         return {}
     return {
@@ -40,7 +40,7 @@ def _metrics_address(member: Member) -> str:
 
 
 def _scrape_target(cluster: str, member: Member) -> dict[str, Any]:
-    """An entry of `file_sd_configs`."""
+    """Return the member's entry for `file_sd_configs`."""
     return {
         "targets": [_metrics_address(member)],
         "labels": {"cluster": cluster, "instance": member.name},
@@ -48,7 +48,7 @@ def _scrape_target(cluster: str, member: Member) -> dict[str, Any]:
 
 
 def _helm_values(cluster: str, members: Sequence[Member]) -> str:
-    """Each text is in JSON's quotes. Otherwise YAML reads a name such as `on` as a boolean."""
+    """Return the Helm values, with strings quoted so that YAML does not read `on` as a boolean."""
     return VALUES.format(
         addresses=json.dumps([member.address for member in members]),
         port=members[0].ports.metrics,

@@ -1,4 +1,4 @@
-"""What a first `pulumi up` ends with: what exists now, and what to do next."""
+"""The summary and next steps that the first `pulumi up` prints."""
 
 import pulumi
 
@@ -10,7 +10,7 @@ from etcd_cluster.operations.stack.recovery_files import PAGE
 
 
 def next_steps(spec: ClusterSpec) -> list[str]:
-    """The lines. They are also an output, so they stay true in later runs."""
+    """Return the lines of the summary. They are also an output, so they must stay true later."""
     members = ", ".join(sorted(spec.members))
     status = f"status --cluster {spec.name}" if spec.by_name else "status"
     folders = cluster_folders(spec)
@@ -29,7 +29,7 @@ def next_steps(spec: ClusterSpec) -> list[str]:
 def print_after_first_run(
     spec: ClusterSpec, memory: Memory, cluster_id: pulumi.Output[str]
 ) -> None:
-    """Prints them when the cluster is healthy, if no earlier run has ended."""
+    """Print the next steps once the cluster is healthy, unless an earlier run has finished."""
     if memory.last.cluster_id or pulumi.runtime.is_dry_run():
         return
     text = "\n".join(next_steps(spec))

@@ -9,14 +9,17 @@ from etcd_cluster.components.engine.saved_plans import is_bound_to_plan, unknown
 
 @dataclass(frozen=True, kw_only=True)
 class StackOutputs:
-    """The outputs of a stack with one cluster. Only previews differ, and they record nothing."""
+    """Exports the outputs of a single-cluster stack, hiding them in previews that print a plan."""
 
     prints_plan: bool
     is_first_run: bool
     cluster_id: pulumi.Output[str]  # unknown in a preview in which the rollout runs
 
     def export(self, name: str, value: object) -> None:
-        """A preview prints every new output, but no existing one that becomes unknown."""
+        """Export a stack output, but keep it out of a preview that prints the plan.
+
+        A preview prints every new output, but not an existing one that becomes unknown.
+        """
         if not self.prints_plan:
             pulumi.export(name, value)
         elif is_bound_to_plan():
@@ -28,8 +31,11 @@ class StackOutputs:
         return self.cluster_id.apply(lambda _: value)
 
     async def _hidden_unless_secret(self, value: object) -> object:
-        """From 3.279 on, Pulumi refuses a secret output that the plan does not have as a secret."""
-        if isinstance(value, dict):  # with a secret in it, the plan would have all of it as one
+        """Hide a value from a saved plan, unless it is a secret.
+
+        Since 3.279, Pulumi rejects a secret output that is not also secret in the plan.
+        """
+        if isinstance(value, dict):  # one secret in it would make all of it secret in the plan
             return unknown_in_preview(value)
         is_secret = isinstance(value, pulumi.Output) and await value.is_secret()
         return value if is_secret else self._hidden(value)

@@ -1,4 +1,4 @@
-"""The authorities that sign the certificates of members and clients."""
+"""The certificate authorities (CAs) that sign the certificates of members and clients."""
 
 from functools import cached_property
 
@@ -24,17 +24,17 @@ USES = ("cert_signing", "crl_signing", "digital_signature")
 
 
 def authority_name(cluster: str, plane: Plane, generation: int) -> str:
-    """The common name of an authority. It is unique, because an issuer is found by its name."""
+    """Return the common name of a CA. It must be unique, because issuers are looked up by name."""
     return f"{cluster} etcd {plane} g{generation}"
 
 
 def authority_suffix(plane: Plane, generation: int) -> str:
-    """What follows the name of the cluster in the resource name of an authority."""
+    """Return the part of a CA's resource name that follows the cluster name."""
     return f"-{plane}-authority-g{generation}"
 
 
 class Authority(Component):
-    """An authority of the cluster; its key exists in the stack's encrypted state only."""
+    """A CA of the cluster. Its private key exists only in the stack's encrypted state."""
 
     issuer: KeyPair
 
@@ -46,7 +46,7 @@ class Authority(Component):
         chain: CompanyChain | None,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        """Without a `chain` from a company, the authority signs its own certificate."""
+        """Create the CA, which is self-signed unless a company has provided a `chain`."""
         self._name = spec.name + authority_suffix(plane, generation)
         super().__init__("etcd:pki:Authority", self._name, opts)
         self.chain = chain
@@ -62,7 +62,7 @@ class Authority(Component):
 
     @property
     def may_cross_sign(self) -> bool:
-        """Whether those who trust this authority accept another one below it."""
+        """Whether this CA's path length constraint lets it sign another CA."""
         return self.chain is None or self.chain.own_levels > 0
 
     def _signed_pair(self, chain: CompanyChain) -> KeyPair:
@@ -87,7 +87,7 @@ class Authority(Component):
 
     @cached_property
     def request(self) -> pulumi.Output[str]:
-        """A request for another certificate of this authority, with the same subject and key."""
+        """A certificate signing request with this CA's subject and private key."""
         return tls.CertRequest(
             f"{self._name}-request",
             private_key_pem=self._key.private_key_pem,
@@ -100,7 +100,7 @@ class Authority(Component):
     def cross_certificate(
         self, signer: KeyPair, lifetime: LeafLifetime, purpose: str = "chain"
     ) -> pulumi.Output[str]:
-        """A second certificate of this authority, signed by another one."""
+        """Create a second certificate for this CA, signed by `signer`, and return it as PEM."""
         return tls.LocallySignedCert(
             f"{self._name}-{purpose}",
             cert_request_pem=self.request,

@@ -1,7 +1,7 @@
-"""What a client of two clusters means for the rotation of their authorities.
+"""Tracks the cross-certificates of `client_for_both` across CA rotations.
 
-The authority of the other cluster has signed that of the own one, and nothing revokes a signature.
-So the previous keys of the own cluster open the other one until that replaces its authority too.
+The other cluster's CA has signed this cluster's CA, and a signature cannot be revoked. Old client
+keys of this cluster therefore work on the other one until it rotates its CA too.
 """
 
 import re
@@ -20,20 +20,20 @@ from etcd_cluster.operations.state.authorities import Rotation, RotationPhases
 
 @dataclass(frozen=True, kw_only=True, order=True)
 class CrossSignature:
-    """A second certificate of a client authority. Whoever has the client's files has it."""
+    """A cross-certificate of a client CA. It is part of the client's files."""
 
-    generation: int  # of the own cluster
+    generation: int  # the CA generation of this cluster
     signer: int  # the generation of the other cluster
     expires: str
 
 
 def purpose(client: str, other: str) -> str:
-    """Ends the name of the resource with this certificate."""
+    """Return the suffix of the cross-certificate's resource name."""
     return f"{client}-for-{other}"
 
 
 def _recorded_names(memory: Memory, other: str) -> Iterator[tuple[re.Match[str], str]]:
-    """The name and the text of each certificate that `other` has signed for another cluster."""
+    """Yield the parsed name and the PEM of each cross-certificate that `other` has signed."""
     ending = purpose("(?P<client>.+)", re.escape(other))
     pattern = rf"(?P<cluster>.+)-client-authority-g(?P<generation>\d+)-{ending}"
     for certificate in of_type(memory.resources, recorded_keys.CERTIFICATE):
@@ -42,12 +42,12 @@ def _recorded_names(memory: Memory, other: str) -> Iterator[tuple[re.Match[str],
 
 
 def has_guests(memory: Memory) -> bool:
-    """Whether a client of another cluster uses this one."""
+    """Return whether a client of another cluster uses this one."""
     return any(_recorded_names(memory, memory.cluster))
 
 
 def recorded_signatures(memory: Memory, client: str, other: str) -> list[CrossSignature]:
-    """Those that the state has for this client, and the previous ones that a run has noted."""
+    """Return this client's cross-certificates from the state, including superseded ones."""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
 
     noted = memory.recorded(STASH, f"-{purpose(client, other)}").outputs.get("input") or ()
@@ -73,7 +73,7 @@ def recorded_signatures(memory: Memory, client: str, other: str) -> list[CrossSi
 def previous_signatures(
     signatures: Iterable[CrossSignature], own: Rotation, other: RotationPhases
 ) -> list[CrossSignature]:
-    """Those that this run does not hand out any more, and that are valid if it fails."""
+    """Return the superseded cross-certificates that would still be valid if this run failed."""
     current = own.trust("client").signs, other.now.trust("client").signs
     trusted = {*other.completed.trust("client").trusted, *other.now.trust("client").trusted}
     return [
@@ -87,7 +87,7 @@ def previous_signatures(
 def note_signatures(
     name: str, previous: list[CrossSignature], opts: pulumi.ResourceOptions
 ) -> None:
-    """Keeps them for later runs: Pulumi deletes their certificates."""
+    """Record superseded cross-certificates in a Stash, because Pulumi deletes their resources."""
     if previous:
         pulumi.Stash(name, input=[asdict(one) for one in previous], opts=opts)
 
@@ -95,7 +95,7 @@ def note_signatures(
 def previous_keys_warning(
     previous: Iterable[CrossSignature], names: tuple[str, str], own: Rotation, other: Rotation
 ) -> str:
-    """The warning if keys that the own cluster refuses after this run still open the other one."""
+    """Return a warning if keys that this cluster no longer accepts still work on the other one."""
     still_open = [
         one
         for one in previous

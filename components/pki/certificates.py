@@ -23,25 +23,25 @@ class KeyPair:
 
     @property
     def files(self) -> dict[str, pulumi.Output[str]]:
-        """The texts, as the output `clients` has them."""
+        """The certificate, key and optional password, as in the `clients` output."""
         password = {} if self.password is None else {"password": self.password}
         return {"certificate": self.certificate, "key": self.key, **password}
 
 
 def key_name(owner: str, generation: int = 1) -> str:
-    """The name of the resource with a key. Generation 1 has the name of the first release."""
+    """Return the resource name of a private key. Generation 1 has no suffix, for compatibility."""
     return f"{owner}-key" if generation == 1 else f"{owner}-key-g{generation}"
 
 
 def private_key(name: str, opts: pulumi.ResourceOptions) -> tls.PrivateKey:
-    """A key on the curve P-256, because Go refuses P-224, the default of the plugin."""
+    """Create an ECDSA P-256 key. Go rejects P-224, which is the provider's default."""
     return tls.PrivateKey(name, algorithm="ECDSA", ecdsa_curve="P256", opts=opts)
 
 
 def key_pair(
     key: tls.PrivateKey, certificate: tls.SelfSignedCert | tls.LocallySignedCert
 ) -> KeyPair:
-    """The key and the certificate as a KeyPair."""
+    """Combine a key resource and a certificate resource into a KeyPair."""
     return KeyPair(
         certificate=certificate.cert_pem,
         key=key.private_key_pem,
@@ -50,11 +50,11 @@ def key_pair(
 
 
 def bundle(certificates: Sequence[str | None]) -> str:
-    """All certificates in one text.
+    """Concatenate PEM certificates into one bundle.
 
-    One certificate stays as it is, because another text restarts every member. With --target,
-    Pulumi can leave out a new certificate, which is then None. It also refuses changes that need
-    it.
+    A single certificate is returned unchanged, because a different text would restart every member.
+    With --target, Pulumi can skip a new certificate, which is then None and is omitted here. Pulumi
+    also refuses the changes that need it.
     """
     existing = [certificate for certificate in certificates if certificate is not None]
     if not existing:
@@ -72,19 +72,19 @@ def bundle(certificates: Sequence[str | None]) -> str:
 
 @dataclass(frozen=True, kw_only=True)
 class Issuer:
-    """The authority that signs, and the certificates of all trusted ones in PEM format."""
+    """The signing CA, and the PEM bundle of all trusted CAs."""
 
     signs: KeyPair
-    generation: int  # of the authority that signs
+    generation: int  # of the signing CA
     has_signed: bool  # this generation has signed the certificates of the last completed phase too
     trusted: pulumi.Output[str]  # by members
-    # Leads clients from this authority to the previous one, and to the root of a company.
+    # The certificates that link this CA to the previous one and to a company's root CA.
     chain: Sequence[pulumi.Input[str]] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
 class Issuers:
-    """An authority for peers and one for clients, which must not open the peer port."""
+    """Separate CAs for peers and clients, so that clients cannot connect to the peer port."""
 
     peer: Issuer
     client: Issuer
@@ -96,9 +96,9 @@ SERVER_AND_CLIENT = ("client_auth", "server_auth")
 
 @dataclass(frozen=True, kw_only=True)
 class CertificateHolder:
-    """The owner of a certificate.
+    """The subject, alternative names and key usages of a certificate.
 
-    Names and addresses are sorted later, because the plugin compares them in order.
+    Names and addresses are sorted later, because the provider compares them in order.
     """
 
     common_name: str | None
@@ -116,7 +116,7 @@ def client_holder(name: str, *, uses_gateway: bool) -> CertificateHolder:
 
 
 class Leaf(Component):
-    """A certificate that an authority signs. A rotation of the authorities gives it a new key."""
+    """A private key and a certificate signed by a CA. A CA rotation also replaces the key."""
 
     pair: KeyPair
 
@@ -130,7 +130,7 @@ class Leaf(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:pki:Leaf", name, opts)
-        # CRITICAL: only another name is sure to give another key. Pulumi ignores a trigger that it
+        # CRITICAL: only a new resource name guarantees a new key. Pulumi ignores a trigger that it
         # has not recorded before, and version 0.1.0 recorded none. Version 0.2.0 used the first
         # name for the keys of all generations.
         keeps_key = issuer.has_signed and issuer.generation > 1

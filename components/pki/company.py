@@ -1,6 +1,6 @@
-"""Authorities whose certificates a company's own authority signs.
+"""Supports cluster CAs that are intermediates of a company's own CA.
 
-Members trust these two, and never the authority of the company.
+Members trust only the cluster's peer and client CAs, never the company's CA.
 """
 
 from collections.abc import Iterator, Mapping
@@ -28,19 +28,19 @@ Chains = Mapping[tuple[Plane, int], CompanyChain | None]  # by generation. None:
 
 @dataclass(frozen=True, kw_only=True)
 class Signatures:
-    """What a company has signed of the authorities of this run."""
+    """The company-signed chains of the CAs in this run, with any warnings about them."""
 
     chains: Chains
     warnings: tuple[str, ...] = ()
 
     @property
     def is_awaited(self) -> bool:
-        """Whether the stack cannot get its cluster before the company has signed."""
+        """Whether the cluster cannot be created until the company has signed its CAs."""
         return UNSIGNED in self.chains.values()
 
 
 def read_signatures(spec: ClusterSpec, memory: Memory, now: Rotation) -> Signatures:
-    """Reads the folder, and prints the warnings; RunError if this run cannot use its files."""
+    """Read the chains in `company_folder` and print warnings. Raise RunError for a bad chain."""
     chains = {
         (plane, generation): _chain(spec, memory, plane, generation, now)
         for plane in PLANES
@@ -58,7 +58,7 @@ def read_signatures(spec: ClusterSpec, memory: Memory, now: Rotation) -> Signatu
 
 
 def has_signed(spec: ClusterSpec, memory: Memory, now: Rotation) -> bool:
-    """Whether the company has signed both authorities of the newest generation."""
+    """Return whether the company has signed both CAs of the newest generation."""
     chains = {_chain(spec, memory, plane, now.generation, now) for plane in PLANES}
     return chains.isdisjoint({None, UNSIGNED})
 
@@ -66,7 +66,7 @@ def has_signed(spec: ClusterSpec, memory: Memory, now: Rotation) -> bool:
 def _chain(
     spec: ClusterSpec, memory: Memory, plane: Plane, generation: int, now: Rotation
 ) -> CompanyChain | None:
-    """The chain of one authority; None if it signs its own certificate."""
+    """Return a CA's chain, UNSIGNED if it awaits a signature, or None if it is self-signed."""
     folder = spec.certificates.authority.company_folder
     suffix = authority_suffix(plane, generation)
     recorded, recorded_text = _recorded_chain(memory, suffix)
@@ -95,17 +95,17 @@ def _chain(
             write_request(folder, plane, generation, request or "")
         raise pulumi.RunError(_lost_files_error(generation))
     elif datetime.fromisoformat(recorded.not_after) < datetime.now(UTC):
-        return None  # the way out without the company: the same key signs itself
+        return None  # recover without the company: self-sign with the same key
     else:
         chain = recorded
     if recorded and chain.certificate == recorded.certificate:
-        # CRITICAL: earlier releases gave members the whole file. Another text restarts them.
+        # CRITICAL: earlier releases gave members the whole file. A new text restarts them.
         return replace(chain, certificate=recorded_text)
     return chain
 
 
 def _recorded_chain(memory: Memory, suffix: str) -> tuple[CompanyChain | None, str]:
-    """The chain of the last run, also of a failed one, and the text that members trust."""
+    """Return the chain from the last run, even a failed one, and the PEM that members trust."""
     outputs = memory.recorded(AUTHORITY, suffix).outputs
     text = outputs.get("certificate", "")
     if text in {"", _self_signed_text(memory, suffix)}:
@@ -120,14 +120,14 @@ def _self_signed_text(memory: Memory, suffix: str) -> str:
 
 
 def _is_in_use(memory: Memory, generation: int) -> bool:
-    """Whether running members trust this generation."""
+    """Return whether running members trust this generation."""
     if memory.last.cluster_id or memory.last.healthy_since:
         return generation <= Rotation.model_validate(memory.last.authorities).generation
     return memory.is_bootstrapped
 
 
 def _member_names(spec: ClusterSpec, plane: Plane) -> list[str]:
-    """The names and addresses in the certificates of members, as far as they are known."""
+    """Return the names and addresses in the members' certificates that are already known."""
     addresses = [member.address for member in spec.members.values()]
     names = {*spec.members, *(str(one) for one in addresses if not isinstance(one, LateValue))}
     if plane == "client":
@@ -136,7 +136,7 @@ def _member_names(spec: ClusterSpec, plane: Plane) -> list[str]:
 
 
 def authority_file(folder: str, plane: Plane, generation: int, ending: str) -> Path:
-    """The request (csr) or the signed certificate (crt) of an authority."""
+    """Return the path of a CA's signing request (`csr`) or signed certificate (`crt`)."""
     return Path(folder, f"{plane}-g{generation}.{ending}")
 
 
@@ -150,7 +150,7 @@ def _read_answer(path: Path) -> bytes | None:
 
 
 def write_request(folder: str, plane: Plane, generation: int, request: str) -> None:
-    """Writes the request into the folder."""
+    """Write a CA's signing request into the folder, except in a preview."""
     if not request or pulumi.runtime.is_dry_run():
         return
     path = authority_file(folder, plane, generation, "csr")
@@ -169,7 +169,7 @@ def _folder_error(path: Path, action: str, error: OSError) -> pulumi.RunError:
 
 
 def signing_instructions(spec: ClusterSpec, *, is_new: bool) -> str:
-    """What to do until the certificates are signed. `is_new`: the stack has no cluster yet."""
+    """Return the steps for getting the CAs signed. `is_new` means that no cluster exists yet."""
     folder = spec.certificates.authority.company_folder or ""
     generation = spec.certificates.authority.generation
     effect = "changes no host, and ends with an error" if is_new else "does not begin the rotation"

@@ -1,4 +1,4 @@
-"""Reads and judges the file that a company returns for a request. Pure, and slow to import."""
+"""Parses and validates the certificate file that a company returns. Pure. Slow to import."""
 
 import base64
 import math
@@ -43,15 +43,16 @@ SIGN_ELSEWHERE = "Let another CA of your company sign the request, for example t
 
 
 class AnswerError(Exception):
-    """The file cannot be used. The text continues a sentence that begins with its name."""
+    """The certificate file is unusable. The message is meant to follow the file's name."""
 
 
 def checked_chain(
     answer: bytes, request: str, names: Sequence[str], now: datetime, *, needs_root: bool
 ) -> CompanyChain:
-    """The chain for the request, which must allow these names of members; or AnswerError.
+    """Return the valid chain for `request` from the file content `answer`, or raise AnswerError.
 
-    Without `needs_root`, the file can also have the certificate for the request alone.
+    The chain must permit the member names in `names`. Without `needs_root`, the file may contain
+    only the requested certificate.
     """
     certificates = _read_certificates(answer)
     requested = x509.load_pem_x509_csr(request.encode())
@@ -80,13 +81,13 @@ def checked_chain(
 
 
 def recorded_chain(texts: Sequence[str]) -> CompanyChain | None:
-    """The chain that an earlier run has accepted; None for a self-signed authority."""
+    """Return the chain that an earlier run accepted, or None for a self-signed CA."""
     path = [x509.load_pem_x509_certificate(text.encode()) for text in texts]
     return None if _is_root(path[0]) else _as_chain(path)
 
 
 def _read_certificates(answer: bytes) -> Certificates:
-    """All certificates in the file, in an order that does not depend on theirs."""
+    """Return all certificates in the file, sorted so that their order in it does not matter."""
     try:
         certificates = {one for part in _binary_parts(answer) for one in _decode(part)}
         for certificate in certificates:  # these parts are parsed at their first use
@@ -101,7 +102,7 @@ def _read_certificates(answer: bytes) -> Certificates:
 
 
 def _binary_parts(answer: bytes) -> list[bytes]:
-    """Each certificate or PKCS #7 in DER, also if `cat` has joined files of several formats."""
+    """Split the file into DER certificates and PKCS #7 bundles, even if it mixes formats."""
     parts = []
     while start := DER_START.search(answer):
         end = start.end() + int.from_bytes(start[1])
@@ -121,7 +122,7 @@ def _decode(der: bytes) -> Certificates:
 
 
 def _paths_from(start: Certificates, certificates: Certificates) -> Iterator[Certificates]:
-    """All ways on, as far as they lead. A renewed or cross-signed CA has several certificates."""
+    """Yield every longest path that extends `start`. Renewed or cross-signed CAs give several."""
     issuers = [one for one in certificates if one not in start and _has_signed(one, start[-1])]
     if _is_root(start[-1]) or not issuers:
         yield start
@@ -208,7 +209,7 @@ def _extension_name(extension: x509.Extension[x509.ExtensionType]) -> str:
 def _signing_faults(
     certificate: x509.Certificate, level: int, names: Sequence[str]
 ) -> Iterator[tuple[str, str]]:
-    """Why the certificate cannot be this many levels above the authority, and how to sign it."""
+    """Yield (problem, fix) for each reason why a certificate cannot sign at this chain level."""
     constraints = _extension(certificate, x509.BasicConstraints)
     is_old_root = certificate.version == x509.Version.v1 and _is_root(certificate)
     if not (constraints and constraints.ca) and not is_old_root:
@@ -230,7 +231,7 @@ def _signing_faults(
 
 
 def _allows_name(certificate: x509.Certificate, name: str) -> bool:
-    """Whether the name constraints allow it. One other name spoils a whole certificate."""
+    """Return whether the name constraints permit `name`. One violation voids a certificate."""
     constraints = _extension(certificate, x509.NameConstraints)
     if constraints is None:
         return True

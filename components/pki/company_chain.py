@@ -1,4 +1,4 @@
-"""The certificates from an authority of the cluster up to the root of a company. Pure."""
+"""The certificate chain from a cluster CA up to a company's root CA. Pure."""
 
 import math
 from collections.abc import Sequence
@@ -13,14 +13,14 @@ LASTING = "# chain of the company\n"
 
 @dataclass(frozen=True, kw_only=True)
 class CompanyChain:
-    """An authority that a company has signed. All certificates are in PEM format."""
+    """A cluster CA that a company has signed. All certificates are in PEM format."""
 
     certificate: str  # members trust only this one
     issuers: tuple[str, ...] = ()  # the root last. Releases before 0.6.0 have accepted none
     root: bytes = b""  # its subject and key, which stay when the company renews it
-    not_after: str = ""  # the first end in the chain, as the tls provider writes it
-    # How many levels of authorities the path lengths allow below this one: for those who trust it
-    # directly, and for those who go on to the root.
+    not_after: str = ""  # the earliest expiry in the chain, in the tls provider's format
+    # How many levels of CAs the path lengths allow below this one: for verifiers that trust it
+    # directly, and for those that follow the chain to the root.
     own_levels: float = math.inf
     levels: float = math.inf
     # The company has changed the encoding of the subject, for example to UTF8String. Go compares
@@ -41,9 +41,9 @@ UNSIGNED = CompanyChain(certificate="")
 
 
 def has_bridge(previous: CompanyChain | None, new: CompanyChain | None) -> bool:
-    """Whether clients with the previous ca.crt can verify members of the new authority.
+    """Return whether clients with the previous ca.crt can verify certificates of the new CA.
 
-    That needs a cross-certificate, or one root for both. None is a self-signed authority.
+    That requires a cross-certificate or a common root. None stands for a self-signed CA.
     """
     may_cross_sign = previous is None or previous.levels > 0
     if may_cross_sign and not (new and new.is_reencoded):
@@ -54,10 +54,10 @@ def has_bridge(previous: CompanyChain | None, new: CompanyChain | None) -> bool:
 def served_chain(
     signer: CompanyChain | None, previous: CompanyChain | None = None, cross: Text | None = None
 ) -> Sequence[str | Text]:
-    """The certificates that members send to clients after their own.
+    """Return the certificates that members send to clients after their own.
 
-    With `cross`, the previous authority has signed the signer. Go tries every path, but OpenSSL
-    follows only the first one. So that one must be valid for clients with the previous ca.crt.
+    `cross` is the signer's certificate from the previous CA. Go tries every path, but OpenSSL
+    follows only the first, so the first must be valid for clients with the previous ca.crt.
     """
     lasting = [LASTING + certificate for certificate in signer.below_root] if signer else []
     if cross is None:

@@ -1,6 +1,6 @@
-"""Compares the connected clients with those of the last phase `check`, which can be weeks old.
+"""Compares the connected clients with those of the last `check` phase, which can be weeks old.
 
-The logins are those of the last rollout, because the phase must be known before any resource.
+It uses the last rollout's SSH credentials, because the phase is needed before any resource exists.
 """
 
 import asyncio
@@ -16,7 +16,7 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 def reason_to_check_again(accepted: Collection[str], memory: Memory) -> str:
-    """Why the last check may not cover all clients; empty if it has accepted all of them."""
+    """Return why the last check may not cover all clients, or "" if it accepted all of them."""
     try:
         clients = run_in_thread(_connected_clients(_last_desired(memory)))
     except OperationError as error:
@@ -26,9 +26,9 @@ def reason_to_check_again(accepted: Collection[str], memory: Memory) -> str:
 
 
 def _last_desired(memory: Memory) -> Desired:
-    """The input of the last rollout.
+    """Return the input of the last rollout, read through the engine.
 
-    Unlike `pulumi stack export`, the engine can read it with a typed passphrase.
+    Unlike `pulumi stack export`, this also works if the passphrase was entered interactively.
     """
     if stdin := memory.command(ROLLOUT).stdin:
         return Desired.model_validate_json(stdin)

@@ -1,4 +1,4 @@
-"""Records which certificates of clients may be in use, and warns of previous ones."""
+"""Records which client certificates may still be in use, and warns about outdated copies."""
 
 from collections.abc import Mapping
 from datetime import datetime
@@ -25,7 +25,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import client_host_name
 
 
 def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[ExpiryByClient]:
-    """When the first certificate of each client expires that may be in use."""
+    """Record the client certificates that may be in use. Return each client's first expiry."""
     current = pulumi.Output.all(**{client: pair.not_after for client, pair in pki.clients.items()})
     behind = expiries_behind(spec, memory)
     in_use = current.apply(
@@ -36,7 +36,7 @@ def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[
 
 
 def expiries_behind(spec: ClusterSpec, memory: Memory) -> dict[str, datetime]:
-    """For each client, the end of the first certificate that the last rollout did not replace."""
+    """Return each client's first expiry among certificates that the last rollout missed."""
     delivered = memory.rollout.client_hosts
     expiries: dict[str, datetime] = {}
     for name, client in spec.clients_with_hosts.items():
@@ -58,16 +58,16 @@ def in_use_after_run(
     *,
     behind: ExpiryByClient | None = None,
 ) -> dict[str, ExpiryByGeneration]:
-    """The certificates in use. Prints a warning for each client whose copies are not replaced.
+    """Return the expiry of the certificates in use after this run, and warn about outdated copies.
 
-    This run replaces the copies on the hosts of clients. `behind` has those that the last one left.
+    This run replaces the copies on client hosts. `behind` lists those that the last run missed.
     """
     trust = phase.trust("client")
     folder = str(cluster_folders(spec).clients)
     in_use: dict[str, ExpiryByGeneration] = {}
     for client, not_after in current.items():
         if not_after is None:
-            continue  # with --target, Pulumi can leave out a new certificate
+            continue  # with --target, Pulumi can skip a new certificate
         end = datetime.fromisoformat(not_after)
         if client in spec.clients_with_hosts:
             in_use[client] = {trust.signs: min(end, (behind or {}).get(client, end))}
@@ -77,7 +77,7 @@ def in_use_after_run(
         before = _in_use_before(last, client) if has_copies else {}
         confirmed_day = spec.certificates.copied.get(client, "")
         in_use[client] = copies_in_use(before, end, trust, confirmed_day)
-        # Copies of the previous authority need all three files. The rotation prints that.
+        # Copies from the previous CA need all three files. The rotation warns about those.
         end_of_copies = in_use[client][trust.signs]
         if warning := old_copies_warning(client, end_of_copies, end, folder):
             pulumi.log.warn(str(warning))
@@ -85,7 +85,7 @@ def in_use_after_run(
 
 
 def copies_output(in_use: Mapping[str, ExpiryByGeneration]) -> dict[str, dict[str, str]]:
-    """The certificates in use, as an output."""
+    """Convert the certificates in use to the format of the recorded output."""
     return {client: _as_texts(ends) for client, ends in in_use.items()}
 
 

@@ -1,8 +1,7 @@
-"""Warns of keys that version 0.2.0 should have replaced, and kept.
+"""Warns about private keys that version 0.2.0 kept when it should have replaced them.
 
-It did so if `revoke_former` was its first run on a stack of version 0.1.0. New keys do not repair
-this: the certificates for the previous keys stay valid for as long as members trust the authority
-that signed them.
+This happened if its first run on a 0.1.0 stack used `revoke_former`. New keys do not fix it: the
+certificates for the old keys stay valid as long as members trust the CA that signed them.
 """
 
 from collections.abc import Collection, Sequence
@@ -23,12 +22,12 @@ from etcd_cluster.operations.state.authorities import Rotation
 
 # An output of the component Pki: the keys themselves may be replaced or renamed in this run.
 OUTPUT = "kept_keys"
-# Pulumi creates an authority and the keys of the same run in any order.
+# Pulumi creates a CA and the keys of the same run in any order.
 SAME_RUN = timedelta(minutes=1)
 
 
 def warn_of_kept_keys(memory: Memory, rotation: Rotation) -> dict[str, list[str]]:
-    """Prints the warning. Returns the owners of such keys, by the generation that signed them."""
+    """Warn about keys that were not replaced, and return their owners by CA generation."""
     generations = [generation for generation in rotation.trust("client").trusted if generation > 1]
     if not generations:
         return {}
@@ -60,7 +59,7 @@ def _kept_owners(memory: Memory, generation: int) -> list[str]:
 
 
 def keys_to_check(resources: Resources, authority: str) -> list[str]:
-    """The URNs of keys with a certificate of this authority, and no generation in their names."""
+    """Return the URNs of keys certified by this CA whose names contain no generation."""
     public_keys = {
         key.urn: key.outputs["publicKeyPem"]
         for key in of_type(resources, recorded_keys.KEY)
@@ -77,7 +76,7 @@ def keys_to_check(resources: Resources, authority: str) -> list[str]:
 
 
 def older_keys(urns: Collection[str], authority_key: str, exported: Resources) -> Resources:
-    """Those of the keys that are from an earlier run than the key with the name `authority_key`."""
+    """Return the keys in `urns` that were created in an earlier run than `authority_key`."""
     keys = [resource for resource in exported if resource.created and not resource.delete]
     authority = next((key for key in keys if key.name == authority_key), None)
     if authority is None:
@@ -91,7 +90,7 @@ def older_keys(urns: Collection[str], authority_key: str, exported: Resources) -
 
 
 def kept_keys_warning(owners: Sequence[str], generation: int, rotation: Rotation) -> str:
-    """The warning in each run, until members do not trust this generation any more."""
+    """Return the warning that every run prints until members stop trusting this generation."""
     finish = "Run 'pulumi up' until this rotation is done"
     next_generation = (
         f"certificates.authority.generation to {generation + 1}, "

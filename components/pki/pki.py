@@ -1,4 +1,4 @@
-"""The authorities and the client certificates of a cluster."""
+"""Creates the CAs and the client certificates of a cluster."""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
@@ -33,21 +33,21 @@ from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KE
 
 
 class Pki(Component):
-    """A peer and a client authority, and a key pair for each client.
+    """The peer CA, the client CA, and a key pair for each client.
 
-    During a rotation there are two generations of each authority.
+    During a rotation, there are two generations of each CA.
     """
 
     rotation: Rotation  # the phase of this run
     issuers: Issuers
     ca_certificate: pulumi.Output[str]  # what clients trust
-    # Those of a company in the files of clients. Other clusters can have the same ones.
+    # The company's CA certificates in the client files. Other clusters can share them.
     shared_authorities: list[str]
     clients: dict[str, KeyPair]
     passwords: Mapping[str, pulumi.Output[str]]  # of the clients of the gateway
-    # What people copy from this machine. `client_for_both` adds to the files of its client.
+    # The client files that are written locally. `client_for_both` extends those of its client.
     copied_files: dict[str, dict[str, pulumi.Output[str]]]
-    # Of authorities and clients. During a rotation it also has `phase`.
+    # The expiry times of the CAs and client certificates, plus `phase` during a rotation.
     not_after: dict[str, pulumi.Output[str]]
 
     def __init__(
@@ -65,7 +65,7 @@ class Pki(Component):
         self.rotation = phases.now
         self.signatures = signatures
         self._spec = spec
-        self._adopted = adopted  # the authorities that an adopted cluster had before
+        self._adopted = adopted  # the original CAs of an adopted cluster
         self.passwords = passwords
         self._completed = phases.completed
         self._memory = memory
@@ -85,7 +85,7 @@ class Pki(Component):
 
     @property
     def client_files(self) -> dict[str, dict[str, pulumi.Output[str]]]:
-        """The files of each client: the text by the name of the file."""
+        """The contents of each client's files, by client name and file name."""
         files = {
             name: {CA: self.ca_certificate, CERTIFICATE: pair.certificate, KEY: pair.key}
             for name, pair in self.clients.items()
@@ -95,17 +95,17 @@ class Pki(Component):
         return files
 
     def control_plane(self, spec: ClusterSpec, files: Path) -> pulumi.Output[dict[str, str]]:
-        """What control plane nodes have from this cluster, with these files of their client."""
+        """Return the files and settings that control plane nodes need, by their location."""
         trusted = self.rotation.trust("client").trusted
         return self.clients[spec.kubernetes_client].not_after.apply(
             lambda end: outputs.control_plane(spec.etcd_members, files, end, trusted)
         )
 
     def client_for_both(self, client: str, other: "Pki") -> dict[str, pulumi.Output[str]]:
-        """The files with which this client can also use the cluster of `other`.
+        """Return credentials that let this client also use the cluster of `other`.
 
-        The other authority signs this one, and the client sends that certificate after its own. So
-        no member of either cluster changes.
+        The other CA signs this one, and the client sends that cross-certificate after its own. No
+        member of either cluster has to change.
         """
         other._require_cross_signing()
         signer = self._authorities["client"][self.issuers.client.generation]
@@ -132,7 +132,7 @@ class Pki(Component):
         }
 
     def _require_cross_signing(self) -> None:
-        """RunError if members refuse the authority of another cluster, now or in a later phase."""
+        """Raise RunError if the current or next client CA is not allowed to sign another CA."""
         for generation, authority in self._authorities["client"].items():
             if generation >= self.issuers.client.generation and not authority.may_cross_sign:
                 raise pulumi.RunError(
@@ -143,7 +143,7 @@ class Pki(Component):
                 )
 
     def _watch_rotations(self, client: str, other: "Pki") -> None:
-        """Prints what a rotation in one of the two clusters leaves to do."""
+        """Warn about the manual steps that a CA rotation in either cluster requires."""
         names = own_name, other_name = self._spec.name, other._spec.name
         phases = RotationPhases(completed=other._completed, now=other.rotation)
         signatures = both.recorded_signatures(self._memory, client, other_name)
@@ -176,7 +176,7 @@ class Pki(Component):
             successor += 1
         _warn_when_due(plane, signer.not_after, successor, self._spec.certificates)
         trusted = [authorities[generation].issuer.certificate for generation in trust.trusted]
-        # The own authority is the last one: the phase `check` relies on that.
+        # This stack's CA comes last, which the `check` phase relies on.
         adopted: pulumi.Input[list[str]] = []
         if self.rotation.trusts_adopted(plane):
             adopted = self._adopted(plane)
@@ -191,7 +191,7 @@ class Pki(Component):
         )
 
     def _client_chain(self) -> Sequence[pulumi.Input[str]]:
-        """What members send after their certificate, also for clients of the previous authority."""
+        """Return the chain that members send, which clients of the previous CA can verify too."""
         trust = self.rotation.trust("client")
         authorities = self._authorities["client"]
         signer = authorities[trust.signs]
@@ -223,7 +223,7 @@ class Pki(Component):
         return expiries
 
     def _register_progress(self, kept: dict[str, list[str]]) -> None:
-        """Records the phase before any member changes: the next run reads what has begun."""
+        """Record the phase before any member changes, so that the next run knows it has started."""
         progress: dict[str, Any] = {}
         if self.rotation.phase != "done":
             progress["renewal"] = self.rotation.model_dump(mode="json")
@@ -244,10 +244,10 @@ def company_certificates(signatures: company.Signatures, rotation: Rotation) -> 
 
 
 def request_first_signatures(spec: ClusterSpec, opts: pulumi.ResourceOptions) -> None:
-    """Writes the requests of a new cluster, and ends `pulumi up` with a RunError.
+    """Write the signing requests of a new cluster, then stop `pulumi up` with a RunError.
 
-    After an error, Pulumi deletes nothing, and creates nothing that needs the cluster. A preview
-    goes on, so it finds the faults of the hosts before the company has signed.
+    After an error, Pulumi deletes nothing and creates nothing that needs the cluster. A preview
+    continues, so that it finds problems with the hosts before the company has signed.
     """
     instructions = company.signing_instructions(spec, is_new=True)
     if pulumi.runtime.is_dry_run():
@@ -258,7 +258,7 @@ def request_first_signatures(spec: ClusterSpec, opts: pulumi.ResourceOptions) ->
 
 
 def _write_requests(spec: ClusterSpec, pki: Component) -> pulumi.Output[None]:
-    """Creates the keys of the configured generation, and writes their requests for the company."""
+    """Create the CA keys of the configured generation, and write their signing requests."""
     folder = spec.certificates.authority.company_folder or ""
     generation = spec.certificates.authority.generation
     written: list[pulumi.Output[None]] = []
@@ -271,11 +271,11 @@ def _write_requests(spec: ClusterSpec, pki: Component) -> pulumi.Output[None]:
 def _warn_when_due(
     plane: Plane, not_after: pulumi.Output[str], successor: int, certificates: Certificates
 ) -> None:
-    """Warns in every run: an expired authority stops the cluster, and no rotation starts itself."""
+    """Warn if a CA is due for renewal. Its expiry stops the cluster, and rotation is manual."""
 
     def warn(end: str | None) -> None:
         if end is None:
-            return  # with --target, Pulumi can leave out a new authority
+            return  # with --target, Pulumi can skip a new CA
         time_left = datetime.fromisoformat(end) - datetime.now(UTC)
         if time_left < certificates.authority.renew:
             is_outlived = time_left < certificates.leaf.validity
@@ -285,9 +285,9 @@ def _warn_when_due(
 
 
 def expiry_warning(plane: Plane, end: str, successor: int, *, outlived: bool) -> str:
-    """The warning before an authority expires.
+    """Return the warning that a CA expires soon.
 
-    `outlived`: certificates that it signs now would expire after it.
+    `outlived` means that certificates signed now would expire after the CA.
     """
     warning = (
         f"the {plane} authority expires on {end}, "

@@ -1,4 +1,4 @@
-"""The phase of this run in a rotation of the authorities."""
+"""Determines which phase of a CA rotation this run performs."""
 
 from datetime import timedelta
 
@@ -34,7 +34,7 @@ REMOVE_REVOKE_FORMER = (
 
 
 def rotation_phases(spec: ClusterSpec, memory: Memory) -> RotationPhases:
-    """The phase of this run; RunError if the configured generation is refused."""
+    """Return the last completed phase and this run's. Raise RunError for an invalid generation."""
     return RotationPhases(completed=completed_phase(memory.last), now=_phase_of_run(spec, memory))
 
 
@@ -63,9 +63,9 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
 
 
 def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
-    """RunError if a cluster runs although no run has recorded it, and has another generation.
+    """Raise RunError if the configured generation would delete the CAs of an unrecorded cluster.
 
-    Earlier releases recorded nothing of a cluster that was created inside `apply`.
+    Earlier releases recorded no outputs for a cluster that was created inside `apply`.
     """
     if not memory.is_bootstrapped:
         return
@@ -89,7 +89,7 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, has_gues
     if now.phase != "sign" and not now.revoked:
         return
     files = cluster_folders(spec).clients
-    # With the files of this cluster, an API server of `client_for_both` would lose its own one.
+    # With the files of this cluster, a `client_for_both` client would lose its own cluster.
     if not spec.clients_with_hosts and not has_guests:
         pulumi.log.warn(outputs.new_files_warning(files, spec.kubernetes_client, now.generation))
     elif spec.clients_by_hand:
@@ -97,12 +97,12 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, has_gues
 
 
 def completed_phase(last: LastRun) -> Rotation:
-    """The last completed phase. Stacks that never rotated their authorities have no record."""
+    """Return the last completed phase, or the default if the stack has never rotated its CAs."""
     return Rotation.model_validate(last.authorities)
 
 
 def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
-    """The last completed phase, after what an interrupted run has changed since then."""
+    """Return the last completed phase, corrected for what an interrupted run has changed since."""
     completed = completed_phase(memory.last)
     if completed.phase != "trust":
         return completed
@@ -118,7 +118,7 @@ def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
 
 
 def _has_signed(memory: Memory, generation: int) -> bool:
-    """Whether an interrupted run has signed certificates, which may be on hosts already."""
+    """Return whether this generation has signed certificates, which may already be on hosts."""
     return any(
         certificates_signed_by(memory.resources, authority_name(memory.cluster, plane, generation))
         for plane in PLANES
@@ -126,7 +126,7 @@ def _has_signed(memory: Memory, generation: int) -> bool:
 
 
 def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
-    """Whether the check that has passed may not cover the clients of today. Prints why."""
+    """Return whether the passed `check` phase may not cover the current clients, and log why."""
     if last.phase != "check" or last.refused or spec.certificates.authority.revoke_former:
         return False
     if last.accepted is None:
@@ -145,7 +145,7 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
 
 
 def _client_host_names(spec: ClusterSpec) -> list[str]:
-    """Each host of a client, as operations name it."""
+    """Return the names that operations use for the client hosts."""
     clients = spec.clients_with_hosts
     return [
         client_host_name(name, host) for name in clients for host in sorted(clients[name].hosts)

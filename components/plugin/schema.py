@@ -1,8 +1,7 @@
-"""The schema of the plugin, from which Pulumi generates the SDKs of other languages.
+"""Builds the plugin's schema, from which Pulumi generates SDKs for other languages.
 
-The arguments follow from config/schema.py, and the outputs from `ClusterOutputs`. Their names stay
-as the manual and the errors write them. The SDK's own analyzer would rename them, and it cannot
-read unions.
+The arguments come from config/schema.py, and the outputs from `ClusterOutputs`. They keep the names
+that the manual and the errors use. The SDK's analyzer would rename them, and cannot read unions.
 """
 
 import ast
@@ -29,7 +28,7 @@ SSH_MEMBER = {"members": {ANY_NAME: {"kind": "ssh"}}}
 
 
 def package_schema() -> Schema:
-    """The schema of the package, with `Cluster` as its only resource."""
+    """Return the package schema, whose only resource is `Cluster`."""
     types: Schema = {}
     arguments = _object([Configuration], (), types)
     outputs = _outputs()
@@ -51,7 +50,7 @@ def package_schema() -> Schema:
 
 
 def _object(models: Sequence[type[BaseModel]], keys: Keys, types: Schema) -> Schema:
-    """One type with the keys of all these variants, because Go has no unions."""
+    """Return one object type with the keys of all these variants, because Go has no unions."""
     fields_by_key: dict[str, list[FieldInfo]] = {}
     for model in models:
         for key, field in keys_of(model).items():
@@ -66,7 +65,10 @@ def _object(models: Sequence[type[BaseModel]], keys: Keys, types: Schema) -> Sch
 
 
 def _property(fields: list[FieldInfo], keys: Keys, types: Schema) -> Schema:
-    """Text, if the variants have different types: the configuration reads numbers from text."""
+    """Return the schema of one key. If its variants differ in type, use a string.
+
+    The configuration also parses numbers from strings.
+    """
     first, *others = [_field_type(field, keys, types) for field in fields]
     common = first if all(other == first for other in others) else _type(str, keys, types)
     descriptions = dict.fromkeys(map(_description, fields))
@@ -90,10 +92,10 @@ def _field_type(field: FieldInfo, keys: Keys, types: Schema) -> Schema:
 
 
 def _type(annotation: object, keys: Keys, types: Schema) -> Schema:
-    """The type of an argument. It adds the objects that it refers to to `types`.
+    """Return the schema type of an argument, and add the object types it refers to to `types`.
 
-    CRITICAL: every mapping is plain. If `members` were one Output, each member would depend on the
-    machines of all, and all would leave when one machine is replaced.
+    CRITICAL: every mapping is plain. If `members` were one Output, each member would depend on all
+    machines, and all members would leave when one machine is replaced.
     """
     annotation = bare_type(annotation)
     models = [annotation] if is_model(annotation) else list(variants(annotation).values())
@@ -112,7 +114,10 @@ def _type(annotation: object, keys: Keys, types: Schema) -> Schema:
 
 
 def _type_name(keys: Keys) -> str:
-    """`MemberJump` for members.*.jump. Programs have these names, so no class name is used."""
+    """Return the type name for a configuration path, such as `MemberJump` for members.*.jump.
+
+    User programs depend on these names, so they are not derived from class names.
+    """
     path = "_".join(keys).replace(f"s_{ANY_NAME}", "")
     return path.title().replace("_", "")
 
@@ -134,7 +139,7 @@ def _output_type(annotation: object) -> Schema:
 
 
 def _attribute_docstrings(owner: type) -> dict[str, str]:
-    """Python does not keep the text below an attribute, so it is read from the source."""
+    """Return a class's attribute docstrings from its source, since Python discards them."""
     definition = ast.parse(inspect.getsource(owner)).body[0]
     docstrings = {}
     for pair in pairwise(ast.iter_child_nodes(definition)):

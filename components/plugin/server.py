@@ -36,7 +36,7 @@ class ClusterProvider(Provider):
         inputs: pulumi.Inputs,
         options: pulumi.ResourceOptions | None = None,
     ) -> ConstructResult:
-        """Each Output in `inputs` stays at its place, and so keeps its own dependency."""
+        """Create a `Cluster`. Each Output in `inputs` keeps its own dependencies."""
         if resource_type != COMPONENT:
             raise pulumi.RunError(f"this plugin has no {resource_type}. Write {COMPONENT}")
         cluster = Cluster(name, options, **with_integers(inputs))
@@ -45,7 +45,7 @@ class ClusterProvider(Provider):
 
 
 def with_integers(value: object) -> Any:  # noqa: ANN401  the same form as `value`
-    """The value with its whole numbers as integers. The engine sends each number as a float."""
+    """Convert whole floats to integers recursively. The engine sends every number as a float."""
     if isinstance(value, dict):
         return {key: with_integers(inner) for key, inner in value.items()}
     if isinstance(value, list):
@@ -54,15 +54,15 @@ def with_integers(value: object) -> Any:  # noqa: ANN401  the same form as `valu
 
 
 class ClusterServicer(ProviderServicer):
-    """The server of the SDK, but a cluster ends as it does in a Python program."""
+    """The SDK's gRPC servicer, changed to finish a cluster the way a Python program does."""
 
     async def Construct(  # noqa: N802  gRPC defines this name
         self, request: proto.ConstructRequest, context: grpc.aio.ServicerContext
     ) -> proto.ConstructResponse:
-        """Waits for every `apply`, and reports a RunError without a traceback.
+        """Create the cluster, wait for every `apply`, and report a RunError without a traceback.
 
         The SDK waits only for resources and outputs. A preview would succeed although it refuses
-        the change, and `pulumi up` although the files of clients were not written.
+        the change, and `pulumi up` would succeed before the client files are written.
         """
         try:
             response = await super().Construct(request, context)
@@ -73,7 +73,7 @@ class ClusterServicer(ProviderServicer):
 
 
 async def serve(engine: str) -> None:
-    """Serves the engine on a loopback port. The first line of the output is its number."""
+    """Serve the engine on a loopback port, and print the port number as the first line."""
     server = grpc.aio.server()
     add_ResourceProviderServicer_to_server(ClusterServicer(ClusterProvider(), [], engine), server)
     port = server.add_insecure_port("127.0.0.1:0")
@@ -84,7 +84,7 @@ async def serve(engine: str) -> None:
 
 
 def main() -> None:
-    """Runs until the engine ends this process."""
+    """Run the plugin until the engine terminates this process."""
     parser = argparse.ArgumentParser(description="A plugin of Pulumi. Pulumi starts it.")
     parser.add_argument("engine", help="the address of the engine")
     arguments, _ = parser.parse_known_args()

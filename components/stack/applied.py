@@ -19,13 +19,13 @@ from etcd_cluster.operations.review.fixed import fixed_keys_refusal
 from etcd_cluster.operations.stack import project
 from etcd_cluster.operations.stack.recorded import ROLLOUT
 
-FIRST_VERSION = "0.1.0"  # it has recorded none
+FIRST_VERSION = "0.1.0"  # this release did not record its version
 
 
 def applied_outputs(
     late: LateSpec, memory: Memory, is_applied: pulumi.Output[bool]
 ) -> dict[str, pulumi.Output[Any]]:
-    """The outputs of the component. A run that has left the rollout out keeps the previous ones."""
+    """Return the outputs that record the configuration. A skipped rollout keeps the old values."""
     last = memory.last
 
     async def record(values: list[Any]) -> str:
@@ -43,19 +43,19 @@ def applied_outputs(
 
 
 async def read_changes(late: LateSpec, memory: Memory) -> Changes:
-    """How the configuration differs from that of the last run. It waits for all Outputs in it."""
+    """Return the configuration changes since the last run, after waiting for all Outputs."""
     return _changes_to(await _current_values(late), memory)
 
 
 def known_changes(late: LateSpec, memory: Memory) -> Changes:
-    """The edits of all values that are no Outputs. It waits for nothing."""
+    """Return the changes to plain configuration values, without waiting for any Output."""
     changes = _changes_to(with_secrets(configured_values(late.spec), _secret_texts()), memory)
     known = [edit for edit in changes.edits if edit.place not in late.outputs]
     return replace(changes, edits=known)
 
 
 def refuse_fixed_keys(spec: ClusterSpec, memory: Memory) -> None:
-    """RunError if a key was edited that cannot change in a running cluster."""
+    """Raise RunError if a configuration key was edited that cannot change in a running cluster."""
     if refusal := fixed_keys_refusal(_changes_to(configured_values(spec), memory)):
         raise pulumi.RunError(f"refused: {refusal}")
 
@@ -83,7 +83,11 @@ async def _current_values(late: LateSpec) -> Values:
 
 
 def _secret_texts() -> set[str]:
-    """Pulumi calls a whole key secret if one value in it is. The files show the plain ones."""
+    """Return the configuration values that are really secret.
+
+    Pulumi marks a whole key as secret if one value in it is, so the values that appear in plain
+    text in the configuration files are excluded.
+    """
     texts = set(_scalars(encrypted_values()))
     try:
         file = project.configuration_file(pulumi.get_stack())

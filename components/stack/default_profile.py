@@ -1,6 +1,6 @@
-"""The profile of a cluster whose configuration names none.
+"""Chooses the profile of a cluster whose configuration specifies none.
 
-It never changes for a cluster, because another one restarts the members.
+A cluster's default never changes, because a different profile would restart the members.
 """
 
 from dataclasses import replace
@@ -11,7 +11,7 @@ from etcd_cluster.operations.stack.default_profile import OUTPUT, default_profil
 
 
 def with_default_profile(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
-    """The cluster with its default profile, which a new cluster records."""
+    """Return the spec with the default profile applied, and record that default."""
     default = default_profile(memory.last)
     if default is None:
         return spec  # an earlier version created this cluster

@@ -1,6 +1,6 @@
-"""What a cluster knows of its earlier runs, and what it records for the next one.
+"""Reads what earlier runs recorded about a cluster, and collects the record for the next run.
 
-Its memory is in the outputs of its component. Releases before 0.3.0 had it in those of the stack.
+The record is in the component's outputs. Releases before 0.3.0 kept it in the stack's outputs.
 """
 
 from collections.abc import Mapping
@@ -31,31 +31,31 @@ from etcd_cluster.operations.stack.recorded import (
 
 @dataclass(frozen=True, kw_only=True)
 class Memory:
-    """The memory of one cluster."""
+    """The recorded state of one cluster, and the outputs that this run records."""
 
     cluster: str
     # The one cluster of a stack that `EtcdCluster` has created. Its resources were directly below
-    # the stack, and its files and commands do not have its name.
+    # the stack, and its files and commands do not include the cluster's name.
     is_stack_cluster: bool
-    last: LastRun  # empty if no run has ended
+    last: LastRun  # empty if no run has finished
     resources: Resources  # of the whole stack
     outputs: dict[str, pulumi.Input[Any]] = field(default_factory=dict)  # `last` of the next run
 
     def recorded(self, kind: str, suffix: str) -> RecordedResource:
-        """The resource `<cluster><suffix>` of this type; an empty one if there is none."""
+        """Return the recorded resource `<cluster><suffix>` of this type, or an empty one."""
         return find_resource(self.resources, kind, f"{self.cluster}{suffix}")
 
     def command(self, suffix: str) -> RecordedResource:
-        """The same for a local command."""
+        """Return the recorded local command `<cluster><suffix>`, or an empty resource."""
         return self.recorded(LOCAL_COMMAND, suffix)
 
     def recorded_input(self, suffix: str) -> RecordedInput:
-        """The desired state with which this command last ran; empty if it never did."""
+        """Return the desired state with which this command last ran, or an empty one."""
         return RecordedInput.parse(self.command(suffix).stdin)
 
     @cached_property
     def rollout(self) -> RolloutOutput:
-        """What the last rollout has printed, also in a run that did not end."""
+        """The output of the last rollout, even if its run did not finish."""
         return rollout_output(self.resources, self.cluster)
 
     @property
@@ -69,10 +69,10 @@ class Memory:
         return bool(self.cluster_id)
 
     def keep_unless_known(self, outputs: Mapping[str, Any]) -> dict[str, Any]:
-        """These outputs if the run knows all of them, and otherwise those of the last run.
+        """Return these outputs if all of them are known, and otherwise those of the last run.
 
-        `pulumi refresh --run-program` skips each resource that does not exist yet. Pulumi would
-        store the unknown values that follow, and a rotation would lose its phase.
+        `pulumi refresh --run-program` skips resources that do not exist yet. Pulumi would store the
+        resulting unknown values, and a rotation would lose its phase.
         """
         # Read in every run, so that an output without a field in `LastRun` fails at once.
         last = {name: getattr(self.last, name) for name in outputs}
@@ -90,9 +90,10 @@ class Memory:
 
 
 def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memory:
-    """The memory of this cluster; RunError if the stack has recorded another name for it.
+    """Read the cluster's recorded state. Raise RunError if it was recorded under another name.
 
-    A cluster stays the cluster of the stack, or one of several, whichever class creates it later.
+    A cluster remains either the stack's only cluster or one of several, whichever class creates it
+    later.
     """
     resources = stack_state.recorded_resources()
     own_name = _stashed_name(resources, sentinel_name(resource_name, is_stack_cluster=False))
@@ -109,7 +110,7 @@ def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memor
 
 
 def sentinel_name(resource_name: str, *, is_stack_cluster: bool) -> str:
-    """The name of the sentinel. It shows which kind the cluster is, also after a failed run."""
+    """Return the sentinel's name, which shows the kind of cluster even after a failed run."""
     return STACK_SENTINEL if is_stack_cluster else f"{resource_name}-{STACK_SENTINEL}"
 
 
@@ -123,7 +124,7 @@ def _component_outputs(resources: Resources, cluster: str) -> LastRun:
 
 
 def _refuse_other_name(cluster: str, recorded: str) -> None:
-    """All resources have the name in theirs, so Pulumi would create a second cluster."""
+    """Raise RunError if the cluster was renamed, because Pulumi would create a second cluster."""
     if recorded and recorded != cluster:
         raise pulumi.RunError(
             f"name: {cluster!r} is not the name of this stack's cluster, {recorded!r}. "

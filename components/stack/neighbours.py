@@ -33,7 +33,7 @@ _clusters_of_plugin: list[LateSpec] = []
 
 
 def add_cluster(late: LateSpec) -> list[LateSpec]:
-    """Returns the clusters that the program has created before; RunError if one has this name."""
+    """Register a cluster and return the earlier ones. Raise RunError if its name is taken."""
     clusters = _clusters_of_program()
     name = late.spec.name
     if any(other.spec.name == name for other in clusters):
@@ -46,7 +46,7 @@ def add_cluster(late: LateSpec) -> list[LateSpec]:
 
 
 def own_advice(desired: Desired) -> AbstractContextManager[None]:
-    """In this context, command lines are for this cluster of the program."""
+    """Return a context in which suggested command lines refer to this cluster."""
     return advice_for(desired, has_neighbours=len(_clusters_of_program()) > 1)
 
 
@@ -56,7 +56,7 @@ def _clusters_of_program() -> list[LateSpec]:
 
 
 async def refuse_shared_hosts(late: LateSpec, earlier: list[LateSpec], memory: Memory) -> None:
-    """RunError if another cluster of the program, or of the state, has one of these hosts."""
+    """Raise RunError if another cluster in the program or the state uses one of these hosts."""
     spec = await late.checked()
     others = [use for other in earlier for use in _host_uses(await other.checked())]
     others += [use for use in _recorded_uses(memory) if use.cluster != spec.name]
@@ -71,7 +71,7 @@ async def refuse_shared_hosts(late: LateSpec, earlier: list[LateSpec], memory: M
 
 
 def _host_uses(spec: ClusterSpec) -> Iterator[HostUse]:
-    """A value that is not known yet equals no other one."""
+    """Yield the values that identify each member's host. An unknown value matches no other."""
     for name, member in spec.members.items():
         login: tuple[object, ...] = (member.address, 22, None)
         if isinstance(member, SshMember):
@@ -84,7 +84,7 @@ def _host_uses(spec: ClusterSpec) -> Iterator[HostUse]:
 
 
 def _recorded_uses(memory: Memory) -> Iterator[HostUse]:
-    """The existing hosts from which Pulumi has not uninstalled etcd yet."""
+    """Yield the existing hosts from which Pulumi has not uninstalled etcd yet."""
     for resource in memory.resources:
         if resource.is_vacate:
             desired = RecordedInput.parse(resource.stdin)

@@ -1,7 +1,7 @@
-"""Protects a cluster against an old program, and against `pulumi destroy`.
+"""Protects a cluster against older versions of this tool and against `pulumi destroy`.
 
 `shutdown` and `membership` are deleted with the sentinel, so `pulumi destroy` does not run their
-`delete`. Otherwise it would remove the members one at a time.
+`delete` commands. Otherwise it would remove the members one at a time.
 """
 
 import pulumi
@@ -15,7 +15,7 @@ Resources = list[pulumi.Input[pulumi.Resource]]
 
 
 def record_version(memory: Memory) -> None:
-    """Records the version of this program; RunError if a later version has changed the cluster."""
+    """Record this tool's version. Raise RunError if a later version has changed the cluster."""
     if refusal := version.version_refusal(pulumi.get_stack(), memory.last.etcd_cluster_version):
         raise pulumi.RunError(str(refusal))
     memory.outputs[version.OUTPUT] = VERSION
@@ -24,20 +24,19 @@ def record_version(memory: Memory) -> None:
 def create_sentinel(
     resource_name: str, memory: Memory, opts: pulumi.ResourceOptions
 ) -> pulumi.Stash:
-    """A resource that is deleted only with the cluster. It stores the name of the cluster."""
+    """Create the resource that stores the cluster's name and is deleted only with the cluster."""
     name = sentinel_name(resource_name, is_stack_cluster=memory.is_stack_cluster)
     options = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["input"]))
     return pulumi.Stash(name, input=memory.cluster, opts=options)
 
 
 def protect_data(spec: ClusterSpec, opts: pulumi.ResourceOptions, *, is_wanted: bool) -> None:
-    """Makes `pulumi destroy` fail before anything is deleted, if that is wanted.
+    """Create the resource that, if protected, makes `pulumi destroy` fail before any deletion.
 
-    `is_wanted` is the option `protect` of the component. Protected data volumes need it too.
-
-    `opts` makes the protected resource depend on all others, so Pulumi deletes it first, and fails.
-    Otherwise, Pulumi would delete VMs, certificates and authorities before it fails at a volume.
-    Its error has the name of the protected resource, so this name is the setting.
+    It is protected if the component has the option `protect` (`is_wanted`) or protected data
+    volumes. `opts` makes it depend on all other resources, so Pulumi tries to delete it first.
+    Otherwise Pulumi would delete VMs, certificates and CAs before failing at a volume. Pulumi's
+    error shows the resource's name, so it is named after the setting.
     """
     has_volumes = any(isinstance(member, LibvirtMember) for member in spec.members.values())
     has_protected_volumes = has_volumes and spec.machine.protect_data

@@ -16,7 +16,7 @@ PKI = "etcd:pki:Pki"
 
 
 def certificates_signed_by(resources: Resources, authority: str) -> "list[x509.Certificate]":
-    """The certificates that the authority with this common name has signed."""
+    """Return the recorded certificates that the CA with this common name has signed."""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
 
     signed = []

@@ -13,7 +13,7 @@ from etcd_cluster.operations.review.review import FOLDER_VARIABLE, Review
 
 
 def show_review(review: Review) -> None:
-    """RunError if the change is refused."""
+    """Print the review or pass it to `etcd-cluster preview`. Raise RunError for a refusal."""
     if folder := os.environ.get(FOLDER_VARIABLE):
         Path(folder, review.cluster).write_text(review.stored())
         if review.refusal:
@@ -29,7 +29,7 @@ def show_review(review: Review) -> None:
 
 @contextmanager
 def reviewed_refusals(cluster: str, read_changes: Callable[[], Changes]) -> Iterator[None]:
-    """Hands a RunError of the checks before the plan to `etcd-cluster preview`, as a refusal."""
+    """Report a RunError raised in this context to `etcd-cluster preview` as a refusal."""
     try:
         yield
     except pulumi.RunError as error:

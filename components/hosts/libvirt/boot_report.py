@@ -10,7 +10,10 @@ from etcd_cluster.operations.hypervisors.console import describe_vm
 def boot_hooks(
     name: str, uri: str, domain: pulumi.Output[str], turn: asyncio.Lock
 ) -> pulumi.ResourceHookBinding:
-    """The hook for the first command that logs in. All VMs of a hypervisor share `turn`."""
+    """Return an error hook that prints the VM's state and console, for its first SSH command.
+
+    All VMs of a hypervisor share the lock `turn`.
+    """
 
     async def report(_: pulumi.ErrorHookArgs) -> bool:
         async with turn:

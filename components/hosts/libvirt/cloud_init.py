@@ -16,7 +16,7 @@ DEVICE = "eth0"
 
 @dataclass(frozen=True, kw_only=True)
 class Login:
-    """The user of a VM, and the public keys for logins."""
+    """The user account of a VM and its authorized SSH keys."""
 
     user: str
     authorized_keys: Sequence[str]
@@ -32,7 +32,7 @@ class HostKey:
 
 
 class Naming(Enum):
-    """How the network configuration names the interface. Another way gives another instance ID."""
+    """How the network configuration names the interface. Changing it changes the instance ID."""
 
     # The entry is `eth0`. Without netplan, cloud-init before 22.2 takes that for the name of the
     # device, which it is in the images of Enterprise Linux 8.
@@ -55,7 +55,7 @@ class Interface:
 
 
 def user_data(login: Login, host_key: HostKey) -> str:
-    """The `#cloud-config` document. It has a private key, so it is a secret."""
+    """Return the `#cloud-config` document. It contains a private key, so treat it as a secret."""
     document = {
         "users": [
             {
@@ -78,18 +78,18 @@ def user_data(login: Login, host_key: HostKey) -> str:
 
 
 def instance_id(name: str, user: str, interface: Interface) -> str:
-    """An ID that changes with the user and the network of a VM: then cloud-init runs again."""
+    """Return an instance ID that changes with the user and network, which reruns cloud-init."""
     digest = hashlib.sha256(f"{user}\n{network_config(interface)}".encode()).hexdigest()
     return f"{name}-{digest[:DIGITS]}"
 
 
 def meta_data(instance: str, hostname: str) -> str:
-    """The NoCloud meta-data document."""
+    """Return the NoCloud meta-data document."""
     return yaml.safe_dump({"instance-id": instance, "local-hostname": hostname}, sort_keys=True)
 
 
 def network_config(interface: Interface) -> str:
-    """The network configuration, version 2: a static address for the interface with this MAC."""
+    """Return a version 2 network configuration with a static address, matched by MAC address."""
     ethernet: dict[str, object] = {
         "match": {"macaddress": interface.mac.lower()},
         "dhcp4": False,

@@ -1,6 +1,6 @@
-"""Domains that conflict with a new VM.
+"""Detects libvirt domains that conflict with a new VM.
 
-Either a killed run created the domain, but did not record it, or another member or stack has the
+Either a killed run created the domain without recording it, or another member or stack uses the
 same MAC address.
 """
 
@@ -14,10 +14,10 @@ from etcd_cluster.operations.virsh import HypervisorError, virsh
 
 
 async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
-    """Removes the domain if this stack created it; HypervisorError if it has another owner.
+    """Remove the domain if this stack created it. Raise HypervisorError if it has another owner.
 
-    Call this just before the domain is created: then a domain of this stack is not in the state.
-    Its disks stay.
+    Call this just before the domain is created, when an existing domain of this stack cannot be in
+    the state. Its disks are kept.
     """
     if await remove_own_domain(uri, domain, description):
         pulumi.log.warn(
@@ -27,7 +27,7 @@ async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
 
 
 def macs_of(domain_xml: str) -> frozenset[str]:
-    """The MAC addresses of a domain, in lower case."""
+    """Return the MAC addresses in a domain's XML, in lower case."""
     domain = ElementTree.fromstring(domain_xml)  # noqa: S314  written by the hypervisor
     return frozenset(
         mac.get("address", "").lower() for mac in domain.iterfind("devices/interface/mac")
@@ -35,7 +35,7 @@ def macs_of(domain_xml: str) -> frozenset[str]:
 
 
 async def refuse_shared_mac(uri: str, prefix: str, member: str, mac: str) -> None:
-    """HypervisorError if another member has this MAC address: it was renamed or is replaced."""
+    """Raise HypervisorError if another member has this MAC address, as after a rename."""
     _, names, _ = await virsh(uri, "list", "--all", "--name")
     for name in names.split():
         is_of_this_stack = name.startswith(f"{prefix}-") and name.endswith("-vm")
@@ -54,9 +54,9 @@ async def refuse_shared_mac(uri: str, prefix: str, member: str, mac: str) -> Non
 
 
 async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, mac: str) -> None:
-    """HypervisorError if a VM of another stack runs with this MAC address on this network.
+    """Raise HypervisorError if a running VM of another stack has this MAC address on this network.
 
-    That stack may have lost its state. A second VM with the same addresses would disturb its
+    That stack may have lost its state. A second VM with the same addresses would disrupt its
     running cluster.
     """
     _, running, _ = await virsh(uri, "list", "--name")
@@ -76,7 +76,7 @@ async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, m
 
 
 def domain_hooks(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding:
-    """The hook before a domain is created."""
+    """Return the hook that checks for conflicts before a domain is created."""
 
     async def hook(arguments: pulumi.ResourceHookArgs) -> None:
         inputs = arguments.new_inputs or {}
@@ -89,9 +89,9 @@ def domain_hooks(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding:
 
 
 def data_volume_hooks(uri: str, member: str, network: str, mac: str) -> pulumi.ResourceHookBinding:
-    """The hook before a data volume is created.
+    """Return the hook that checks for MAC address conflicts before a data volume is created.
 
-    If the domain failed later, the protected volume would have to stay.
+    If only the domain failed later, the protected volume would be left behind.
     """
 
     async def hook(arguments: pulumi.ResourceHookArgs) -> None:

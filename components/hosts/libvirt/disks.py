@@ -1,8 +1,8 @@
-"""The disks of a domain, in a form that AppArmor allows the VM to open.
+"""Rewrites the disks of a domain so that AppArmor lets the VM open them.
 
-The provider names a disk by pool and volume. libvirt's virt-aa-helper, which writes the AppArmor
-profile of a VM, resolves only paths. It is confined too, and cannot read the base volume from a
-root volume in every pool. So the domain gets the paths of all three.
+The provider refers to a disk by pool and volume. libvirt's virt-aa-helper, which writes the VM's
+AppArmor profile, resolves only paths. It is confined too, and in some pools cannot find the base
+volume from the root volume. The domain therefore gets the paths of all three volumes.
 """
 
 import shutil
@@ -41,7 +41,7 @@ CONSOLE = """\
 def disks_xml(
     root: libvirt.Volume, data: libvirt.Volume, console: pulumi.Input[str]
 ) -> libvirt.DomainXmlArgs | None:
-    """Gives a new domain the paths of its volumes and of its console's log, with xsltproc."""
+    """Return the XSLT that sets a domain's disk and console log paths, or None without xsltproc."""
     if not shutil.which("xsltproc"):
         return None
     paths = pulumi.Output.all(root=root.id, base=root.base_volume_id, data=data.id, console=console)
@@ -49,7 +49,7 @@ def disks_xml(
 
 
 def stylesheet(*, root: str, base: str, data: str, console: str = "") -> str:
-    """The XSLT for volumes with these IDs. Empty if they are not files, for example with LVM."""
+    """Return the XSLT for these volume IDs, or "" if the volumes are not files (as with LVM)."""
     if not root.startswith("/") or root.startswith("/dev/"):
         return ""
     log = CONSOLE.format(file=_literal(console)) if console else ""
@@ -57,14 +57,14 @@ def stylesheet(*, root: str, base: str, data: str, console: str = "") -> str:
 
 
 def _literal(path: str) -> str:
-    """In an attribute, XSLT evaluates what is between single braces."""
+    """Escape a path for an XSLT attribute, in which single braces would be evaluated."""
     return escape(path).replace("{", "{{").replace("}", "}}")
 
 
 async def warn_of_apparmor(uri: str, member: str) -> None:
-    """Warns if a new VM gets no paths, and AppArmor confines it.
+    """Warn if AppArmor may deny a new VM its disks because xsltproc is missing.
 
-    This is no refusal: a local rule of AppArmor can allow the whole pool.
+    This is not an error, because a local AppArmor rule can allow the whole pool.
     """
     if shutil.which("xsltproc"):
         return

@@ -66,9 +66,9 @@ class Hypervisor(Component):
     def _store_file(
         self, kind: str, source: str, sha256: str, volume_format: str = "raw"
     ) -> pulumi.Output[str]:
-        """Creates the volume for a file of the image. Returns its ID."""
-        # Another image is another resource: a replacement of this one would first delete all VMs
-        # that use it. So another source of the same image is ignored. The name of the volume has
+        """Create the volume for one file of the image, and return its ID."""
+        # Each image gets its own resource, because a replacement would first delete all VMs
+        # that use it. A new source for the same image is ignored. The volume's name contains
         # the name of the hypervisor, because the provider adopts an existing volume, and one of two
         # resources would delete the volume of the other.
         name = f"{self.name}-{kind}-{sha256[:SHORT]}"

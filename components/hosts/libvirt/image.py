@@ -1,4 +1,4 @@
-"""Gets the image of the VMs onto this machine and checks it, before a hypervisor gets it."""
+"""Downloads and verifies the VM image locally, before it is uploaded to a hypervisor."""
 
 import asyncio
 from collections.abc import Iterator, Sequence
@@ -22,7 +22,7 @@ COPY_SECONDS = 1800
 
 
 class StoredCopy(NamedTuple):
-    """A volume that has a file of the image."""
+    """A volume on a hypervisor that contains one file of the image."""
 
     uri: str
     pool: str
@@ -32,7 +32,7 @@ class StoredCopy(NamedTuple):
 def stored_copies(
     spec: ClusterSpec, memory: Memory, kind: str, sha256: str
 ) -> Iterator[StoredCopy]:
-    """The copies of this file that earlier runs have put on hypervisors."""
+    """Yield the copies of this file that earlier runs uploaded to hypervisors."""
     for name, hypervisor in spec.hypervisors.items():
         recorded = memory.recorded(VOLUME, f"-{name}-{kind}-{sha256[:SHORT]}").outputs
         if recorded.get("size"):
@@ -40,7 +40,7 @@ def stored_copies(
 
 
 def ensure_image(source: str, sha256: str, copies: Sequence[StoredCopy] = ()) -> None:
-    """Downloads the file if necessary, and checks it; ArtifactError if that fails."""
+    """Download the file if necessary and verify it. Raise ArtifactError on failure."""
     path = local_path(source, sha256)
     try:
         if is_url(source):
@@ -52,7 +52,7 @@ def ensure_image(source: str, sha256: str, copies: Sequence[StoredCopy] = ()) ->
 
 
 def _download(url: str, sha256: str, path: Path, copies: Sequence[StoredCopy]) -> None:
-    """Publishers replace and remove their files. Then a hypervisor of the stack is the source."""
+    """Download the file, or copy it from a hypervisor if its publisher replaced or removed it."""
     try:
         artifacts.download_file(url, sha256, path)
     except artifacts.ArtifactError as error:
@@ -89,7 +89,7 @@ def _refuse_unusable_image(spec: ClusterSpec) -> None:
 def image_hooks(
     uri: str, source: str, sha256: str, copies: Sequence[StoredCopy], spec: ClusterSpec
 ) -> pulumi.ResourceHookBinding:
-    """The hooks around the upload of a file of the image to this hypervisor."""
+    """Return hooks that fetch an image file before its upload and report the upload's progress."""
     watches: list[asyncio.Task[None]] = []
 
     async def before(arguments: pulumi.ResourceHookArgs) -> None:

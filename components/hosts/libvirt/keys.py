@@ -1,4 +1,4 @@
-"""The SSH keys of VMs. sshd in FIPS mode has no ed25519, as a host key or for a login."""
+"""The SSH keys of VMs. In FIPS mode, sshd accepts ed25519 neither for hosts nor for users."""
 
 from dataclasses import dataclass
 
@@ -11,7 +11,7 @@ from etcd_cluster.components.stack.recorded_keys import KEY
 
 @dataclass(frozen=True, kw_only=True)
 class LoginKeys:
-    """The keys that open a VM."""
+    """The SSH keys that are authorized on a VM."""
 
     operator: tls.PrivateKey  # ed25519
     ecdsa: tls.PrivateKey | None  # None: the member is from an earlier release
@@ -28,14 +28,15 @@ class LoginKeys:
 
 
 def is_from_earlier_release(member: str, memory: Memory) -> bool:
-    """Whether this member has an ed25519 host key. It keeps its keys and its seed for good.
+    """Return whether the member has an ed25519 host key, as earlier releases created it.
 
-    Another seed replaces the VM. Even a new image cannot bring other host keys: the first member
-    would join with the new keys of all VMs, while the other VMs still have their previous ones.
+    Such a member keeps its keys and its seed permanently, because a new seed replaces the VM. Even
+    a new image cannot change the host keys: the first member would join with the new keys of all
+    VMs, while the other VMs still use their old ones.
     """
     return memory.recorded(KEY, f"-{member}-host-key").outputs.get("algorithm") == "ED25519"
 
 
 def create_ecdsa_key(name: str, opts: pulumi.ResourceOptions) -> tls.PrivateKey:
-    """A key that sshd accepts in FIPS mode too."""
+    """Create an SSH key that sshd also accepts in FIPS mode."""
     return tls.PrivateKey(name, algorithm="ECDSA", ecdsa_curve="P256", opts=opts)

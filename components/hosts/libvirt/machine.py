@@ -1,11 +1,11 @@
-"""A VM: its disks, its first-boot seed and its domain.
+"""Creates a VM: its disks, its cloud-init seed and its libvirt domain.
 
-Names have a stamp from the operator key of the stack. The provider adopts an existing volume with
-the name of a new one, so without it two stacks could share a volume.
+Names on the hypervisor contain a stamp derived from the stack's operator key. The provider adopts
+an existing volume with the same name, so without the stamp two stacks could share a volume.
 
-Our plugin builds on the Terraform provider 0.8.3, and the official one on 0.8.1. Use only what both
-have: 0.8.1 has no interface of the kind `private`, takes no port from a `qemu+ssh` URI, refuses a
-qcow2 file for a volume of another format, and needs range requests for a URL.
+Our plugin is based on the Terraform provider 0.8.3, and the official one on 0.8.1. Use only what
+both support: 0.8.1 has no interface of the kind `private`, ignores the port of a `qemu+ssh` URI,
+rejects a qcow2 file for a volume of another format, and needs range requests for a URL.
 """
 
 from functools import partial
@@ -38,7 +38,7 @@ class Machine(Component):
     volumes: list[pulumi.Output[str]]  # the files of its disks on the hypervisor
     previous_seed: pulumi.Output[
         str
-    ]  # the member, if the VM still reads the seed of an earlier release
+    ]  # the member's name, if the VM still uses the seed of an earlier release
 
     def __init__(
         self,
@@ -102,9 +102,10 @@ class Machine(Component):
         return create_ecdsa_key(name, self.child())
 
     def _data_identity(self, root: libvirt.Volume, data: libvirt.Volume) -> pulumi.Output[str]:
-        """The IDs of the data volume and of the root volume, which has the identity of the member.
+        """Return a string that changes whenever the data volume or the root volume is replaced.
 
-        A replaced root volume keeps its ID. So the values that replace it are added.
+        The root volume stores the member's identity. It keeps its ID when it is replaced, so the
+        values that cause a replacement are included.
         """
         image = self.spec.vm_image.checksum[:8]
         generation = f"{image}-{self.spec.machine.root_disk}-{self.declared.rebuild}"
@@ -189,7 +190,7 @@ class Machine(Component):
     def _keep_previous_seed(
         self, domain: libvirt.Domain, documents: seed.SeedDocuments
     ) -> pulumi.Output[str]:
-        """Keeps the seed of an earlier release if the VM reads it. Returns the member then."""
+        """Keep an earlier release's seed if the VM uses it. Return the member name if so, or ""."""
 
         def keep_if_read(cloudinit: str | None) -> str:
             if seed.is_attached(cloudinit or ""):
@@ -202,9 +203,10 @@ class Machine(Component):
         return domain.cloudinit.apply(keep_if_read)
 
     def _reserve_address(self, after: list[pulumi.Resource]) -> pulumi.Resource:
-        """The command that reserves the address. Its `delete` also removes an unrecorded domain.
+        """Create the command that reserves the VM's address.
 
-        It has no triggers: a replacement would run that `delete` while the domain is recorded.
+        Its `delete` also removes an unrecorded domain. It has no triggers, because a replacement
+        would run that `delete` while the domain is still recorded.
         """
         return local_command(
             f"{self.name}{ADDRESS}",
@@ -226,7 +228,7 @@ class Machine(Component):
         network = self.hypervisor.spec
         base = self.hypervisor.base
         # The provider does not apply another network or bridge, and a VM reads its seed only when
-        # it boots. So these are in the description: another one replaces the domain.
+        # it boots. Both are therefore in the description, whose change replaces the domain.
         owner = self.hypervisor.prefix.apply(partial(owner_text, member=self.member))
         description = pulumi.Output.concat(owner, self._vm.description_end)
         console = self._domain_name.apply(partial(console_file, network.uri))

@@ -16,7 +16,10 @@ from etcd_cluster.config.spec import LibvirtMember
 
 
 class VirtualMachines:
-    """It is no resource: stacks have recorded hypervisors and VMs directly below `parent`."""
+    """Creates the hypervisors and VMs of a cluster.
+
+    This is not a resource, because existing stacks record them directly below `parent`.
+    """
 
     def __init__(
         self,
@@ -43,7 +46,7 @@ class VirtualMachines:
 
     @property
     def common_key(self) -> tls.PrivateKey:
-        """The key that opens all VMs."""
+        """The SSH key that is authorized on all VMs."""
         return self._operator if self._earlier_members else self._ecdsa_key
 
     @cached_property
@@ -53,7 +56,7 @@ class VirtualMachines:
     def create(
         self, member: str, declared: LibvirtMember, *, after: list[pulumi.Resource]
     ) -> Machine:
-        """The VM of this member. It waits for these guards."""
+        """Create the VM of a member, after the guards in `after`."""
         ecdsa_key = None if member in self._earlier_members else self._ecdsa_key
         machine = Machine(
             member,
@@ -69,9 +72,9 @@ class VirtualMachines:
         return machine
 
     def finish(self) -> pulumi.Output[None]:
-        """Closes the volumes of earlier releases, and warns if their seeds can hang a refresh.
+        """Make world-readable volumes private, and warn about old seeds that can hang a refresh.
 
-        The result is known when all seeds are registered.
+        The result resolves when all seeds are registered.
         """
         if not pulumi.runtime.is_dry_run():
             self._close_volumes()

@@ -1,7 +1,7 @@
-"""Refuses edits that need the volumes of a VM in another place. It asks no hypervisor.
+"""Refuses edits that would move the volumes of a VM, without contacting a hypervisor.
 
-With another hypervisor, Pulumi deletes the VM, and then fails: the data volume has stayed behind.
-With another pool, it deletes all VMs of the hypervisor at once, together with their base volume.
+With a new hypervisor, Pulumi would delete the VM and then fail, because the data volume stays
+behind. With a new pool, it would delete all VMs of the hypervisor at once, with their base volume.
 """
 
 import pulumi
@@ -20,7 +20,7 @@ OTHER_WAY = (
 
 
 def refuse_moved_volumes(spec: ClusterSpec, memory: Memory) -> None:
-    """RunError if a member has a data volume in another place than the configured one."""
+    """Raise RunError if a member's data volume is not on its configured hypervisor and pool."""
     problems = {_problem(member, spec, memory) for member in spec.vm_members} - {""}
     if problems:
         raise pulumi.RunError("refused: " + "\n".join([*sorted(problems), OTHER_WAY]))

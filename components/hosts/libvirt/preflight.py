@@ -28,7 +28,7 @@ WAY_BACK = (
 
 
 async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
-    """RunError with all that stops this run, each with its fix. It prints the warnings."""
+    """Check the hypervisors and print warnings. Raise RunError with every error and its fix."""
     refuse_moved_volumes(spec, memory)
     if not spec.probe:
         return
@@ -53,7 +53,7 @@ async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
 
 
 async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
-    """A run that creates nothing only tries the connections over SSH."""
+    """Check the hypervisors. If this run creates nothing, only test the SSH connections."""
     vms = {name: RecordedVm(name, spec, memory).work for name in spec.vm_members}
     creates_vms = any(vm.domain for vm in vms.values())
     if creates_vms and (missing := check_programs(("virsh", "mkisofs"))):

@@ -1,4 +1,4 @@
-"""Compares a configured VM with what the stack has recorded of it. It asks no hypervisor."""
+"""Compares a configured VM with its recorded state, without contacting a hypervisor."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
@@ -21,20 +21,20 @@ from etcd_cluster.operations.stack.renamed import token_prefix
 from etcd_cluster.operations.stack.vms import DOMAIN, SHORT, VOLUME
 from etcd_cluster.remote.host import SshTarget
 
-ADDRESS = "-address"  # the ending of the command that reserves it
+ADDRESS = "-address"  # name suffix of the command that reserves a VM's address
 GIB = 1 << 30
 DATA_DEVICE = "/dev/vdb"  # the second virtio disk of the domain
 
 
 def recorded_prefix(memory: Memory) -> str:
-    """The beginning of this cluster's names on hypervisors; empty before its first run."""
+    """Return the prefix of this cluster's names on hypervisors, or "" before its first run."""
     fingerprint = memory.recorded(KEY, "-operator-key").outputs.get("publicKeyFingerprintSha256")
     return token_prefix(memory.cluster, fingerprint) if fingerprint else ""
 
 
 @dataclass(frozen=True)
 class RecordedVm:
-    """The VM of one member."""
+    """The configuration and the recorded state of one member's VM."""
 
     member: str
     spec: ClusterSpec
@@ -42,7 +42,7 @@ class RecordedVm:
 
     @property
     def declared(self) -> LibvirtMember:
-        """Its configuration."""
+        """The configuration of the member."""
         return self.spec.vm_members[self.member]
 
     @property
@@ -57,12 +57,15 @@ class RecordedVm:
 
     @property
     def root_kind(self) -> str:
-        """The end of the name of its root volume."""
+        """The suffix of the root volume's name."""
         return f"root-{self.declared.rebuild}" if self.declared.rebuild else "root"
 
     @cached_property
     def interface(self) -> cloud_init.Interface:
-        """Its interface. A VM of 0.4.0 keeps its seed until it is rebuilt: another replaces it."""
+        """The VM's network interface.
+
+        A VM from 0.4.0 keeps its interface naming until it is rebuilt: a new seed would replace it.
+        """
         network = self.hypervisor
         interface = cloud_init.Interface(
             mac=self.declared.mac_address,
@@ -78,16 +81,16 @@ class RecordedVm:
 
     @property
     def instance_id(self) -> str:
-        """Its ID for cloud-init."""
+        """The cloud-init instance ID."""
         return self._instance_id_with(self.interface)
 
     @property
     def description_end(self) -> str:
-        """What follows the owner in the description of its domain."""
+        """The part of the domain's description that follows the owner."""
         return f" on {self.network}, told as {self.instance_id}"
 
     def address_input(self, prefix: str) -> str:
-        """The input of the command that reserves its address."""
+        """Return the JSON input of the command that reserves the VM's address."""
         return VmAddress(
             uri=self.hypervisor.uri,
             network=self.hypervisor.network,
@@ -99,7 +102,7 @@ class RecordedVm:
 
     @property
     def work(self) -> VmWork:
-        """What this run creates for it."""
+        """The resources that this run creates for the VM."""
         stays = not self._has_moved
         keeps_root = stays and self._keeps_root_volume
         keeps_data = stays and self._keeps_data_volume
@@ -149,7 +152,7 @@ class RecordedVm:
 
     @property
     def _has_moved(self) -> bool:
-        """Whether its volumes are on another hypervisor. The name of a base volume has that."""
+        """Whether the volumes are on another hypervisor, according to the base volume's name."""
         name = self.declared.hypervisor
         base = self._outputs(VOLUME, "root").get("baseVolumeId")
         if base and f"-{name}-" not in base:
@@ -183,7 +186,7 @@ class RecordedVm:
 
     @property
     def _has_drifted(self) -> bool:
-        """Whether `pulumi refresh` has recorded a manual change, for which Pulumi replaces it."""
+        """Whether `pulumi refresh` recorded a manual change that makes Pulumi replace the VM."""
         domain = self._outputs(DOMAIN, "domain")
         volumes = [self._outputs(VOLUME, kind).get("id") for kind in ("root", "data")]
         name = domain_name(recorded_prefix(self.memory), self.member)

@@ -1,4 +1,4 @@
-"""The volume that a VM reads at its first boot. A CloudInitDisk could hang a refresh."""
+"""Creates the cloud-init seed of a VM as a plain volume. A CloudInitDisk can hang a refresh."""
 
 import hashlib
 import shutil
@@ -15,7 +15,7 @@ from etcd_cluster.operations.processes import run_detached
 from etcd_cluster.operations.stack.recorded import Resources
 from etcd_cluster.operations.virsh import HypervisorError
 
-FOLDER = Path(".cache/seeds")  # relative, as state outlives a checkout
+FOLDER = Path(".cache/seeds")  # relative, because the state outlives a checkout
 SAFE_REFRESH = (
     "pulumi refresh --target '**libvirt:index/domain**' --target '**libvirt:index/volume**'"
 )
@@ -24,7 +24,7 @@ DIGITS = 8
 
 @dataclass(frozen=True, kw_only=True)
 class SeedDocuments:
-    """The documents of cloud-init. The user data hold the private SSH host key of the VM."""
+    """The cloud-init documents. The user data contains the VM's private SSH host key."""
 
     digest: pulumi.Output[str]
     meta_data: str
@@ -33,7 +33,7 @@ class SeedDocuments:
 
 
 def digest(instance: str, keys: list[str]) -> str:
-    """A part of the volume's name: another instance ID, or other keys, give another seed."""
+    """Return a digest of the instance ID and the SSH keys, for the name of the seed volume."""
     return hashlib.sha256("\n".join([instance, *keys]).encode()).hexdigest()[:DIGITS]
 
 
@@ -46,10 +46,10 @@ def create_volume(
     recorded: Resources,
     opts: pulumi.ResourceOptions,
 ) -> libvirt.Volume:
-    """The volume of the VM `name`; `name_prefix` begins its name on the hypervisor."""
+    """Create the seed volume of the VM `name`, named with `name_prefix` on the hypervisor."""
     image = FOLDER / pulumi.get_stack() / name / "seed.iso"  # exists during the upload only
     file = volume_source(recorded, f"{name}-seed", image)
-    # libvirt reads the format from the content, and the provider takes its `iso` for a change.
+    # libvirt reads the format from the content, and the provider would see `iso` as a change.
     seed_options = pulumi.ResourceOptions(
         ignore_changes=["format", *file.ignored, "xml"], hooks=_hooks(image, documents)
     )
@@ -65,7 +65,7 @@ def create_volume(
 
 
 def cloudinit_input(volume_id: str) -> str:
-    """The input of the domain.
+    """Return the domain's `cloudinit` input for a seed volume.
 
     The provider expects the ID of a CloudInitDisk, and uses the part before `;`.
     """
@@ -73,14 +73,14 @@ def cloudinit_input(volume_id: str) -> str:
 
 
 def is_attached(cloudinit: str) -> bool:
-    """Whether the domain reads a volume, and not the CloudInitDisk of an earlier release."""
+    """Return whether the domain uses a seed volume, not an earlier release's CloudInitDisk."""
     return cloudinit.endswith(cloudinit_input(""))
 
 
 def keep_previous_seed(
     name: str, pool: str, documents: SeedDocuments, opts: pulumi.ResourceOptions
 ) -> None:
-    """Keeps the CloudInitDisk, which the VM needs at each boot until it is replaced."""
+    """Register the old CloudInitDisk, which the VM needs at every boot until it is replaced."""
     libvirt.CloudInitDisk(
         f"{name}-seed",
         pool=pool,
@@ -92,7 +92,7 @@ def keep_previous_seed(
 
 
 def _hooks(path: Path, documents: SeedDocuments) -> pulumi.ResourceHookBinding:
-    """The hooks write the image before the upload, and remove it afterwards."""
+    """Return hooks that write the seed image before the upload and remove it afterwards."""
     if not pulumi.runtime.is_dry_run():
         shutil.rmtree(path.parent, ignore_errors=True)  # left by a killed run
 
@@ -124,7 +124,7 @@ async def _write_image(path: Path, documents: SeedDocuments) -> None:
 
 
 def warn_of_refresh(members: list[str]) -> None:
-    """Names the VMs whose seed still is a CloudInitDisk, and the refresh that does not read it."""
+    """Warn about VMs whose seed is still a CloudInitDisk, and print a safe refresh command."""
     previous = sorted(filter(None, members))
     if not previous:
         return

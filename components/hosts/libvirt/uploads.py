@@ -1,4 +1,4 @@
-"""Volumes that the provider fills from a file: their progress, and the repair of a failed one."""
+"""Reports the progress of volume uploads, and retries an upload that failed."""
 
 import asyncio
 from pathlib import Path
@@ -12,9 +12,9 @@ from etcd_cluster.operations.stack.vms import VOLUME
 from etcd_cluster.operations.state.units import size_text
 from etcd_cluster.operations.virsh import HypervisorError, virsh
 
-USES = ("baseVolumeId", "kernel", "initrd", "cloudinit")  # the outputs that have an ID of a volume
-SECONDS = 15  # between two looks at an upload
-STALLED = 4  # looks without progress
+USES = ("baseVolumeId", "kernel", "initrd", "cloudinit")  # outputs that contain a volume ID
+SECONDS = 15  # between two progress checks
+STALLED = 4  # checks without progress
 
 
 class VolumeSource(NamedTuple):
@@ -25,10 +25,10 @@ class VolumeSource(NamedTuple):
 
 
 def volume_source(resources: Resources, name: str, file: Path) -> VolumeSource:
-    """The source of the volume with this logical name.
+    """Return the source for the volume with this resource name, forcing a retry after a failure.
 
-    After a failed upload, Pulumi records the volume without a size, and tries an update, which the
-    provider does not have. Another spelling of the path makes Pulumi replace it instead.
+    After a failed upload, Pulumi records the volume without a size and attempts an update, which
+    the provider does not support. Spelling the path differently makes Pulumi replace it instead.
     """
     recorded = find_resource(resources, VOLUME, name).outputs
     if "name" not in recorded or recorded.get("size") or _is_used(recorded["name"], resources):
@@ -38,14 +38,17 @@ def volume_source(resources: Resources, name: str, file: Path) -> VolumeSource:
 
 
 def _is_used(volume: str, resources: Resources) -> bool:
-    """CRITICAL: the replacement of a volume first deletes all VMs that use it."""
+    """Return whether a recorded resource uses the volume.
+
+    CRITICAL: replacing a volume first deletes all VMs that use it.
+    """
     return any(volume in str(one.outputs.get(key)) for one in resources for key in USES)
 
 
 async def watch_upload(uri: str, pool: str, volume: str, size: int) -> None:
-    """Prints the progress until it is cancelled, or what to do if there is none.
+    """Print an upload's progress until cancelled. If the upload stalls, print advice and return.
 
-    If the pool fills up, the provider can wait for ever, and a program cannot end that wait.
+    If the pool fills up, the provider can wait forever, and the program cannot interrupt it.
     """
     sizes: list[int] = []
     while len(sizes) <= STALLED or sizes[-1] != sizes[-1 - STALLED]:

@@ -1,4 +1,4 @@
-"""Access to the volumes of VMs, which have all data and keys of the members."""
+"""Restricts the file permissions of VM volumes, which contain the members' data and keys."""
 
 import shlex
 import shutil
@@ -19,20 +19,20 @@ XSLT = f"""\
   <xsl:template match="permissions/mode/text()">{MODE}</xsl:template>
 </xsl:stylesheet>
 """
-OTHERS = 0o007  # the bits of a mode for all accounts
+OTHERS = 0o007  # the permission bits for other users
 SECONDS = 30
 
 
 def private_mode_xml() -> libvirt.VolumeXmlArgs | None:
-    """Gives a new volume this mode, in place of the provider's 644.
+    """Return the XSLT that creates a volume with mode 600 instead of the provider's 644.
 
-    The provider needs xsltproc for this. Without it, `close_volumes` changes the mode afterwards.
+    Return None if xsltproc is missing. `close_volumes` then changes the mode afterwards.
     """
     return libvirt.VolumeXmlArgs(xslt=XSLT) if shutil.which("xsltproc") else None
 
 
 async def close_volumes(uri: str, volumes: list[str]) -> None:
-    """Closes volumes that every account of the hypervisor can read. Warns if that fails."""
+    """Change the mode of world-readable volumes to 600, and warn if that fails."""
     exposed = await _exposed_volumes(uri, volumes)
     if not exposed:
         return
@@ -58,7 +58,7 @@ async def _exposed_volumes(uri: str, volumes: list[str]) -> list[str]:
 
 
 async def _run_as_root(uri: str, command: str) -> str:
-    """Runs the command on the hypervisor. Returns why it failed; empty if it succeeded."""
+    """Run the command as root on the hypervisor. Return the error, or "" on success."""
     as_root = f'if [ "$(id -u)" = 0 ]; then {command}; else sudo -n {command}; fi'
     try:
         failed, _, errors = await run_detached(*_shell_of_hypervisor(uri), as_root, seconds=SECONDS)
