@@ -1,4 +1,4 @@
-"""`init --add`: the lines that add hosts to the members of a stack. It writes nothing."""
+"""`init --add`: prints the configuration that adds hosts to a stack. It writes no files."""
 
 import json
 from collections.abc import Mapping
@@ -22,7 +22,7 @@ from etcd_cluster.operations.errors import InvalidInputError
 
 
 def member_lines(request: InitRequest) -> Answer:
-    """The lines for `members`. What to do with them goes to standard error."""
+    """Return the new entries for `members`, and print instructions to standard error."""
     hosts = resolve_hosts(request.typed_hosts)
     stack = read_stack(request.stack)
     ssh = stack.ssh or Ssh()

@@ -18,13 +18,16 @@ from etcd_cluster.operations.errors import RefusalError
 def choose_addresses(
     hosts: Sequence[SurveyedHost], request: InitRequest, of_members: Collection[Address] = ()
 ) -> list[str]:
-    """The address of each host. One in the subnet of other members needs no question."""
+    """Return the member address for each host, asking the user if the choice is ambiguous.
+
+    Addresses in the same subnet as another member are preferred.
+    """
     possible = [possible_addresses(host, request.network) for host in hosts]
     uses = Counter(address.ip for addresses in possible for address in addresses)
     settled = [*of_members]
     chosen = []
     for host, addresses in zip(hosts, possible, strict=True):
-        # Vagrant gives all its VMs the same address for NAT, beside that of their common network.
+        # Vagrant gives all its VMs the same NAT address, in addition to one in a shared network.
         own = [one for one in addresses if uses[one.ip] == 1] or addresses
         near = [one for one in own if any(other in one.network for other in settled)]
         address = _choose_address(host, near or own, yes=request.yes)

@@ -33,7 +33,7 @@ NAME_HOSTS = (
 
 @dataclass(frozen=True, kw_only=True)
 class FoundCluster:
-    """A cluster that answers on the hosts. The keys are the names of its members."""
+    """A running cluster found on the hosts. The mappings are keyed by member name."""
 
     cluster_id: str
     hosts: dict[str, SurveyedHost]
@@ -48,13 +48,16 @@ class FoundCluster:
 
     @property
     def version(self) -> str | None:
-        """Of the release that can take it over."""
+        """The etcd version to adopt the cluster with, or None if no supported version fits."""
         running = max(Version.parse(one.version.partition("-")[0]) for one in self.answering)
         latest = DURABLE_DEFRAGMENTATION.get(look.minor_for_takeover(str(running)))
         return str(max(latest, running)) if latest else None
 
     def refusals(self, spec: ClusterSpec, *, has_backup: bool) -> list[Refusal]:
-        """Those of the first `pulumi up`. `spec` has no `backup`, whose login is set later."""
+        """Return the refusals that the first `pulumi up` would raise for this adoption.
+
+        `spec` lacks `backup`, because the credentials for the store are set later.
+        """
         desired = desired_state(spec)
         file_set = copy_with(UNDECIDED, release=spec.release.store)
         members = tuple(copy_with(member, revision=file_set) for member in desired.members)
@@ -64,7 +67,10 @@ class FoundCluster:
 
 
 def find_cluster(named: Sequence[SurveyedHost], survey: Survey) -> FoundCluster | None:
-    """None if no etcd has the peer port. OperationError if not all members can be found."""
+    """Return the cluster that runs on the hosts, or None if no etcd listens on the peer port.
+
+    Raise OperationError if some of its members cannot be found.
+    """
     former = _first_answer([host for host in named if host.description.has_etcd], survey)
     if former is None:
         return None
@@ -82,12 +88,12 @@ def find_cluster(named: Sequence[SurveyedHost], survey: Survey) -> FoundCluster 
 
 
 def _first_answer(named: Sequence[SurveyedHost], survey: Survey) -> FormerEtcd | None:
-    """An etcd that reports its member list. It may do so at only one address of its host."""
+    """Return the first etcd that reports its member list, trying every address of each host."""
     hosts = {host.destination.typed: host for host in named}
-    errors: dict[bool, OperationError] = {}  # by whether etcd listens where it was asked
+    errors: dict[bool, OperationError] = {}  # keyed by whether etcd listens at that address
     for row in zip_longest(*map(_host_addresses, named)):
         addresses = {name: address for name, address in zip(hosts, row, strict=True) if address}
-        # With any ID to adopt, the members of other stacks are read too.
+        # Setting `adopt` to any value makes this also read members of other stacks.
         desired = _desired(hosts, addresses, survey, "any")
         state = asyncio.run(read_former_cluster(desired))
         if not state.formers:
@@ -117,7 +123,7 @@ def _host_addresses(host: SurveyedHost) -> list[str]:
 def _member_hosts(
     former: FormerEtcd, named: Sequence[SurveyedHost], survey: Survey
 ) -> tuple[dict[str, SurveyedHost], dict[str, str]]:
-    """The host and the address of each member. It logs in to those that the user has not named."""
+    """Return each member's host and address, connecting to hosts that the user did not list."""
     by_address = {address: host for host in named for address in _host_addresses(host)}
     addresses = {}
     for name, peer_urls, _ in former.members:

@@ -1,4 +1,4 @@
-"""Pulumi's side of a new stack: its backend, its passphrase, its secrets and its plugins."""
+"""Sets up a new stack in Pulumi: its backend, passphrase, secrets and plugins."""
 
 import json
 import os
@@ -28,7 +28,7 @@ EXPORT_PASSPHRASE = f"read -rs {PASSPHRASE} && export {PASSPHRASE}"
 
 
 def require_pulumi() -> None:
-    """OperationError if Pulumi is not installed."""
+    """Raise OperationError if Pulumi is not installed."""
     if shutil.which("pulumi") is None:
         raise OperationError(
             "the program pulumi is not on PATH.\n"
@@ -37,9 +37,9 @@ def require_pulumi() -> None:
 
 
 def current_backend(project: Mapping[str, Any]) -> str:
-    """The backend that Pulumi uses for this project; empty if the user has not logged in.
+    """Return the URL of the project's backend, or "" if the user is not logged in to Pulumi.
 
-    RefusalError if there is a login that does not work: `log_in` would replace it.
+    Raise RefusalError if the existing credentials do not work, because `log_in` would replace them.
     """
     if url := os.environ.get("PULUMI_BACKEND_URL"):
         return url
@@ -61,10 +61,10 @@ def current_backend(project: Mapping[str, Any]) -> str:
 
 
 def _has_login() -> bool:
-    """Only Pulumi can read its file of credentials, which may be encrypted.
+    """Return whether Pulumi credentials exist, without reading them: they may be encrypted.
 
-    But `pulumi whoami` fails in the same way for an expired login as for none. And without a
-    login, some versions create an account at Pulumi Cloud if a coding agent has started them.
+    `pulumi whoami` cannot tell expired credentials from missing ones. Without credentials, some
+    versions also create a Pulumi Cloud account if a coding agent runs them.
     """
     folder = os.environ.get("PULUMI_CREDENTIALS_PATH") or os.environ.get("PULUMI_HOME")
     credentials = Path(folder or _home() / ".pulumi", "credentials.json")
@@ -72,7 +72,7 @@ def _has_login() -> bool:
 
 
 def _home() -> Path:
-    """Pulumi takes the home directory of the account, even if HOME is another one."""
+    """Return the account's home directory, which Pulumi uses even if HOME differs."""
     try:
         return Path(pwd.getpwuid(os.getuid()).pw_dir)
     except KeyError:
@@ -80,17 +80,20 @@ def _home() -> Path:
 
 
 def log_in() -> None:
-    """Chooses the backend on this machine. In Pulumi.yaml, it would overrule every later login."""
+    """Log in to the local backend. A backend in Pulumi.yaml would override every later login."""
     _require_success(run_pulumi("login", LOCAL_BACKEND), "keep the state on this machine")
 
 
 def log_out() -> None:
-    """Undoes `log_in`."""
+    """Log out of the local backend."""
     run_pulumi("logout", LOCAL_BACKEND)
 
 
 def needs_passphrase(backend: str) -> bool:
-    """Whether the user must type one; RefusalError if nobody can. Pulumi Cloud has its own keys."""
+    """Return whether to prompt for a passphrase. Pulumi Cloud manages its own encryption keys.
+
+    Raise RefusalError if a passphrase is needed and there is no terminal.
+    """
     is_set = PASSPHRASE in os.environ or os.environ.get(PASSPHRASE_FILE)
     if is_set or backend.startswith(("https://", "http://")):
         return False
@@ -103,11 +106,11 @@ def needs_passphrase(backend: str) -> bool:
 
 
 def ask_for_passphrase() -> str:
-    """A new passphrase, typed twice."""
+    """Prompt for a new passphrase and its confirmation, and return it."""
     tell("A passphrase encrypts the keys of the cluster. Keep it safe: every later run needs it.")
     while True:
         passphrase = ask_secret("New passphrase:")
-        if not passphrase or passphrase != passphrase.strip():  # Pulumi trims that of a file
+        if not passphrase or passphrase != passphrase.strip():  # Pulumi trims passphrase files
             tell("The passphrase must not be empty, or begin or end with a blank.")
         elif ask_secret("The same again:") != passphrase:
             tell("The two passphrases differ.")
@@ -117,13 +120,13 @@ def ask_for_passphrase() -> str:
 
 @dataclass(frozen=True)
 class NewStack:
-    """A stack in the backend. Without `passphrase`, Pulumi finds it in the environment."""
+    """A stack to create. If `passphrase` is None, Pulumi reads it from the environment."""
 
     name: str
     passphrase: str | None = field(default=None, repr=False)
 
     def create(self) -> None:
-        """Creates and selects the stack; OperationError if that fails."""
+        """Create and select the stack, or raise OperationError."""
         process = self._run("stack", "init", self.name)
         if "already exists" in process.stderr:
             raise RefusalError(
@@ -133,13 +136,13 @@ class NewStack:
         _require_success(process, f"create the stack {self.name}")
 
     def set_secret(self, path: str, value: str) -> None:
-        """Writes an encrypted value into the configuration."""
+        """Write an encrypted value to the stack's configuration."""
         arguments = ("config", "set", "--secret", "--path", f"{NAMESPACE}:{path}")
         process = self._run(*arguments, "--stack", self.name, stdin=value)
         _require_success(process, f"set {path}")
 
     def remove(self) -> None:
-        """Removes the stack, which has no resources."""
+        """Remove the still empty stack from the backend."""
         self._run("stack", "rm", "--yes", "--preserve-config", self.name)
 
     def _run(self, *arguments: str, stdin: str = "") -> Finished:
@@ -153,7 +156,7 @@ class NewStack:
 
 
 def missing_plugins() -> list[str]:
-    """The plugins that the first `pulumi up` has to download."""
+    """Return the plugins that the first `pulumi up` has to download."""
     try:
         listed = json.loads(run_pulumi("plugin", "ls", "--json").stdout)
     except ValueError:

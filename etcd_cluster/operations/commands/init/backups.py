@@ -1,4 +1,4 @@
-"""The key `backup` of a new stack."""
+"""Builds the `backup` configuration of a new stack."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -14,7 +14,7 @@ from etcd_cluster.operations.progress import print_progress
 
 
 def backup_store(request: InitRequest) -> str:
-    """The store of --backup; empty without that option."""
+    """Return the validated value of --backup, or "" if the option is not given."""
     if request.backup is None:
         return ""
     try:
@@ -24,7 +24,10 @@ def backup_store(request: InitRequest) -> str:
 
 
 def sftp_host(store: str, jump: Destination | None) -> Destination | None:
-    """The host of an SFTP store. The members reach it, so it is behind their jump host."""
+    """Return the SSH destination of an SFTP store, or None for other kinds of store.
+
+    The members must reach the store, so by default it is assumed to be behind their jump host.
+    """
     parts = SFTP.fullmatch(store)
     if parts is None:
         return None
@@ -35,7 +38,7 @@ def sftp_host(store: str, jump: Destination | None) -> Destination | None:
 def backup_keys(
     request: InitRequest, architecture: str, with_delivery: Callable[[Keys], Keys], host_key: str
 ) -> Keys:
-    """The store with its host key, if it has one, and the release of restic."""
+    """Return the `backup` configuration: the store, its host key if any, and the restic release."""
     print_progress("reading the checksum of restic")
     restic = software.find_file(software.RESTIC, request.restic, architecture)
     keys = {"store": backup_store(request), "restic": with_delivery(restic)}

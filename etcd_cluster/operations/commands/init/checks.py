@@ -22,8 +22,8 @@ from etcd_cluster.operations.state.desired import (
 
 
 def valid_spec(config: Mapping[str, object]) -> ClusterSpec:
-    """The cluster of this configuration; InvalidInputError if `pulumi up` would refuse it."""
-    # The user sets the login to the store later.
+    """Parse the configuration, and raise InvalidInputError if `pulumi up` would reject it."""
+    # The user sets the credentials for the backup store later.
     without_backup = {key: value for key, value in config.items() if key != "backup"}
     try:
         return parse(without_backup, secrets=["ssh"])
@@ -36,7 +36,7 @@ def valid_spec(config: Mapping[str, object]) -> ClusterSpec:
 
 
 async def preflight_findings(spec: ClusterSpec) -> list[Finding]:
-    """The findings of all hosts. It logs in with the values that are written."""
+    """Run the preflight on all hosts, using the SSH settings that the stack will contain."""
     desired = desired_state(spec)
     async with Uploads(desired.members, desired.limits, patience=0) as hosts:
         visit = await visit_hosts(desired, hosts)
@@ -55,7 +55,7 @@ async def preflight_findings(spec: ClusterSpec) -> list[Finding]:
 
 
 def desired_state(spec: ClusterSpec) -> Desired:
-    """The hosts of this configuration with their logins, and what the preflight needs."""
+    """Return a minimal desired state: the hosts, their SSH access and the preflight settings."""
     members = []
     for name, member in spec.members.items():
         if isinstance(member, SshMember):

@@ -9,7 +9,7 @@ from etcd_cluster.operations.errors import OperationError
 
 
 def initialize(options: InitRequest, _stdin: str) -> Answer:
-    """What was written and what to do next, or the lines for more members."""
+    """Create a project and a stack or, with --add, return the entries for additional members."""
     try:
         if not options.add:
             return create.create_stack(options)

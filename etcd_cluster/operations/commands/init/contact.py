@@ -1,4 +1,4 @@
-"""The first connections to hosts. They use the SSH client and the scripts of every later run."""
+"""Makes the first connections to hosts, with the same SSH client and scripts as later runs."""
 
 import asyncio
 import socket
@@ -17,14 +17,14 @@ from etcd_cluster.operations.ssh.proxy import ProxyProcess
 from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember, SshAccess
 
 ANSWER = 10.0  # seconds
-MARK = "etcd-cluster-connection"  # a login may print other lines
+MARK = "etcd-cluster-connection"  # the login shell may print other lines
 
 T = TypeVar("T")
 Tunnel = asyncssh.SSHClientConnection | None
 
 
 class FirstConnections(Connections):
-    """Connections to hosts that are no members yet."""
+    """Connections to hosts that are not members yet."""
 
     def __init__(self, logins: Mapping[str, SshAccess]) -> None:
         targets = tuple(
@@ -34,28 +34,28 @@ class FirstConnections(Connections):
         super().__init__(targets, DesiredLimits(), patience=0)
 
     async def log_in(self, name: str) -> asyncssh.SSHClientConnection:
-        """The open connection; UnreachableError if there is none."""
+        """Return an open connection to the host, or raise UnreachableError."""
         async with self._connection_to(name) as connection:
             return connection
 
     async def connected_address(self, name: str) -> str:
-        """The address that the connection goes to; empty if it is not known."""
+        """Return the IP address that the SSH connection goes to, or "" if it is unknown."""
         access = self._access[name]
         async with self._connection_to(name) as connection, asyncio.timeout(ANSWER):
             if access.jump is None and not access.proxy_command:
                 return str(connection.get_extra_info("peername")[0])
             if _is_address(access.address):
                 return access.address
-            # This machine does not resolve the name. A script cannot ask: sudo hides the variable.
+            # The name is resolved remotely. A script cannot read SSH_CONNECTION: sudo hides it.
             result = await connection.run(f"echo {MARK} $SSH_CONNECTION", errors="replace")
         fields = str(result.stdout).partition(MARK)[2].split()
         return "".join(fields[2:3])
 
     async def jump_address(self, name: str) -> str:
-        """The address of this jump host, or its name if this machine does not resolve that."""
+        """Return the jump host's IP address, or its name if this machine does not resolve it."""
         access, connection = self._access[name], await self.log_in(name)
         if access.jump or access.proxy_command:
-            return access.address  # it may run no program, so it cannot be asked
+            return access.address  # it may not allow commands, so it cannot be asked
         return str(connection.get_extra_info("peername")[0])
 
 
@@ -68,7 +68,7 @@ def _is_address(host: str) -> bool:
 async def gather_results(
     work: Mapping[Destination, Awaitable[T]],
 ) -> tuple[dict[Destination, T], dict[Destination, UnreachableError]]:
-    """The results of all hosts, and the errors of those that failed."""
+    """Await the work for all hosts, and return the results and the connection errors by host."""
     results: dict[Destination, T] = {}
     failures: dict[Destination, UnreachableError] = {}
     outcomes = await asyncio.gather(*work.values(), return_exceptions=True)
@@ -85,14 +85,14 @@ async def gather_results(
 async def read_host_keys(
     hosts: Sequence[Destination], tunnels: Mapping[Destination | None, Tunnel]
 ) -> dict[Destination, PresentedKey]:
-    """The keys that the hosts present; OperationError with all hosts that do not answer."""
+    """Return the key that each host presents, or raise OperationError listing all failed hosts."""
     scans = {host: _presented_key(host, tunnels.get(host.jump)) for host in hosts}
     presented, failures = await gather_results(scans)
     if not failures:
         return presented
     lines = [f"{host.typed} ({host.place}): {error.reason}." for host, error in failures.items()]
     problem, fix = "the login does not work on every host.", ""
-    if not all(error.refused for error in failures.values()):  # a refusal has its own fix
+    if not all(error.refused for error in failures.values()):  # a rejection includes its own fix
         problem, fix = "not every host answers.", "Correct the name, or make the host reachable. "
     raise OperationError("\n".join([problem, *lines, f"{fix}Then run the command again."]))
 
@@ -114,7 +114,10 @@ async def _presented_key(host: Destination, tunnel: Tunnel) -> PresentedKey:
 
 
 async def _known_keys(host: Destination) -> tuple[str, list[KnownKey]]:
-    """The lines of known_hosts for the name of the host. Without any, those for its address."""
+    """Return the name under which known_hosts lists the host, and its entries.
+
+    If the host name has no entries, try the host's IP addresses.
+    """
     if known := _own_keys(host.known_as, host):
         return host.known_as, known
     is_own_name = host.known_as == openssh.known_hosts_name(host.hostname, host.port)
@@ -132,7 +135,7 @@ def _own_keys(name: str, host: Destination) -> list[KnownKey]:
 
 
 class _VerifiedKey(asyncssh.SSHClient):
-    """Has the key of the host, if asyncssh has accepted it and goes on to the login."""
+    """An SSH client that records the host key once asyncssh has verified it."""
 
     key = ""
 
@@ -145,7 +148,7 @@ class _VerifiedKey(asyncssh.SSHClient):
 
 
 async def _certified_key(host: Destination, tunnel: Tunnel) -> str:
-    """The key in the certificate of the host, if an authority of known_hosts has signed that."""
+    """Return the key in the host's certificate if a CA in known_hosts signed it, otherwise ""."""
     principal = host.key_alias or host.hostname
     names = {host.known_as, principal}
     known = [one for name in names for one in openssh.read_known_keys(name, host.known_hosts_files)]
@@ -156,7 +159,7 @@ async def _certified_key(host: Destination, tunnel: Tunnel) -> str:
     lines += [f"@revoked * {one.key}\n" for one in known if one.is_revoked]
     verified = _VerifiedKey()
     with suppress(OSError, asyncssh.Error):  # without a key, the login is refused
-        async with _way_to(host, tunnel) as way:
+        async with _connection_options(host, tunnel) as way:
             connection = await asyncssh.connect(
                 **way,
                 username=host.user,
@@ -172,8 +175,8 @@ async def _certified_key(host: Destination, tunnel: Tunnel) -> str:
 
 
 @asynccontextmanager
-async def _way_to(host: Destination, tunnel: Tunnel) -> AsyncIterator[dict[str, Any]]:
-    """The options of asyncssh for one short connection."""
+async def _connection_options(host: Destination, tunnel: Tunnel) -> AsyncIterator[dict[str, Any]]:
+    """Yield the asyncssh options for one short connection, running the proxy command if any."""
     options = {"host": host.hostname, "port": host.port, "tunnel": tunnel, "config": None}
     with ExitStack() as stack:
         if host.proxy_command:
@@ -186,7 +189,7 @@ async def _way_to(host: Destination, tunnel: Tunnel) -> AsyncIterator[dict[str, 
 
 
 def bare_access(host: Destination) -> SshAccess:
-    """The login without its keys and jump hosts."""
+    """Return the host's SSH settings without keys and jump hosts."""
     return SshAccess(
         address=host.hostname,
         port=host.port,
@@ -205,9 +208,9 @@ async def _addresses(hostname: str) -> list[str]:
 
 
 async def _scan(host: Destination, algorithms: Sequence[str], tunnel: Tunnel) -> str:
-    """The key of the first of these algorithms that the host has."""
+    """Return the host key for the first of `algorithms` that the host supports."""
     try:
-        async with _way_to(host, tunnel) as way:
+        async with _connection_options(host, tunnel) as way:
             key = await asyncssh.get_server_host_key(**way, server_host_key_algs=list(algorithms))
     except TimeoutError:
         raise UnreachableError(host.typed, f"no answer within {ANSWER:g} s") from None

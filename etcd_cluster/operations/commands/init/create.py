@@ -1,6 +1,6 @@
 """`init` without --add: checks everything, then writes the project and the stack.
 
-It logs in with the client of every later run, so what works here works in `pulumi up`.
+It uses the same SSH client as later runs, so a connection that works here works in `pulumi up`.
 """
 
 import os
@@ -28,7 +28,7 @@ HAS_ERRORS = 4  # exit code: the stack is written, but `pulumi up` would refuse 
 
 
 def create_stack(request: InitRequest) -> Answer:
-    """What was written, the findings of the preflight, and the next commands."""
+    """Create the stack, and return a report of the files, preflight findings and next commands."""
     stack = request.stack or os.environ.get(VARIABLE) or DEFAULT_STACK
     if request.is_for_vms:
         propose = partial(propose_vm_stack, request, stack, requested_hypervisors(request))

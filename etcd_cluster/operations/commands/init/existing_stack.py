@@ -1,4 +1,4 @@
-"""What the stacks of this project have already. `pulumi up` reports what is wrong with them."""
+"""Reads this project's existing stacks. It skips invalid values, which `pulumi up` reports."""
 
 import json
 from collections.abc import Mapping
@@ -22,7 +22,7 @@ from etcd_cluster.operations.stack import current_config, project
 
 @dataclass(frozen=True, kw_only=True)
 class ExistingStack:
-    """What the configuration of a stack has. Outside of a project, nothing is known."""
+    """The configuration of an existing stack. Outside a project, all fields have their defaults."""
 
     file: str = "Pulumi.<stack>.yaml"
     names: tuple[str, ...] = ()
@@ -34,11 +34,11 @@ class ExistingStack:
 
     @property
     def members_advice(self) -> str:
-        """What to do with the lines of new members."""
+        """The instruction that says where to paste the entries of new members."""
         return f"Add these lines to {NAMESPACE}:members in {self.file}. Then run 'pulumi up'."
 
     def size_advice(self, added: int) -> list[str]:
-        """A line if the stack gets an even number of members."""
+        """Return a warning line if `added` more members would make the member count even."""
         size = len(self.names) + added
         if not self.names or size % 2:
             return []
@@ -47,7 +47,7 @@ class ExistingStack:
 
 
 def read_stack(name: str) -> ExistingStack:
-    """The stack with this name, or else the selected one."""
+    """Read the configuration of the named stack, or of the selected stack if `name` is empty."""
     if not name and not has_project():
         return ExistingStack()
     name = name or read_selected_stack()
@@ -72,7 +72,7 @@ def read_stack(name: str) -> ExistingStack:
 
 
 def project_addresses() -> set[Address]:
-    """The addresses of the members of all stacks. libvirt knows only those that were created."""
+    """Return the member addresses of all stacks. libvirt knows only those of existing VMs."""
     if not has_project():
         return set()
     folder = project.configuration_file("any").parent

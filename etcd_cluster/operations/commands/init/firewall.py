@@ -1,4 +1,4 @@
-"""Offers the key `open_firewall`, if firewalld or ufw keeps members or clients out."""
+"""Offers to set `open_firewall` if firewalld or ufw blocks members or clients."""
 
 from collections.abc import Sequence
 
@@ -8,7 +8,10 @@ from etcd_cluster.operations.preflight.finding import Finding
 
 
 def agrees_to_open(findings: Sequence[Finding], *, yes: bool) -> bool:
-    """Asks on a terminal. --yes is no answer: scripts have it for the keys of hosts."""
+    """Ask whether to open the firewall, if it blocks etcd, and return whether the user agrees.
+
+    --yes does not count as consent: scripts pass it only to accept host keys.
+    """
     lines = [f"{one.host}: {one.found}." for one in findings if one.check == "firewall"]
     if not lines or yes or not is_terminal():
         return False

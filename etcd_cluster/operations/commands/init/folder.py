@@ -38,7 +38,7 @@ __pycache__/
 
 @dataclass(frozen=True, kw_only=True)
 class ProjectFolder:
-    """What a new stack needs in this folder."""
+    """The files and setup that a new stack needs in the current directory."""
 
     stack_file: Path
     project_files: Mapping[Path, bytes]  # an existing project gets only releases
@@ -48,18 +48,18 @@ class ProjectFolder:
 
     @property
     def new_names(self) -> list[str]:
-        """The names of all that is written."""
+        """The paths of everything that `init` creates."""
         environment = [ENVIRONMENT] if self.needs_environment else []
         return [str(path) for path in (self.stack_file, *self.project_files, *environment)]
 
 
 def has_project() -> bool:
-    """Whether this folder is a Pulumi project."""
+    """Return whether the current directory is a Pulumi project."""
     return any(map(os.path.isfile, project.PROJECT_FILES))
 
 
 def plan_folder(stack: str) -> ProjectFolder:
-    """What to write for this stack; OperationError if a file would be overwritten."""
+    """Return the files to write for a stack. Raise OperationError if any would be overwritten."""
     if not re.fullmatch(STACK_NAME, stack):
         raise InvalidInputError(
             f"'{stack}' is not a valid name for a stack.\n"
@@ -136,7 +136,7 @@ def _project_text(stack: str) -> str:
 def write_folder(
     folder: ProjectFolder, stack_text: str, stack: NewStack, secrets: Mapping[str, str]
 ) -> None:
-    """Writes the files and creates the stack. An error or an interrupt removes all of it."""
+    """Write the files and create the stack. Undo everything on an error or an interrupt."""
     with ExitStack() as undo:
         try:
             files = {**folder.project_files, folder.stack_file: stack_text.encode()}

@@ -1,4 +1,4 @@
-"""Which host keys are trusted: those of known_hosts, and those that the user agrees to."""
+"""Decides which host keys to trust: those in known_hosts, and those that the user accepts."""
 
 import base64
 import hashlib
@@ -17,22 +17,22 @@ FINGERPRINT_COMMAND = "ssh-keygen -lf /etc/ssh/ssh_host_{}_key.pub"
 
 @dataclass(frozen=True, kw_only=True)
 class PresentedKey:
-    """The key that a host has presented, and what known_hosts has for this host."""
+    """The key that a host presented, and the known_hosts entries for that host."""
 
     key: str
     known_as: str
     known: Sequence[KnownKey]
-    rsa_key: str = ""  # what it presents instead, if known_hosts has only its RSA key
-    is_certified: bool = False  # by an authority of known_hosts
+    rsa_key: str = ""  # the host's RSA key, read only if known_hosts has no other type
+    is_certified: bool = False  # signed by a CA in known_hosts
 
     @property
     def is_known(self) -> bool:
-        """Whether known_hosts has this key, or its authority."""
+        """Whether known_hosts lists this key or the CA that signed it."""
         return self.is_certified or any(entry.key == self.key for entry in self.known)
 
     @property
     def contradiction(self) -> KnownKey | None:
-        """The line of known_hosts that forbids this key."""
+        """The known_hosts entry that revokes this key or conflicts with it, if any."""
         keys = (self.key, self.rsa_key)
         for entry in self.known:
             if entry.is_revoked and entry.key in keys:
@@ -44,24 +44,24 @@ class PresentedKey:
 
 
 def key_type(key: str) -> str:
-    """The first word of a public key."""
+    """Return the type of an OpenSSH public key, such as "ssh-ed25519"."""
     return key.partition(" ")[0]
 
 
 def wanted_types(known: Sequence[KnownKey]) -> list[str]:
-    """The types of key that a stack can pin. As for ssh, those of known_hosts come first."""
+    """Return the key types that a stack can pin. As in ssh, types in known_hosts come first."""
     known_types = {key_type(entry.key) for entry in known if not entry.is_revoked}
     return sorted(LENGTHS, key=lambda kind: kind not in known_types)
 
 
 def fingerprint(key: str) -> str:
-    """The fingerprint as ssh prints it."""
+    """Return the key's SHA-256 fingerprint, as ssh prints it."""
     digest = hashlib.sha256(base64.b64decode(key.split()[1])).digest()
     return f"SHA256:{base64.b64encode(digest).decode().rstrip('=')}"
 
 
 def refuse_contradictions(presented: Mapping[Destination, PresentedKey]) -> None:
-    """RefusalError if known_hosts forbids one of the keys."""
+    """Raise RefusalError if a host key is revoked in known_hosts or conflicts with an entry."""
     for host, shown in presented.items():
         entry = shown.contradiction
         if entry is None:
@@ -82,7 +82,7 @@ def refuse_contradictions(presented: Mapping[Destination, PresentedKey]) -> None
 
 
 def refuse_same_keys(keys: Sequence[tuple[str, str]]) -> None:
-    """InvalidInputError if two hosts have one key. Each pair is a name and a key."""
+    """Raise InvalidInputError if two of the (host name, host key) pairs have the same key."""
     first_with_key: dict[str, str] = {}
     for name, key in keys:
         if key in first_with_key:
@@ -95,7 +95,7 @@ def refuse_same_keys(keys: Sequence[tuple[str, str]]) -> None:
 
 
 def confirm_unknown_keys(presented: Mapping[Destination, PresentedKey], *, yes: bool) -> None:
-    """Shows the keys that known_hosts does not have; OperationError unless the user agrees."""
+    """Show the keys missing from known_hosts. Raise OperationError unless the user accepts them."""
     unknown = {host.typed: shown.key for host, shown in presented.items() if not shown.is_known}
     if not unknown:
         return

@@ -1,4 +1,4 @@
-"""The keys with which a stack could log in: the SSH agent, stored keys and certificates."""
+"""Finds the SSH credentials that a stack could use: the agent, private keys and certificates."""
 
 import asyncio
 import os
@@ -35,7 +35,10 @@ def candidate_keys(
     stored: Sequence[LoginKey] = (),
     further_jumps: Sequence[Destination] = (),
 ) -> dict[Destination, list[LoginKey]]:
-    """The keys to try for each host and jump host, in order; OperationError if one has none."""
+    """Return the SSH keys to try for each host and jump host, in order of preference.
+
+    Raise OperationError if there is no key for one of them.
+    """
     has_agent = asyncio.run(_has_agent_keys(common_agent(hosts)))
     candidates = {}
     for hop in dict.fromkeys(hop for host in (*hosts, *further_jumps) for hop in host.hops):
@@ -60,12 +63,12 @@ def _no_key_error(files: Sequence[Path]) -> RefusalError:
 
 
 def common_agent(hosts: Iterable[Destination]) -> str | None:
-    """The first IdentityAgent of these hosts and their jump hosts. A stack has only one."""
+    """Return the first IdentityAgent of the hosts and jump hosts. A stack supports only one."""
     return next((hop.agent for host in hosts for hop in reversed(host.hops) if hop.agent), None)
 
 
 def _keys_of_ssh(host: Destination, *, has_agent: bool) -> list[LoginKey]:
-    """Certificates and the agent are preferred, because then the stack stores no key."""
+    """Return the keys that ssh would try, preferring those that the stack need not store."""
     beside = [Path(f"{file}{CERTIFICATE}") for file in host.identity_files]
     files = [key for file in host.identity_files if (key := _usable_key(file))]
     certificates = [
@@ -88,7 +91,7 @@ def _public_files(files: Sequence[Path]) -> list[LoginKey]:
 
 
 def _with_private_key(certificate: LoginKey, files: Sequence[LoginKey]) -> LoginKey:
-    """The stack stores the key of a certificate only if that is in a file with another name."""
+    """Attach the certificate's private key if it cannot be found from the certificate's path."""
     if identity_keys(certificate.name, []):
         return certificate
     for secret in (key.private_key for key in files if key.private_key):
@@ -99,7 +102,7 @@ def _with_private_key(certificate: LoginKey, files: Sequence[LoginKey]) -> Login
 
 
 def agent_command(files: Sequence[Path]) -> str:
-    """The command that loads these keys into an SSH agent."""
+    """Return the shell command that loads these keys into an SSH agent."""
     start = "" if os.environ.get("SSH_AUTH_SOCK") else 'eval "$(ssh-agent)" && '
     return f"  {start}ssh-add {' '.join(map(short_path, files)) or 'KEY'}"
 
@@ -129,7 +132,7 @@ def _named_keys(typed: str, *, has_agent: bool) -> list[LoginKey]:
 
 
 def _usable_key(file: Path) -> LoginKey | None:
-    """None if the file is no private key, or if only an agent can use it."""
+    """Return the private key in `file`, or None if there is none or it needs an agent."""
     text = _key_text(file)
     try:
         asyncssh.import_private_key(text)

@@ -16,10 +16,10 @@ COMMANDS = {PROGRAM: "etcd_cluster.operations", "pip": "pip", "pip3": "pip"}  # 
 
 
 def create_environment(folder: Path, wheel: Path) -> None:
-    """Creates a virtual environment with its own copy of this program.
+    """Create a virtual environment with its own copy of this package.
 
-    It finds all other packages where this program does, so nothing is downloaded. What pip installs
-    into it later comes first.
+    The environment finds all other packages in the current installation, so nothing is downloaded.
+    Packages that pip installs into it later take precedence.
     """
     # Pulumi lists the packages of a program with pip.
     builder = venv.EnvBuilder(symlinks=True, with_pip=importlib.util.find_spec("pip") is None)
@@ -45,7 +45,7 @@ def create_environment(folder: Path, wheel: Path) -> None:
 
 
 def has_package(environment: Path) -> bool:
-    """Whether the Python of a virtual environment finds this program."""
+    """Return whether the virtual environment can import etcd_cluster."""
     argv = [str(environment / "bin/python"), "-I", "-c", "import etcd_cluster.version"]
     try:
         return subprocess.run(argv, capture_output=True, start_new_session=True).returncode == 0

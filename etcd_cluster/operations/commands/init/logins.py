@@ -1,4 +1,4 @@
-"""How a stack records the logins that have worked. Pure."""
+"""Converts working SSH credentials to the configuration and secrets of a stack. Pure."""
 
 import re
 from collections.abc import Mapping
@@ -11,13 +11,16 @@ from etcd_cluster.operations.commands.init.identities import LoginKey
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.commands.init.openssh import Destination
 
-# The names of keys in `ssh.private_keys`. That of `ssh.private_key` is None.
+# Maps each private key to its name in `ssh.private_keys`, or to None for `ssh.private_key`.
 KeyNames = Mapping[SecretStr | None, str | None]
-Secrets = Mapping[Place, SecretStr]  # by their places below `ssh`
+Secrets = Mapping[Place, SecretStr]  # by path below `ssh`
 
 
 def key_names(used: Mapping[Destination, LoginKey]) -> KeyNames:
-    """The key of the first host needs no name, unless a login works without a stored key."""
+    """Assign each private key its name in `ssh.private_keys`, or None for the default key.
+
+    The first host's key is the default, unless some host works without a stored key.
+    """
     secrets = [key.private_key for key in used.values()]
     names: dict[SecretStr | None, str | None] = {None if None in secrets else secrets[0]: None}
     for host, key in used.items():
@@ -28,7 +31,7 @@ def key_names(used: Mapping[Destination, LoginKey]) -> KeyNames:
 
 
 def key_choices(used: Mapping[Destination, LoginKey], names: KeyNames) -> dict[Destination, Keys]:
-    """`key` and `identity_file` of each host, if it needs them."""
+    """Return the `key` and `identity_file` settings of each host, omitting unneeded ones."""
     choices = {}
     for host, key in used.items():
         both = {"key": names.get(key.private_key), "identity_file": key.identity_file}
@@ -39,7 +42,7 @@ def key_choices(used: Mapping[Destination, LoginKey], names: KeyNames) -> dict[D
 def login_secrets(
     names: KeyNames, password: SecretStr | None, by_member: Mapping[str, SecretStr | None]
 ) -> Secrets:
-    """The private keys, and the passwords for sudo."""
+    """Return the private keys and sudo passwords to store, by their path below `ssh`."""
     secrets: dict[Place, SecretStr | None] = {("sudo_password",): password}
     for key, name in names.items():
         secrets[("private_keys", name) if name else ("private_key",)] = key
@@ -49,7 +52,7 @@ def login_secrets(
 
 
 def with_secrets(config: Keys, secrets: Secrets) -> Keys:
-    """The configuration as Pulumi passes it on."""
+    """Return the configuration with its secrets in plain text, as Pulumi passes it to a program."""
     ssh = dict(config.get("ssh", {}))
     for (*parents, key), secret in secrets.items():
         mapping = ssh.setdefault(parents[0], {}) if parents else ssh

@@ -1,7 +1,7 @@
-"""Finds a proxy that would come between Pulumi and its program. Pure.
+"""Detects an HTTP proxy that would come between Pulumi and its program. Pure.
 
-Pulumi's SDK for Python connects to the engine with gRPC before the program starts. gRPC sends even
-a connection to 127.0.0.1 through the proxy, and reads only variables in lower case.
+Pulumi's Python SDK connects to the engine with gRPC before the program starts. gRPC sends even a
+connection to 127.0.0.1 through the proxy, and reads only lowercase environment variables.
 """
 
 from collections.abc import Mapping
@@ -14,7 +14,7 @@ PROXIES = ("grpc_proxy", "https_proxy", "http_proxy")
 
 
 def is_loopback_proxied(environment: Mapping[str, str]) -> bool:
-    """Whether `pulumi up` needs BYPASS_PROXY."""
+    """Return whether gRPC would connect to 127.0.0.1 through a proxy. BYPASS_PROXY fixes that."""
     if not any(map(environment.get, PROXIES)):
         return False
     exceptions = environment.get("no_grpc_proxy", environment.get("no_proxy", ""))

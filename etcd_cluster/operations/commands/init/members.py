@@ -1,4 +1,4 @@
-"""The name, the address and the configuration of the member on each host. Pure."""
+"""Derives the name, address and configuration of the member on each host. Pure."""
 
 import re
 from collections import Counter, defaultdict
@@ -14,8 +14,8 @@ from etcd_cluster.operations.commands.init.openssh import SSH_PORT, Destination,
 from etcd_cluster.operations.errors import InvalidInputError, RefusalError
 from etcd_cluster.operations.state.lines import values_by_word
 
-RELEASE_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # as the names of files have them
-# Devices of containers, VMs and Kubernetes. Other hosts do not reach a member at their addresses.
+RELEASE_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # as in release file names
+# Interfaces of containers, VMs and Kubernetes. Other hosts cannot reach their addresses.
 INNER_DEVICE = re.compile(
     r"docker|podman|br-[0-9a-f]{12}|virbr|lx[cd]br|veth|cni|flannel|cali|cilium|weave|tunl"
     r"|vxlan\.calico|kube-|nodelocaldns"
@@ -31,11 +31,11 @@ class HostDescription:
     hostname: str
     architecture: str
     devices: Mapping[Interface, str]  # the device of each address
-    has_etcd: bool = False  # one that listens
+    has_etcd: bool = False  # a listening etcd was found
 
 
 class SurveyedJump(NamedTuple):
-    """A jump host to which the login has worked."""
+    """A jump host that `init` has logged in to."""
 
     destination: Destination
     address: str  # or its name
@@ -44,7 +44,7 @@ class SurveyedJump(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class SurveyedHost:
-    """A host to which the login has worked."""
+    """A host that `init` has logged in to."""
 
     destination: Destination
     host_key: str
@@ -54,7 +54,7 @@ class SurveyedHost:
 
 
 def parse_description(printed: str) -> HostDescription:
-    """From the output of describe_host.sh."""
+    """Parse the output of describe_host.sh."""
     values = values_by_word(printed)
     addresses = [text.split() for text in values["address"]]
     return HostDescription(
@@ -66,7 +66,7 @@ def parse_description(printed: str) -> HostDescription:
 
 
 def require_usable_size(count: int) -> None:
-    """InvalidInputError if a new cluster should not have so many members."""
+    """Raise InvalidInputError if the member count of a new cluster is even or too large."""
     if count > MOST_MEMBERS:
         raise InvalidInputError(
             f"{count} hosts are too many, because every write waits for most members.\n"
@@ -82,7 +82,7 @@ def require_usable_size(count: int) -> None:
 
 
 def common_architecture(hosts: Sequence[SurveyedHost]) -> str:
-    """The architecture of the release; RefusalError if no release runs on all hosts."""
+    """Return the release architecture, or raise RefusalError if no release runs on all hosts."""
     names = defaultdict(list)
     for host in hosts:
         names[host.description.architecture].append(host.destination.typed)
@@ -102,7 +102,7 @@ def common_architecture(hosts: Sequence[SurveyedHost]) -> str:
 
 
 def possible_addresses(host: SurveyedHost, network: Subnet | None) -> list[Interface]:
-    """The addresses on which the member could listen, that of the login first; at least one."""
+    """Return the addresses that the member could listen on, SSH address first. Never empty."""
     devices = host.description.devices
     login = ip_address(host.login_address)
     if network is not None:
@@ -128,7 +128,7 @@ def possible_addresses(host: SurveyedHost, network: Subnet | None) -> list[Inter
 
 
 def member_names(hosts: Sequence[SurveyedHost], taken: Collection[str] = ()) -> list[str]:
-    """A name for each member: the host name, if it is valid and only this host has it."""
+    """Return a member name for each host: its host name if valid and unique, or else m1, m2, ..."""
     choices = [_possible_names(host) for host in hosts]
     uses = Counter(name.lower() for names in choices for name in names)
     uses.update(name.lower() for name in taken)
@@ -149,9 +149,9 @@ def _possible_names(host: SurveyedHost) -> list[str]:
 def member_keys(
     host: SurveyedHost, address: str, choices: Mapping[Destination, Keys] | None = None
 ) -> Keys:
-    """The configuration of the member on this host, without the keys that have their default.
+    """Return the configuration of the member on this host, omitting default values.
 
-    `choices` has `key` and `identity_file` of the hosts and jump hosts that need them.
+    `choices` contains `key` and `identity_file` for the hosts and jump hosts that need them.
     """
     choices = choices or {}
     keys: Keys = {"kind": "ssh", "address": address}
@@ -164,7 +164,7 @@ def member_keys(
 
 
 def jump_keys(jumps: Sequence[SurveyedJump], choices: Mapping[Destination, Keys]) -> Keys:
-    """The key `jump` for a host behind these jump hosts."""
+    """Return the `jump` configuration for a host behind these jump hosts."""
     *via, last = (
         {"address": _login_address(jump.destination, jump.address), **_hop_keys(*jump, choices)}
         for jump in jumps
@@ -179,7 +179,10 @@ def _hop_keys(
 
 
 def _proxy_keys(host: Destination, address: str) -> Keys:
-    """In a stack, %h is the address. The command may need the name that ssh gives it."""
+    """Return the `proxy_command` setting, with %h expanded if ssh uses a host name.
+
+    In a stack, %h expands to the address, but the command may need the name.
+    """
     if not host.proxy_command:
         return {}
     tokens = {} if host.hostname == address else {"h": host.hostname}
@@ -209,7 +212,7 @@ def _login_keys(host: Destination, host_key: str) -> Keys:
 
 
 def without_common(members: Mapping[str, Keys], ssh: Keys) -> dict[str, Keys]:
-    """The members without the values that `ssh` has for all hosts."""
+    """Return the members' configuration without the values that `ssh` sets for all hosts."""
     return {
         name: {key: value for key, value in keys.items() if ssh.get(key) != value}
         for name, keys in members.items()
@@ -217,7 +220,7 @@ def without_common(members: Mapping[str, Keys], ssh: Keys) -> dict[str, Keys]:
 
 
 def common_keys(members: Mapping[str, Keys]) -> Keys:
-    """The keys of `ssh` that are the same for all members."""
+    """Return the SSH settings that all members share, which can move to `ssh`."""
     first, *others = members.values()
     return {
         key: first[key]

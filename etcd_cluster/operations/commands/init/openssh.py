@@ -1,4 +1,4 @@
-"""What OpenSSH knows about a host. Its own programs read ~/.ssh/config and known_hosts."""
+"""Reads a host's settings from ~/.ssh/config and known_hosts, using OpenSSH's own tools."""
 
 import os
 import pwd
@@ -41,7 +41,7 @@ class Destination:
     agent: str | None = None  # its socket, if that is not SSH_AUTH_SOCK
     key_alias: str = ""
     has_revocation_list: bool = False
-    proxy_command: str | None = None  # with no other tokens than those of `ssh.proxy_command`
+    proxy_command: str | None = None  # only with tokens that `ssh.proxy_command` supports
     jump: "Destination | None" = None
 
     @property
@@ -67,12 +67,18 @@ class KnownKey:
 
 
 def resolve_destination(typed: str) -> Destination:
-    """The host with its jump hosts; OperationError if a stack cannot log in like this."""
+    """Resolve `[USER@]HOST[:PORT]` and its jump hosts as ssh would.
+
+    Raise OperationError if a stack cannot connect with these settings.
+    """
     return _resolve_chain([typed], MOST_JUMPS)
 
 
 def _resolve_chain(names: Sequence[str], jumps_left: int) -> Destination:
-    """The last of these hosts. As for ssh, only the first has its own ProxyJump or ProxyCommand."""
+    """Resolve the last host of a jump chain.
+
+    As in ssh, only the first host uses its own ProxyJump or ProxyCommand.
+    """
     *before, last = names
     host, own_jumps = _resolve_hop(last)
     if not before and not own_jumps:
@@ -86,12 +92,12 @@ def _resolve_chain(names: Sequence[str], jumps_left: int) -> Destination:
 
 
 def with_tokens(text: str, tokens: Mapping[str, str]) -> str:
-    """The text with the values of these tokens, such as %h. Other tokens stay."""
+    """Expand the given ssh tokens, such as %h, and leave other tokens unchanged."""
     return re.sub("%(.)", lambda token: tokens.get(token[1], token[0]), text)
 
 
 def _resolve_hop(typed: str) -> tuple[Destination, str]:
-    """The host without its jump host, and the name of the jump host."""
+    """Return the destination without jump hosts, and its ProxyJump setting."""
     parts = DESTINATION.fullmatch(typed)
     if parts is None:
         raise InvalidInputError(
@@ -159,18 +165,18 @@ def _agent_socket(setting: str) -> str | None:
 
 
 def short_path(path: Path) -> str:
-    """The path with ~ for the home directory."""
+    """Return the path with the home directory abbreviated to ~."""
     home = Path.home()
     return f"~/{path.relative_to(home)}" if path.is_relative_to(home) else str(path)
 
 
 def known_hosts_name(hostname: str, port: int) -> str:
-    """The name under which ssh records a host."""
+    """Return the name under which ssh records a host in known_hosts."""
     return hostname if port == SSH_PORT else f"[{hostname}]:{port}"
 
 
 def read_known_keys(name: str, files: Sequence[Path]) -> list[KnownKey]:
-    """The keys that these files have for a host, with those of certificate authorities."""
+    """Return a host's entries in these known_hosts files, including CAs and revoked keys."""
     keys = []
     for file in filter(os.path.isfile, files):
         for line in _run_openssh("ssh-keygen", "-F", name, "-f", str(file)).stdout.splitlines():
@@ -185,9 +191,9 @@ def read_known_keys(name: str, files: Sequence[Path]) -> list[KnownKey]:
 
 
 def _moved_folders() -> tuple[Path, Path] | None:
-    """The folder .ssh of the account and that of HOME, if HOME has another one.
+    """Return the account's .ssh directory and $HOME/.ssh, if the latter exists and differs.
 
-    OpenSSH ignores HOME, but ~/.ssh means this folder in the shell of the user.
+    OpenSSH ignores HOME, but in the user's shell ~/.ssh means $HOME/.ssh.
     """
     try:
         of_account = Path(pwd.getpwuid(os.getuid()).pw_dir, ".ssh")
@@ -206,7 +212,7 @@ def _config_options() -> list[str]:
 
 
 def _local_path(name: str, tokens: Mapping[str, str]) -> Path:
-    """`ssh -G` prints the names of keys as they are written, with ~ and tokens such as %h."""
+    """Expand ~, variables and tokens such as %h in a path, because `ssh -G` does not."""
     expanded = os.path.expandvars(with_tokens(name, tokens))
     path = Path(os.path.expanduser(expanded))
     folders = _moved_folders()

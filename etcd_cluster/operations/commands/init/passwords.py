@@ -1,4 +1,4 @@
-"""The password for sudo, as the user gives it to `init`."""
+"""Reads and validates the sudo password that the user passes to `init`."""
 
 from pathlib import Path
 
@@ -10,13 +10,13 @@ from etcd_cluster.operations.errors import InvalidInputError
 
 
 def read_password(file: str | None) -> SecretStr | None:
-    """The password in this file, if one is named."""
+    """Return the password in `file`, or None if no file is given."""
     if file is None:
         return None
     try:
         return valid_password(Path(file).expanduser().read_text())
     except (OSError, UnicodeError) as error:
-        # Without the name: it can be the password itself, by mistake.
+        # Omit the file name: the user may have passed the password itself by mistake.
         reason = error.strerror if isinstance(error, OSError) else "it is not text"
         raise InvalidInputError(
             f"the file of --sudo-password-file cannot be read: {reason}."
@@ -24,7 +24,7 @@ def read_password(file: str | None) -> SecretStr | None:
 
 
 def valid_password(text: str) -> SecretStr:
-    """InvalidInputError if a stack cannot have this password."""
+    """Return the password as a secret, or raise InvalidInputError if a stack cannot use it."""
     try:
         return parse_sudo_password(SecretStr(text))
     except Malformed as error:

@@ -1,4 +1,4 @@
-"""A release that only this user has is copied into the project, where colleagues find it."""
+"""Copies releases that only this user can access into the project, so colleagues can use them."""
 
 from copy import deepcopy
 from pathlib import Path
@@ -8,7 +8,7 @@ from etcd_cluster.operations.commands.init.software import BUNDLED, PROJECT_RELE
 
 
 def with_copied_releases(config: Keys) -> tuple[Keys, dict[Path, bytes]]:
-    """The configuration that names the copies, and those copies that the project lacks."""
+    """Return the configuration pointing to copies in the project, and the copies to write."""
     config = deepcopy(config)
     missing = {}
     for source in (config["release"], config.get("backup", {}).get("restic", {})):

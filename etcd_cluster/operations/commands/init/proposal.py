@@ -40,39 +40,39 @@ from etcd_cluster.operations.ssh.script import Script
 
 @dataclass(frozen=True, kw_only=True)
 class StackProposal:
-    """The configuration for the hosts, and what is wrong with them."""
+    """The proposed configuration, and the problems found on its hosts."""
 
     config: Keys  # without the namespace, and without secrets
     hosts: dict[str, SurveyedHost]  # by the name of the member
     keys: Sequence[LoginKey]
     findings: Sequence[Finding]
     secrets: Secrets = field(default_factory=dict)
-    cluster: FoundCluster | None = None  # it runs on the hosts already
-    refusals: Sequence[Refusal] = ()  # of its adoption
+    cluster: FoundCluster | None = None  # a cluster already running on the hosts
+    refusals: Sequence[Refusal] = ()  # reasons why it cannot be adopted yet
     vm_choices: Sequence[tuple[str, str]] = ()  # lines of the report, each with its label
 
     @property
     def machines(self) -> str:
-        """What the user has named, for messages."""
+        """The word for the user's machines in messages: "hosts" or "hypervisors"."""
         return "hypervisors" if "hypervisors" in self.config else "hosts"
 
 
 def requested_hosts(request: InitRequest) -> list[Destination]:
-    """The hosts; InvalidInputError for every mistake that shows without a connection."""
+    """Return the resolved hosts. Raise InvalidInputError for mistakes that are visible offline."""
     hosts = resolve_hosts(request.typed_hosts)
     require_sources(request)
     return hosts
 
 
 def require_sources(request: InitRequest) -> None:
-    """InvalidInputError if an option names no release, or no store."""
+    """Raise InvalidInputError if --release, --restic or --backup is invalid."""
     software.require_source(software.ETCD, request.release)
     software.require_source(software.RESTIC, request.restic)
     backup_store(request)
 
 
 def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]) -> StackProposal:
-    """Asks the hosts, and the user where they leave a choice."""
+    """Inspect the hosts and propose a configuration, asking the user where there is a choice."""
     store = backup_store(request)
     store_host = sftp_host(store, hosts[0].jump)
     store_jumps = [store_host.jump] if store_host and store_host.jump else []
@@ -128,7 +128,7 @@ def propose_stack(request: InitRequest, stack: str, hosts: Sequence[Destination]
 def _members(
     surveyed: Sequence[SurveyedHost], cluster: FoundCluster | None, request: InitRequest
 ) -> tuple[dict[str, SurveyedHost], list[str]]:
-    """The hosts by the names of their members, and their addresses in the same order."""
+    """Return the hosts by member name, and the member addresses in the same order."""
     if cluster:
         return cluster.hosts, list(cluster.addresses.values())
     members.require_usable_size(len(surveyed))
@@ -137,7 +137,7 @@ def _members(
 
 
 def _for_adoption(config: Keys, cluster: FoundCluster) -> Keys:
-    """With the names and the settings of the cluster. Only the user writes the key `adopt`."""
+    """Add the running cluster's names and settings. Setting `adopt` is left to the user."""
     keys = adoption_keys(cluster.answering, config["members"])
     for key in ("certificates", "settings"):
         keys[key] = config[key] | keys.get(key, {})
@@ -147,7 +147,7 @@ def _for_adoption(config: Keys, cluster: FoundCluster) -> Keys:
 
 
 def _member_keys(hosts: dict[str, SurveyedHost], addresses: Sequence[str], survey: Survey) -> Keys:
-    """`members`, and `ssh` with what all have in common."""
+    """Return the `members` configuration, with shared SSH settings moved to `ssh`."""
     used = _used_keys(hosts, survey)
     choices = key_choices(used, key_names(used))
     declared = {
@@ -171,7 +171,7 @@ def _secrets(hosts: dict[str, SurveyedHost], survey: Survey) -> Secrets:
 
 
 async def _with_delivery(source: Keys, survey: Survey, hosts: Sequence[Destination]) -> Keys:
-    """The source with `delivery: push`, unless every host can download it."""
+    """Add `delivery: push` to a URL source, unless every host can download it."""
     if "url" not in source:
         return source
     script = Script("try_download", {"URL": source["url"]})

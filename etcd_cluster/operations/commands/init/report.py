@@ -1,4 +1,4 @@
-"""What `init` prints in the end. Pure."""
+"""Formats the final report of `init`. Pure."""
 
 import json
 import shlex
@@ -22,7 +22,7 @@ from etcd_cluster.operations.preflight.finding import Finding
 from etcd_cluster.operations.state.fixes import AGAIN, UP
 from etcd_cluster.operations.state.names import group_by_text
 
-STORE_LOGINS = {  # what the file with the login has, by the kind of the store
+STORE_LOGINS = {  # what the credentials file must contain, by kind of store
     "s3": "ACCESS_KEY_ID:SECRET_ACCESS_KEY for the backup store",
     "sftp": "a private key for the backup store, without a passphrase",
 }
@@ -50,13 +50,13 @@ class InitResult:
 
     @property
     def store_login(self) -> str:
-        """The login that the user has to set for the backup store; empty if it needs none."""
+        """A description of the credentials that the backup store needs, or "" if it needs none."""
         store = self.proposal.config.get("backup", {}).get("store", "")
         return STORE_LOGINS.get(store.partition(":")[0], "")
 
 
 def result_json(result: InitResult) -> str:
-    """The result for programs."""
+    """Format the result as JSON."""
     content = {
         "stack": result.stack,
         "files": result.folder.new_names,
@@ -71,7 +71,7 @@ def result_json(result: InitResult) -> str:
 
 
 def result_text(result: InitResult) -> str:
-    """The result for a person."""
+    """Format the result as human-readable text."""
     sections = [
         _members_table(result.proposal),
         "\n".join(_labelled(label, text) for label, text in _choices(result)),
@@ -87,7 +87,7 @@ def result_text(result: InitResult) -> str:
 
 
 def _refusal_text(refusal: Refusal) -> str:
-    """The stack is written, so `init` does not run again."""
+    """Format a refusal so that it advises `pulumi up` instead of running `init` again."""
     ways = []
     for way in refusal.fix:
         actions = tuple(UP if action == AGAIN else action for action in way.actions)
@@ -183,7 +183,7 @@ def _backend_text(url: str) -> str:
 
 
 def _findings_text(findings: Sequence[Finding], machines: str) -> str:
-    """The problems, errors first. Each advice is printed once."""
+    """Format errors, then warnings, grouped so that each fix is printed once."""
     by_advice = defaultdict(list)
     for finding in findings:
         if finding.level != "ok":

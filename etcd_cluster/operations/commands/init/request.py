@@ -1,4 +1,4 @@
-"""What the user asks of `init`."""
+"""The command-line options of `init`."""
 
 import os
 import re
@@ -44,17 +44,17 @@ class InitRequest(CommandOptions):
 
     @property
     def typed_hosts(self) -> list[str]:
-        """The hosts, also if commas or blanks separate them in one argument."""
+        """The host arguments, split at commas and spaces."""
         return TYPED_HOST.findall(" ".join(self.hosts).replace(",qemu", " qemu"))
 
     @property
     def is_for_vms(self) -> bool:
-        """Whether it names hypervisors, and not hosts."""
+        """Whether the arguments are hypervisor URIs rather than hosts."""
         return any(map(_is_libvirt_uri, self.typed_hosts))
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Declares the hosts, and what cannot be read from them."""
+        """Add the host arguments and the options of `init` to the parser."""
         hosts = (
             "a host for a member, named as for ssh; of a running cluster, one is enough. "
             "Or a hypervisor for VMs: qemu:///system or qemu+ssh://USER@HOST/system"
@@ -93,7 +93,7 @@ class InitRequest(CommandOptions):
 
     @property
     def conflict(self) -> str:
-        """Why these options do not go together; empty if they do."""
+        """The reason why these options cannot be combined, or "" if they can."""
         if not self.typed_hosts:
             return "name at least one host"
         if self.add and (self.release or self.backup or self.restic):
@@ -144,7 +144,7 @@ def _add_vm_arguments(parser: ArgumentParser) -> None:
 
 
 def parse_folder(text: str) -> str:
-    """The folder that a person has typed, which need not exist; ArgumentTypeError for a file."""
+    """Parse a directory argument, which need not exist. Raise ArgumentTypeError for a file."""
     folder = text.strip()
     if not folder or os.path.isfile(folder):
         raise ArgumentTypeError(f"'{text}' is not a folder; name a new one, such as company-ca")
@@ -152,7 +152,7 @@ def parse_folder(text: str) -> str:
 
 
 def parse_one_address(text: str) -> Address:
-    """The address that a person has typed; ArgumentTypeError for anything else."""
+    """Parse an IP address argument, or raise ArgumentTypeError."""
     try:
         return parse_address(text.strip())
     except Malformed as error:
@@ -160,12 +160,12 @@ def parse_one_address(text: str) -> Address:
 
 
 def parse_addresses(text: str) -> tuple[Address, ...]:
-    """The addresses between commas, semicolons or blanks."""
+    """Parse IP addresses separated by commas, semicolons or spaces."""
     return tuple(map(parse_one_address, re.findall(r"[^\s,;]+", text)))
 
 
 def parse_network(text: str) -> Subnet:
-    """The subnet that a person has typed; ArgumentTypeError for anything else."""
+    """Parse a subnet argument, or raise ArgumentTypeError."""
     try:
         return ip_network(text.strip(), strict=False)
     except ValueError:

@@ -32,14 +32,14 @@ OTHER_SYSTEM = re.compile("darwin|windows|freebsd")
 ELF_MACHINES = {b"\x3e\0": "amd64", b"\xb7\0": "arm64"}
 ELF_MACHINE = slice(18, 20)  # in the header of a program
 LONGEST_CHECKSUMS = 1024**2  # bytes
-# It has a folder for each program, if a bundle has installed this one.
+# After an installation from a bundle, this contains a directory each for etcd and restic.
 BUNDLED = Path(sys.prefix, RELEASES)
-PROJECT_RELEASES = Path("releases")  # an earlier `init` has copied its releases there
+PROJECT_RELEASES = Path("releases")  # where an earlier `init` copied its releases
 
 
 @dataclass(frozen=True, kw_only=True)
 class Publisher:
-    """A project that publishes a program."""
+    """Where and under which file names the releases of etcd or restic are published."""
 
     program: str
     option: str
@@ -48,7 +48,7 @@ class Publisher:
     file: str  # with {version} and {architecture}
 
     def newest_file(self, names: Iterable[str], architecture: str) -> str:
-        """The name of the newest release for this architecture; empty if there is none."""
+        """Return the newest release among `names` for this architecture, or "" if there is none."""
         by_version = {}
         for name in names:
             version = _version_in(name)
@@ -74,7 +74,7 @@ RESTIC = Publisher(
 
 
 def require_source(publisher: Publisher, typed: str | None) -> None:
-    """InvalidInputError if this names no release. It needs no host, so it is checked first."""
+    """Raise InvalidInputError unless `typed` is empty, a version, a URL or an existing path."""
     if not typed or _typed_version(typed) or re.fullmatch(WEB_URL, typed):
         return
     if "://" in typed:
@@ -89,7 +89,7 @@ def require_source(publisher: Publisher, typed: str | None) -> None:
 
 
 def find_etcd(typed: str | None, architecture: str) -> Keys:
-    """The keys of `release`, without `delivery`."""
+    """Locate the etcd release, and return the `release` configuration without `delivery`."""
     directory = Path(os.path.expanduser(typed or "."))
     if typed and not _typed_version(typed) and os.path.isfile(directory / "etcd"):
         return _binaries_source(directory, architecture)
@@ -110,7 +110,7 @@ def find_etcd(typed: str | None, architecture: str) -> Keys:
 
 
 def find_file(publisher: Publisher, typed: str | None, architecture: str) -> Keys:
-    """`archive` or `url`, and `sha256`. A release on this machine is preferred to a download."""
+    """Locate a release and return its `sha256` and `archive` or `url`. Prefer a local file."""
     if not typed:
         typed = _newest_local_file(publisher, architecture) or publisher.default
     if version := _typed_version(typed):
@@ -157,7 +157,7 @@ def _published_source(publisher: Publisher, version: str, architecture: str) -> 
 
 
 def _mirrored_source(publisher: Publisher, url: str, architecture: str) -> Keys:
-    """The URL is that of the file, or of its directory."""
+    """Return `url` and `sha256` for a mirror, given the URL of the file or of its directory."""
     path = urlsplit(url).path
     name = path.rpartition("/")[2]
     try:
@@ -189,7 +189,7 @@ def _url_source(publisher: Publisher, url: str, architecture: str) -> Keys:
 
 
 def download_checksums(url: str, file: str = CHECKSUMS) -> dict[str, str]:
-    """The checksums in this file beside the URL, by the names of their files."""
+    """Download the checksum file next to `url`, and return its checksums by file name."""
     with open_url(_url_beside(url, file)) as response:
         return parse_checksums(response.read(LONGEST_CHECKSUMS).decode(errors="replace"))
 
@@ -224,7 +224,7 @@ def _local_source(publisher: Publisher, file: Path, architecture: str) -> Keys:
 
 
 def _configured_checksum(file: Path) -> str | None:
-    """The checksum that another stack of this project has for the file."""
+    """Return the checksum that another stack of this project configures for the file, if any."""
     for stack_file in sorted(Path().glob("Pulumi.*.y*ml")):
         with suppress(AttributeError):  # `pulumi up` reports what is wrong with that stack
             config = read_yaml_mapping(stack_file).get("config", {})
@@ -260,7 +260,7 @@ def _binaries_source(directory: Path, architecture: str) -> Keys:
 
 
 def file_digest(file: Path, algorithm: str = "sha256") -> str:
-    """The checksum of the file; OperationError if it cannot be read."""
+    """Return the file's checksum, or raise OperationError if it cannot be read."""
     try:
         with file.open("rb") as content:
             return hashlib.file_digest(content, algorithm).hexdigest()
@@ -290,7 +290,7 @@ def _architecture_error(publisher: Publisher, name: str, architecture: str) -> R
 
 
 def _typed_version(typed: str) -> str:
-    """The version, if the text is one and no directory has this name."""
+    """Return `typed` as a version, or "" if it is not a version or is the name of a directory."""
     version = typed.lower().removeprefix("v")
     return version if VERSION.fullmatch(version) and not os.path.isdir(typed) else ""
 
@@ -301,7 +301,7 @@ def _version_in(text: str) -> str:
 
 
 def _version_in_archive(file: Path) -> str:
-    """An archive of the etcd project has the version in the name of its directory."""
+    """Return the version in the name of the archive's top-level directory, or ""."""
     with suppress(tarfile.TarError, OSError, EOFError), tarfile.open(file) as archive:
         first = archive.next()
         return _version_in(first.name) if first else ""
@@ -318,7 +318,7 @@ def _printed_version(etcd: Path) -> str:
 
 
 def project_path(path: Path) -> str:
-    """The path for a stack: relative if it is in the project, so that the folder can move."""
+    """Return the path relative to the project, so that it can be moved, or absolute if outside."""
     absolute = Path(os.path.abspath(path))
     here = Path.cwd()
     return str(absolute.relative_to(here) if absolute.is_relative_to(here) else absolute)

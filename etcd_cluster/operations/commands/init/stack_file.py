@@ -1,4 +1,4 @@
-"""The text of the configuration file of a new stack. Pure."""
+"""Generates the configuration file of a new stack. Pure."""
 
 import math
 import re
@@ -25,7 +25,7 @@ LONGEST_NAME = 32
 
 
 def cluster_name(stack: str) -> str:
-    """A valid name of a cluster that is like the name of its stack."""
+    """Derive a valid cluster name from a stack name."""
     name = re.sub("[^a-z0-9]+", "-", stack.rpartition("/")[2].lower()).strip("-")
     if not name[:1].isalpha():
         name = f"etcd-{name}"
@@ -33,7 +33,7 @@ def cluster_name(stack: str) -> str:
 
 
 def stack_text(config: Mapping[str, object]) -> str:
-    """The whole file. `config` has the keys without their namespace, and no secrets."""
+    """Return the stack file's text. `config` must contain no namespace prefixes and no secrets."""
     parts = [HEADING, "config:\n"]
     for key, value in config.items():
         if key in COMMENTS:
@@ -43,7 +43,7 @@ def stack_text(config: Mapping[str, object]) -> str:
 
 
 def members_text(members: Mapping[str, Keys]) -> str:
-    """The lines below `members`."""
+    """Return the members as YAML, indented for pasting below `members`."""
     return _indented_yaml(dict(members), "    ").rstrip("\n")
 
 

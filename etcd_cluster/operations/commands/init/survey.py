@@ -44,7 +44,7 @@ Work = Callable[[FirstConnections, Destination], Awaitable[T]]
 
 
 def resolve_hosts(typed: Sequence[str]) -> list[Destination]:
-    """The hosts as ssh sees them; InvalidInputError if two names are one host."""
+    """Resolve the hosts as ssh would. Raise InvalidInputError if a host is listed twice."""
     hosts = [resolve_destination(name) for name in typed]
     first_at_place: dict[object, Destination] = {}
     for host in hosts:
@@ -59,7 +59,7 @@ def resolve_hosts(typed: Sequence[str]) -> list[Destination]:
 
 @dataclass
 class Survey:
-    """The keys that may log in to hosts, and what has worked."""
+    """Tries SSH credentials on hosts, and records the trusted host keys and what worked."""
 
     candidates: Mapping[Destination, Sequence[LoginKey]]
     yes: bool
@@ -69,10 +69,10 @@ class Survey:
     keys: dict[Destination, LoginKey] = field(default_factory=dict)
     jump_addresses: dict[Destination, str] = field(default_factory=dict)
 
-    # Questions are asked outside of asyncio.run, where Ctrl-C would not end them.
+    # Prompts run outside asyncio.run, because Ctrl-C would not interrupt them inside it.
 
     def trust_hosts(self, hosts: Sequence[Destination], store: Destination | None = None) -> None:
-        """Finds the keys of the hosts and of the backup store; OperationError without trust."""
+        """Read and verify the keys of the hosts and the backup store, or raise OperationError."""
         everything = [*hosts, store] if store else hosts
         self.trust_jumps([host.jump for host in everything if host.jump])
         presented = asyncio.run(self._read_keys(everything))
@@ -80,7 +80,7 @@ class Survey:
         self._trust(presented)
 
     def trust_jumps(self, last_jumps: Sequence[Destination]) -> None:
-        """Finds the host keys and the logins of these jump hosts, and of those before them."""
+        """Verify host keys and find credentials for every hop that leads to these jump hosts."""
         for level in zip_longest(*(jump.hops for jump in last_jumps)):
             jumps = list(dict.fromkeys(filter(None, level)))
             self._trust(asyncio.run(self._read_keys(jumps)))
@@ -89,36 +89,36 @@ class Survey:
             self.jump_addresses |= addresses
 
     def describe_jumps(self, last: Destination) -> list[SurveyedJump]:
-        """This trusted jump host, after those before it."""
+        """Return the chain of trusted jump hosts that ends with `last`."""
         return [SurveyedJump(hop, self.jump_addresses[hop], self.trusted[hop]) for hop in last.hops]
 
     def agent_keys(self, used: Mapping[Destination, LoginKey]) -> Keys:
-        """`ssh.agent`, if these logins need another agent than the usual one."""
+        """Return the `agent` setting for `ssh` if these keys need a non-default SSH agent."""
         if all(key.private_key for key in used.values()):
             return {}
         agent = identities.common_agent(self.candidates)
         return {"agent": agent} if agent else {}
 
     def describe_hosts(self, hosts: Sequence[Destination]) -> list[SurveyedHost]:
-        """What the hosts say about themselves. It finds their keys, and asks for passwords."""
+        """Log in to the hosts and describe them, trying SSH keys and asking for sudo passwords."""
         print_progress(f"logging in to {len(hosts)} {'hosts' if hosts[1:] else 'host'}")
         described, failures = asyncio.run(self._with_first_keys(hosts, self._describe))
         can_ask = is_terminal() and not self.yes
         if not can_ask or not all(NEEDS_PASSWORD in reason for reason in failures.values()):
             self._refuse(failures)
-        for host in failures:  # one at a time: a directory service counts a mistake on each host
+        for host in failures:  # one at a time: a directory service counts every wrong password
             described[host] = self._describe_with_password(host)
         return [described[host] for host in hosts]
 
     def add_hosts(self, addresses: Sequence[str], like: Destination) -> list[SurveyedHost]:
-        """Trusts and describes further hosts, which get the login of one that has worked."""
+        """Verify and describe additional hosts, using the SSH settings of the host `like`."""
         hosts = [_destination_like(like, address) for address in addresses]
         self.candidates = {**self.candidates, **dict.fromkeys(hosts, self.candidates[like])}
         self.trust_hosts([like, *hosts])
         return self.describe_hosts(hosts)
 
     def connections(self, hosts: Sequence[Destination]) -> FirstConnections:
-        """Connections to these hosts."""
+        """Return a set of connections for these hosts."""
         return FirstConnections({_connection_name(host): self.login(host) for host in hosts})
 
     def _describe_with_password(self, host: Destination) -> SurveyedHost:
@@ -132,7 +132,7 @@ class Survey:
         return described[host]
 
     def login(self, host: Destination) -> SshAccess:
-        """The login with the key and the password that were tried last."""
+        """Return the host's SSH settings, with the key and the password that were tried last."""
         password = self.passwords.get(host, self.sudo_password)
         return copy_with(
             bare_access(host),
@@ -183,7 +183,7 @@ class Survey:
     async def _with_first_keys(
         self, hosts: Sequence[Destination], work: Work[T]
     ) -> tuple[dict[Destination, T], dict[Destination, str]]:
-        """The results and the failures of the work, with the first key that each host accepts."""
+        """Run `work` with the first key that each host accepts. Return results and failures."""
         results: dict[Destination, T] = {}
         failures: dict[Destination, str] = {}
         untried = {host: list(self.candidates[host]) for host in hosts}
@@ -192,14 +192,14 @@ class Survey:
             done, failed = await self._on_hosts(list(untried), work)
             results |= done
             for host, reason in failed.items():
-                # An earlier reason can say more, for example that a certificate has expired.
+                # Keep an earlier, more specific reason, such as an expired certificate.
                 failures[host] = failures.get(host, reason) if reason == REJECTED else reason
             again = [host for host in failed if failed[host].startswith((REJECTED, UNUSABLE))]
             untried = {host: untried[host] for host in again if untried[host]}
         return results, {host: failures[host] for host in failures if host not in results}
 
     def _refuse(self, failures: Mapping[Destination, str]) -> None:
-        """OperationError if there is a failure."""
+        """Raise OperationError listing the failures, if there are any."""
         if not failures:
             return
         lines = [
@@ -224,13 +224,13 @@ def _destination_like(like: Destination, address: str) -> Destination:
 
 
 def _for_init(reason: str) -> str:
-    """There is no stack yet, whose secret could be set."""
+    """Replace advice to set a stack secret with advice for `init`, which has no stack yet."""
     reason = reason.replace(SET_PASSWORD, "give the password with --sudo-password-file FILE")
     return reason.replace(CORRECT_PASSWORD.format("sudo_password"), "Give the right password")
 
 
 def _connection_name(host: Destination) -> str:
-    """One name can be another host behind another jump host."""
+    """Return a unique name that includes the jump hosts: host names alone can be ambiguous."""
     return " behind ".join(hop.typed for hop in reversed(host.hops))
 
 

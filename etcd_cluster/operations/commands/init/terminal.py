@@ -1,4 +1,4 @@
-"""Questions to the person who runs `init`, and texts that fit a terminal."""
+"""Prompts and text wrapping for the terminal in which `init` runs."""
 
 import getpass
 import re
@@ -14,7 +14,7 @@ NOT_WRITTEN = "nothing was written"
 
 
 def wrap_line(line: str, first: str = "", later: str = "") -> str:
-    """The line in several, with these beginnings. Paths and quoted commands stay whole."""
+    """Wrap a line with the indents `first` and `later`, keeping paths and quoted commands whole."""
     joined = QUOTED.sub(lambda quoted: quoted[0].replace(" ", "\0"), line)
     wrapped = textwrap.fill(
         joined,
@@ -28,24 +28,24 @@ def wrap_line(line: str, first: str = "", later: str = "") -> str:
 
 
 def wrap_text(text: str) -> str:
-    """The text in short lines. An indented line is for copying, so it stays whole."""
+    """Wrap each line of the text, except indented lines, which are meant to be copied."""
     lines = [line if line.startswith(" ") else wrap_line(line) for line in text.split("\n")]
     return "\n".join(lines)
 
 
 def wrap_error(text: str) -> str:
-    """The same for the text of an error."""
+    """Wrap an error message, leaving room for the prefix of its first line."""
     first, newline, rest = text.partition("\n")
     return wrap_line(first, " " * ERROR_PREFIX).lstrip() + newline + wrap_text(rest)
 
 
 def tell(text: str) -> None:
-    """Prints the text on standard error."""
+    """Print wrapped text to standard error."""
     sys.stderr.write(f"{wrap_text(text)}\n")
 
 
 def ask(question: str) -> str:
-    """The answer, without blanks around it."""
+    """Ask a question and return the stripped answer. Raise StoppedError at the end of input."""
     sys.stderr.write(f"{question} ")
     sys.stderr.flush()
     typed = sys.stdin.readline()
@@ -56,7 +56,7 @@ def ask(question: str) -> str:
 
 
 def ask_secret(question: str) -> str:
-    """The answer, which the terminal does not show."""
+    """Ask a question without echoing the answer. Raise StoppedError at the end of input."""
     try:
         return getpass.getpass(f"{question} ")
     except EOFError:

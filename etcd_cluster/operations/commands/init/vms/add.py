@@ -1,4 +1,4 @@
-"""`init --add URI`: the lines for one more VM on each of these hypervisors. It writes nothing."""
+"""`init --add URI`: prints the configuration for one more VM per hypervisor. It writes no files."""
 
 import json
 from collections.abc import Sequence
@@ -25,7 +25,7 @@ from etcd_cluster.operations.invocation import manual_page
 
 
 def vm_lines(request: InitRequest) -> Answer:
-    """The lines for `members`. Those for a new hypervisor, and the advice, go to standard error."""
+    """Return the new entries for `members`. Print new hypervisors and advice to standard error."""
     uris = hypervisors.requested_uris(request)
     stack = read_stack(request.stack)
     places = _read_places(uris, stack, request)

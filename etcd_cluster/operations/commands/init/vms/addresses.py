@@ -17,12 +17,15 @@ from etcd_cluster.operations.commands.init.vms.hypervisors import NamedHyperviso
 from etcd_cluster.operations.commands.init.vms.questions import ask_until_valid, can_ask
 from etcd_cluster.operations.errors import InvalidInputError, RefusalError
 
-# libvirt does not know static addresses, and people begin with the low ones.
+# libvirt does not know about static addresses, and people usually assign the low ones first.
 FIRST_CHOICE = 101
 
 
 def with_answers(request: InitRequest, places: Sequence[NamedHypervisor]) -> InitRequest:
-    """The request with what libvirt does not know. `places` has the hypervisor of each VM."""
+    """Complete the request by asking for the network settings that libvirt does not know.
+
+    `places` lists the hypervisor of each VM.
+    """
     lacks_subnet = any("subnet" not in place.keys for place in places)
     lacks_addresses = not request.addresses and not all(map(_dhcp_ranges, places))
     missing = {
@@ -56,7 +59,7 @@ def _with_asked_subnet(request: InitRequest) -> InitRequest:
 
 
 def with_typed_keys(hypervisor: NamedHypervisor, request: InitRequest) -> NamedHypervisor:
-    """The hypervisor with the values of the options, which overrule those of libvirt."""
+    """Return the hypervisor with the command-line network options overriding libvirt's values."""
     typed = {
         "subnet": str(request.network or ""),
         "gateway": str(request.gateway or ""),
@@ -69,7 +72,7 @@ def with_typed_keys(hypervisor: NamedHypervisor, request: InitRequest) -> NamedH
 def declare_vms(
     places: Sequence[NamedHypervisor], typed: Sequence[Address], taken: set[Address]
 ) -> list[Keys]:
-    """The keys of a member for each place, with the typed addresses or with free ones."""
+    """Return a member configuration for each of `places`, with the given or a free address."""
     if typed and len(typed) != len(places):
         raise InvalidInputError(
             f"--addresses needs one address for each VM: {len(places)}, not {len(typed)}."
@@ -84,7 +87,7 @@ def declare_vms(
 
 
 def _dhcp_ranges(place: NamedHypervisor) -> list[tuple[Address, Address]]:
-    """The addresses that libvirt gives out: only of these it knows which are free."""
+    """Return the subnet's DHCP ranges, the only ones where libvirt knows which address is free."""
     if place.network is None or "subnet" not in place.keys:
         return []
     subnet = ip_network(place.keys["subnet"])

@@ -40,7 +40,7 @@ class NamedHypervisor:
 
 
 def requested_uris(request: InitRequest) -> list[str]:
-    """The URIs; OperationError for every mistake that shows without a connection."""
+    """Return the hypervisor URIs. Raise OperationError for mistakes that are visible offline."""
     uris = request.typed_hosts
     for uri in uris:
         try:
@@ -61,7 +61,7 @@ def requested_uris(request: InitRequest) -> list[str]:
 
 
 def read_facts(names: Mapping[str, str]) -> dict[str, HypervisorFacts]:
-    """The facts for each URI of `names`; OperationError with all that cannot be read."""
+    """Return the facts for each URI in `names`, or raise OperationError listing unreadable ones."""
     print_progress(f"reading {', '.join(names)}")
     readings = asyncio.run(read_hypervisors(dict.fromkeys(names, Interest())))
     facts = {uri: one for uri, one in readings.items() if isinstance(one, HypervisorFacts)}
@@ -75,7 +75,7 @@ def read_facts(names: Mapping[str, str]) -> dict[str, HypervisorFacts]:
 
 
 def refuse_unread(errors: Mapping[tuple[str, str], str]) -> None:
-    """OperationError if there are errors of virsh, which are by name and URI."""
+    """Raise OperationError if there are virsh errors. `errors` is keyed by name and URI."""
     problems = [
         connection_problem(name, uri, text) or f"virsh cannot read {uri}: {text}"
         for (name, uri), text in errors.items()
@@ -85,7 +85,7 @@ def refuse_unread(errors: Mapping[tuple[str, str], str]) -> None:
 
 
 def hypervisor_names(uris: Sequence[str], taken: Collection[str] = ()) -> dict[str, str]:
-    """A name for each URI: that of its host, if it is valid and free."""
+    """Return a name for each URI: its host name if valid and unused, or else hv1, hv2, ..."""
     names: dict[str, str] = {}
     for uri in uris:
         own = remote_host(uri).partition(".")[0] or "local"
@@ -98,7 +98,7 @@ def hypervisor_names(uris: Sequence[str], taken: Collection[str] = ()) -> dict[s
 def describe_hypervisor(
     name: str, uri: str, facts: HypervisorFacts, request: InitRequest, *, is_alone: bool
 ) -> NamedHypervisor:
-    """The hypervisor with all keys that libvirt has an answer to."""
+    """Return the hypervisor with all the configuration that can be derived from libvirt."""
     pools = [DEFAULT] if DEFAULT in facts.pools or not facts.pools else list(facts.pools)
     keys: Keys = {
         "uri": complete_uri(uri),

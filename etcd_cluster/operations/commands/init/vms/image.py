@@ -16,20 +16,20 @@ from etcd_cluster.operations.hypervisors.image_checks import HEADER_SIZE, QCOW2,
 from etcd_cluster.operations.hypervisors.images import DEBIAN, DOWNLOADS, is_url
 from etcd_cluster.operations.progress import print_progress
 
-# Debian removes its dated directories after some time, so a release cannot name one of them.
+# Debian eventually removes its dated directories, so the default cannot point to one of them.
 DEFAULT_IMAGE = f"{DEBIAN}bookworm/latest/debian-12-genericcloud-amd64.qcow2"
 CHECKSUM_FILES = ("SHA512SUMS", CHECKSUMS)
 
 
 class PinnedImage(NamedTuple):
-    """The keys of `image`, and what was checked."""
+    """The `image` configuration, and a description of how the image was verified."""
 
     keys: Keys
     text: str
 
 
 def require_source(typed: str | None) -> None:
-    """InvalidInputError if this names no image."""
+    """Raise InvalidInputError unless --image is omitted, an https URL or an existing file."""
     if not typed or (typed.startswith("https://") and re.fullmatch(WEB_URL, typed)):
         return
     if "://" in typed:
@@ -39,7 +39,7 @@ def require_source(typed: str | None) -> None:
 
 
 def pin_image(typed: str | None) -> PinnedImage:
-    """The image with its SHA-256. A download stays where `pulumi up` looks for it."""
+    """Verify the image and pin its SHA-256 checksum. A download is cached for `pulumi up`."""
     source = typed or DEFAULT_IMAGE
     try:
         return _pin_url(source) if is_url(source) else _pin_file(Path(os.path.expanduser(source)))

@@ -43,7 +43,7 @@ FOR_EMULATION: Keys = {
 
 
 def requested_hypervisors(request: InitRequest) -> list[str]:
-    """The URIs; OperationError for every mistake that shows without a connection."""
+    """Return the hypervisor URIs. Raise OperationError for mistakes that are visible offline."""
     require_sources(request)
     image.require_source(request.image)
     size, count = _cluster_size(request), len(request.typed_hosts)
@@ -56,7 +56,7 @@ def requested_hypervisors(request: InitRequest) -> list[str]:
 
 
 def propose_vm_stack(request: InitRequest, stack: str, uris: Sequence[str]) -> StackProposal:
-    """Asks libvirt, and the user where it has no answer."""
+    """Query libvirt and propose a configuration, asking the user for what libvirt does not know."""
     if is_url(request.image or image.DEFAULT_IMAGE):  # otherwise there may be no internet
         install_plugin()
     named, members = _place_vms(request, uris)
@@ -102,7 +102,7 @@ def _cluster_size(request: InitRequest) -> int:
 
 
 def _place_vms(request: InitRequest, uris: Sequence[str]) -> tuple[list[NamedHypervisor], Keys]:
-    """The hypervisors, and the members, which they get in turn."""
+    """Return the hypervisors, and the members distributed among them round-robin."""
     names = hypervisors.hypervisor_names(uris)
     named = [
         hypervisors.describe_hypervisor(names[uri], uri, facts, request, is_alone=len(uris) == 1)
@@ -116,7 +116,7 @@ def _place_vms(request: InitRequest, uris: Sequence[str]) -> tuple[list[NamedHyp
 
 
 def _pushed(source: Keys) -> Keys:
-    """The source for an upload: whether the VMs can download it is not known before they exist."""
+    """Add `delivery: push` to a URL source: VMs that do not exist yet cannot try a download."""
     return source | {"delivery": "push"} if "url" in source else source
 
 
@@ -133,7 +133,7 @@ def _preflight_findings(spec: ClusterSpec) -> Sequence[Finding]:
 
 
 def _choices(spec: ClusterSpec, named: Sequence[NamedHypervisor]) -> Iterator[tuple[str, str]]:
-    """The lines of the report, each with its label."""
+    """Yield the label and the text of each report line about the VMs."""
     machine = spec.machine
     cpus = "1 CPU" if machine.vcpus == 1 else f"{machine.vcpus} CPUs"
     disks = f"disks of {machine.root_disk} and {machine.data_disk} GiB"

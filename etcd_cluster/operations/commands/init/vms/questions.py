@@ -1,4 +1,4 @@
-"""Asks for what libvirt does not know. Without a terminal, it names the options."""
+"""Asks for what libvirt does not know. Without a terminal, it reports which options to pass."""
 
 from argparse import ArgumentTypeError
 from collections.abc import Callable, Sequence
@@ -13,14 +13,14 @@ T = TypeVar("T")
 
 
 def can_ask(request: InitRequest) -> bool:
-    """Whether a person answers."""
+    """Return whether `init` may prompt: there is a terminal, and --yes is not given."""
     return is_terminal() and not request.yes
 
 
 def choose_one(
     subject: str, option: str, choices: Sequence[str], request: InitRequest, hint: str = ""
 ) -> str:
-    """The only choice, or else the name that the user types."""
+    """Return the only choice, or ask the user for a name if there is not exactly one."""
     if len(choices) == 1:
         return choices[0]
     found = f"libvirt shows {', '.join(choices) or 'none that fits'}. {hint}".strip()
@@ -33,7 +33,7 @@ def choose_one(
 
 
 def ask_until_valid(question: str, parse: Callable[[str], T]) -> T:
-    """The first answer that is valid as the value of an option."""
+    """Repeat the question until `parse` accepts the answer, and return the parsed value."""
     while True:
         try:
             return parse(ask(question))

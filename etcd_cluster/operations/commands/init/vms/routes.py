@@ -1,4 +1,4 @@
-"""Makes a remote hypervisor the jump host of its VMs, if nothing else reaches them."""
+"""Makes a remote hypervisor the jump host of its VMs, if they are not reachable otherwise."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -17,7 +17,7 @@ from etcd_cluster.operations.virsh import remote_host
 
 @dataclass(frozen=True, kw_only=True)
 class VmRoutes:
-    """The logins to jump hosts that have worked."""
+    """The verified jump host settings and credentials for reaching the VMs."""
 
     jumps: Mapping[str, Keys]  # the key `jump`, by the name of the hypervisor
     ssh: Keys
@@ -29,7 +29,7 @@ class VmRoutes:
 def find_routes(
     hypervisors: Sequence[NamedHypervisor], store: Destination | None, request: InitRequest
 ) -> VmRoutes:
-    """Logs in to each hypervisor that has to be a jump host."""
+    """Log in to each hypervisor that must serve as a jump host, and return what worked."""
     uris = {one.name: one.keys["uri"] for one in hypervisors if _needs_jump(one)}
     jumps = {name: ssh_destination(uri) for name, uri in uris.items()}
     files = [file for uri in uris.values() for file in _key_files(uri)]

@@ -64,7 +64,7 @@ def _with_known_hosts(uri: str, destination: Destination) -> Iterator[str]:
 
 
 def _with_keys(uri: str, destination: Destination) -> Iterator[str]:
-    """The plugin offers only the keys of the agent, or else the first key file."""
+    """Yield a URI for each key file. The plugin tries only the agent, or else the first file."""
     for file in destination.identity_files:
         if file.is_file():
             yield _with_parameters(uri, sshauth="privkey", keyfile=short_path(file))
