@@ -67,7 +67,7 @@ def start_actions(vm: LiveVm) -> Iterator[Action]:
 
 
 def _reconnect_actions(vm: LiveVm) -> list[Action]:
-    """A restarted network has a new bridge, which only a new QEMU process joins."""
+    """Return the actions that restart QEMU, so that it joins a restarted network's new bridge."""
     return [vm.virsh("managedsave", vm.name), vm.virsh("start", vm.name)]
 
 

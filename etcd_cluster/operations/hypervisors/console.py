@@ -1,4 +1,4 @@
-"""The state of a VM and the end of its console, for a VM that does not come up."""
+"""Reports the state and the last console output of a VM that does not boot."""
 
 import os
 import re
@@ -15,7 +15,7 @@ ESCAPES = re.compile(r"\x1b(\[[0-9;?=]*[A-Za-z]|.)|[\x00-\x08\x0b-\x1f\x7f-\x9f]
 
 
 def console_file(uri: str, domain: str) -> str:
-    """The log of the console on the hypervisor; empty if its libvirt does not run as root."""
+    """Return the console log's path on the hypervisor, or "" if libvirt does not run as root."""
     return str(LOGS / _log_name(domain)) if urlsplit(uri).path == "/system" else ""
 
 
@@ -24,8 +24,8 @@ def _log_name(domain: str) -> str:
 
 
 async def describe_vm(uri: str, domain: str) -> str:
-    """The state and the console as text. libvirt allows only one such call at a time."""
-    # A user of libvirt need not be root. For such users, libvirt reads files only from pools.
+    """Describe the VM's state and console output. libvirt allows only one such call at a time."""
+    # The libvirt user may not be root, and can then read files only through a storage pool.
     pool = f"etcd-cluster-console-{os.getpid()}"
     state = ("domstate", "--reason", domain)
     with tempfile.TemporaryDirectory() as folder:
@@ -50,7 +50,7 @@ def _read_copy(copy: Path) -> str | None:
 
 
 def console_text(console: str | None) -> str:
-    """The last lines, without the characters that control a terminal."""
+    """Format the last lines of a console log, without terminal control characters."""
     if console is None:
         return "The log of its console cannot be read."
     lines = [line.strip() for line in ESCAPES.sub("", console).split("\n") if line.strip()]

@@ -1,4 +1,4 @@
-"""Domains that a killed or failed run has defined, but Pulumi has not recorded."""
+"""Identifies and removes domains that an interrupted run defined but Pulumi did not record."""
 
 from xml.etree import ElementTree
 
@@ -6,36 +6,36 @@ from etcd_cluster.operations.virsh import HypervisorError, virsh
 
 
 def domain_name(prefix: str, member: str) -> str:
-    """The name of a member's VM on its hypervisor."""
+    """Return the name of a member's VM on its hypervisor."""
     return f"{prefix}-{member}-vm"
 
 
 def owner_text(prefix: str, member: str) -> str:
-    """The beginning of the description of a member's VM."""
+    """Return the start of a VM's description, which identifies its member and cluster."""
     return f"etcd-cluster {member} of {prefix}"
 
 
 def description_of(domain_xml: str) -> str:
-    """The description in a domain's XML; empty if it has none."""
+    """Return the description in a domain's XML, or "" if there is none."""
     domain = ElementTree.fromstring(domain_xml)  # noqa: S314  written by the hypervisor
     return domain.findtext("description", "").strip()
 
 
 def has_same_owner(description: str, other: str) -> bool:
-    """Whether two descriptions have the same member of the same cluster, on any network."""
+    """Return whether two descriptions identify the same member and cluster, on any network."""
     return description.partition(" on ")[0] == other.partition(" on ")[0]
 
 
 async def is_running(uri: str, domain: str) -> bool:
-    """Whether the domain runs, or is paused."""
+    """Return whether the domain is running or paused."""
     _, names, _ = await virsh(uri, "list", "--name")
     return domain in names.split()
 
 
 async def remove_own_domain(uri: str, domain: str, description: str) -> bool:
-    """Removes the domain, but not its disks. Returns whether it existed.
+    """Remove the domain but not its disks, and return whether it existed.
 
-    HypervisorError if it has another owner than the description names.
+    Raise HypervisorError if its owner differs from the one in `description`.
     """
     missing, xml, _ = await virsh(uri, "dumpxml", domain)
     if missing:

@@ -44,7 +44,7 @@ ADDED_PARTS = {
 
 
 def refuse_replacement(member: str, vm: LiveVm | HypervisorError) -> RefusalError | None:
-    """Return the refusal if a new domain for the same volumes may not replace this VM."""
+    """Return a refusal if it is unsafe to replace this VM with a new domain on the same volumes."""
     if isinstance(vm, HypervisorError):
         return RefusalError(
             f"the VM of {member} was not compared with the state, so it is not replaced: {vm}",
@@ -55,11 +55,13 @@ def refuse_replacement(member: str, vm: LiveVm | HypervisorError) -> RefusalErro
 
 
 def refuse_loss(vm: LiveVm) -> RefusalError | None:
-    """Return the refusal if writes of the member are outside of its recorded volumes."""
+    """Return a refusal if the member has written data outside its recorded volumes."""
     member = vm.recorded.member
     if vm.current is None:
         return _refuse_orphaned_overlays(vm)
-    foreign = {volume: disk for volume in vm.recorded.volumes if (disk := _stand_in(vm, volume))}
+    foreign = {
+        volume: disk for volume in vm.recorded.volumes if (disk := _substitute_disk(vm, volume))
+    }
     if not foreign:
         return None
     files = " and ".join(disk.chain[0] for disk in foreign.values())
@@ -79,8 +81,8 @@ def refuse_loss(vm: LiveVm) -> RefusalError | None:
     )
 
 
-def _stand_in(vm: LiveVm, volume: RecordedVolume) -> Disk | None:
-    """Return the disk that receives the writes for this volume, unless that is the volume."""
+def _substitute_disk(vm: LiveVm, volume: RecordedVolume) -> Disk | None:
+    """Return the disk that receives writes in place of this volume, if there is one."""
     if not vm.is_pool_active:
         return None  # no path is known. `_refuse_unless_running` reports the pool
     path = vm.paths.get(volume)
@@ -118,7 +120,7 @@ def _above(disk: Disk, path: str) -> tuple[str, ...]:
 
 
 def _refuse_orphaned_overlays(vm: LiveVm) -> RefusalError | None:
-    """Without a domain, only their default names show the overlays of external snapshots."""
+    """Return a refusal if a deleted domain left snapshot overlays, going by their default names."""
     starts = tuple(f"{path}." for path in vm.paths.values())
     overlays = [file for file in vm.pool_volumes if file.startswith(starts)]
     if not overlays:
@@ -137,7 +139,7 @@ def _refuse_orphaned_overlays(vm: LiveVm) -> RefusalError | None:
 
 
 def _refuse_unless_running(vm: LiveVm) -> RefusalError | None:
-    """A new domain runs, so its creation would start a VM that somebody has stopped."""
+    """Return a refusal unless the VM is defined and running: a new domain would start it."""
     state, member = vm_state(vm), vm.recorded.member
     if not vm.recorded.uuid:
         return None
@@ -177,7 +179,7 @@ def _manual_changes(vm: LiveVm) -> Iterator[str]:
         if disk.target not in own_targets and set(vm.paths.values()).isdisjoint(disk.chain):
             yield f"the disk {disk.target} ({disk.chain[0]})"
     for volume, path in vm.paths.items():
-        if path not in used and not _stand_in(vm, volume):
+        if path not in used and not _substitute_disk(vm, volume):
             yield f"the removal of its {volume.kind} disk"
     for xml in (vm.current, vm.stored):
         yield from _hardware_changes(vm, xml)

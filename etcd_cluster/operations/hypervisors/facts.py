@@ -1,4 +1,4 @@
-"""What libvirt reports of a hypervisor. Pure."""
+"""Parses what libvirt reports about a hypervisor. Pure."""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -33,7 +33,7 @@ class DhcpHost(NamedTuple):
 
 
 class NetworkAddress(NamedTuple):
-    """An address of the hypervisor in a network of libvirt, and what its DHCP gives out."""
+    """The hypervisor's address in a libvirt network, with its DHCP ranges and reservations."""
 
     interface: IPv4Interface | IPv6Interface
     ranges: Sequence[tuple[Address, Address]] = ()
@@ -42,12 +42,12 @@ class NetworkAddress(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class VirtualNetwork:
-    """A network of libvirt."""
+    """A libvirt network."""
 
     name: str
     is_active: bool
     is_persistent: bool = True
-    mode: str  # of its forwarding; empty: none
+    mode: str  # the forward mode; empty if there is none
     bridge: str = ""
     has_dns: bool = True
     isolates_ports: bool = False  # its guests cannot reach each other
@@ -77,7 +77,7 @@ class VirtualNetwork:
         return [host for own in self.addresses for host in own.reservations]
 
     def dhcp_index(self, address: Address) -> int | None:
-        """The place in `addresses` whose DHCP serves this address; None if there is none."""
+        """Return the index of the entry in `addresses` whose DHCP serves `address`, or None."""
         for index, own in enumerate(self.addresses):
             if address in own.interface.network and (own.ranges or own.reservations):
                 return index
@@ -94,7 +94,7 @@ class GuestInterface(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class HypervisorFacts:
-    """All that `init` and the preflight need of one hypervisor."""
+    """Everything that `init` and the preflight need to know about one hypervisor."""
 
     architecture: str
     accelerators: frozenset[str]
@@ -103,37 +103,37 @@ class HypervisorFacts:
     pools: Mapping[str, StoragePool]
     networks: Mapping[str, VirtualNetwork]
     guest_interfaces: Sequence[GuestInterface] = ()
-    # Whether each of the requested bridges exists. One is missing if libvirt cannot tell.
+    # Whether each requested bridge exists. A bridge is omitted if libvirt cannot tell.
     bridges: Mapping[str, bool] = field(default_factory=dict)
 
 
 def parse_values(printed: str) -> dict[str, str]:
-    """The first word behind each `NAME:`, by the name in lower case."""
+    """Parse `NAME: VALUE` lines into the first word of each value, by lowercase name."""
     lines = re.findall(r"^(\w[\w ]*?) *: +(\S+)", printed, re.MULTILINE)
     return {name.lower(): value for name, value in lines}
 
 
 def parse_capabilities(xml: str) -> tuple[str, frozenset[str]]:
-    """The architecture of the hypervisor, and the accelerators that it has for our VMs."""
+    """Return the hypervisor's architecture and the accelerators that it offers for x86-64 VMs."""
     root = ElementTree.fromstring(xml)  # noqa: S314  written by the hypervisor
     domains = root.iterfind(f"guest/arch[@name='{ARCHITECTURE}']/domain")
     return root.findtext("host/cpu/arch", ""), frozenset(one.get("type", "") for one in domains)
 
 
 def parse_memory(printed: str) -> tuple[int, int]:
-    """All memory and the available memory in bytes, from `nodememstats`."""
+    """Return the total and the available memory in bytes, from the output of `nodememstats`."""
     sizes = {name: int(value) * KIB for name, value in parse_values(printed).items()}
     return sizes["total"], sum(sizes.get(name, 0) for name in ("free", "buffers", "cached"))
 
 
 def parse_pool(printed: str) -> StoragePool:
-    """The pool, from `pool-info --bytes`."""
+    """Parse the output of `pool-info --bytes`."""
     values = parse_values(printed)
     return StoragePool(values["state"] != "inactive", int(values.get("available", 0)))
 
 
 def parse_network(info: str, xml: str, leases: str) -> VirtualNetwork:
-    """The network, from `net-info`, `net-dumpxml` and `net-dhcp-leases`."""
+    """Parse the output of `net-info`, `net-dumpxml` and `net-dhcp-leases`."""
     values = parse_values(info)
     root = ElementTree.fromstring(xml)  # noqa: S314  written by the hypervisor
     forward, bridge = root.find("forward"), root.find("bridge")
@@ -169,12 +169,12 @@ def _parse_address(element: ElementTree.Element) -> NetworkAddress:
 
 
 def _default_prefix(address: Address) -> int:
-    """The prefix length of the class of the address, which libvirt takes if none is written."""
+    """Return the classful prefix length, which libvirt uses if none is configured."""
     if address.version == 6:
         return 64
     return (8, 8, 16, 24)[address.packed[0] >> 6]
 
 
 def parse_guest_interfaces(printed: str) -> list[GuestInterface]:
-    """The interfaces, from `domiflist`."""
+    """Parse the output of `domiflist`."""
     return [GuestInterface(*row) for row in GUEST_INTERFACE.findall(printed)]

@@ -20,7 +20,7 @@ CLOUD_IMAGE = "choose the generic cloud image of your distribution for x86-64"
 
 
 class ImageKind(NamedTuple):
-    """A file format, and what makes it a qcow2 image that VMs can share."""
+    """An image file format, and how to convert it to a qcow2 image that VMs can share."""
 
     words: str
     fix: str = ""
@@ -49,13 +49,13 @@ NAMES = {  # the parts of names by which distributions mark images that cannot w
 
 
 class ImageFacts(NamedTuple):
-    """What this machine knows of the image."""
+    """What is known locally about the VM image."""
 
     size: int = 0  # bytes; 0 before its download
     kind: ImageKind = QCOW2
     root_disk: int = 0  # GiB that a root volume needs at least
     is_from_debian: bool = False  # so it has no nftables
-    shows_nftables: bool = False  # a compressed image can have it all the same
+    shows_nftables: bool = False  # a compressed image may contain it even if False
 
 
 def parse_header(header: bytes, size: int) -> ImageFacts:

@@ -1,4 +1,4 @@
-"""The image of VMs on this machine."""
+"""Locates and reads the VM image on this machine."""
 
 import mmap
 from contextlib import suppress
@@ -13,17 +13,17 @@ NFTABLES = b"libnftables.so"
 
 
 def is_url(source: str) -> bool:
-    """Whether the source has to be downloaded first."""
+    """Return whether the image source is a URL rather than a local path."""
     return source.startswith(("https://", "http://"))
 
 
 def local_path(source: str, sha256: str) -> Path:
-    """Where the image is, or will be, on this machine."""
+    """Return the image's local path. A download may not exist there yet."""
     return DOWNLOADS / sha256 if is_url(source) else Path(source)
 
 
 def read_image(image: ImageSpec, *, searches: bool) -> ImageFacts:
-    """The facts of the image. The search for nftables reads the whole file."""
+    """Return the image's facts. With `searches`, scan the whole file for nftables."""
     is_from_debian = image.source.startswith(DEBIAN)
     with (
         suppress(OSError, ValueError),

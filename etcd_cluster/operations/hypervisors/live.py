@@ -35,7 +35,7 @@ class Disk(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class LiveVm:
-    """What libvirt has of a recorded VM."""
+    """The live state of a recorded VM, as libvirt reports it."""
 
     recorded: RecordedDomain
     current: Element | None  # the XML of the domain; None if it is not defined
@@ -57,7 +57,7 @@ class LiveVm:
 
     @property
     def disks(self) -> list[Disk]:
-        """The disks that it uses now, and those of its next start. The seed is left out."""
+        """The disks in use now and at the next start, except the cloud-init seed."""
         documents = [one for one in (self.current, self.stored) if one is not None]
         disks = [disk for one in documents for disk in one.iterfind("devices/disk")]
         by_source: dict[tuple[str, str], Disk] = {}
@@ -86,7 +86,7 @@ def _sources(disk: Element) -> Iterator[Element]:
 
 
 def read_recorded_domains(desired: Desired) -> dict[str, RecordedDomain]:
-    """Return the VMs that the stack has now, or none if it cannot be read."""
+    """Return the VMs in the stack's current state, or none if the state cannot be read."""
     try:
         return recorded_domains(read_resources(desired.stack, secrets=False), desired.cluster)
     except OperationError:

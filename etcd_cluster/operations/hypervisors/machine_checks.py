@@ -10,12 +10,12 @@ from etcd_cluster.operations.preflight.finding import Finding, error, warning
 from etcd_cluster.operations.state.units import MIB, size_text
 from etcd_cluster.operations.virsh import virsh_line
 
-LEAST_SPACE = 192 * MIB  # for each VM: the programs of etcd, and two files of its write-ahead log
+LEAST_SPACE = 192 * MIB  # per VM: the etcd binaries and two write-ahead log files
 USUAL_SPACE = 2048 * MIB
 
 
 def check_accelerator(work: HypervisorWork) -> Iterator[Finding]:
-    """The hypervisor can run VMs for x86-64 in the configured way."""
+    """Check that the hypervisor can run x86-64 VMs with the configured accelerator."""
     facts = work.facts
     if work.spec.accelerator in facts.accelerators:
         return
@@ -33,7 +33,7 @@ def check_accelerator(work: HypervisorWork) -> Iterator[Finding]:
 
 
 def check_pool(work: HypervisorWork, image: ImageFacts) -> Iterator[Finding]:
-    """The storage pool exists, is active, and has space for the new volumes."""
+    """Check that the storage pool exists, is active, and has space for the new volumes."""
     name = work.spec.pool
     pool = work.facts.pools.get(name)
     if pool is None:
@@ -59,7 +59,7 @@ def _create_pool_advice(work: HypervisorWork) -> str:
 
 
 def _check_space(work: HypervisorWork, free: int, image: ImageFacts) -> Iterator[Finding]:
-    """A VM that keeps its data volume gives back the space of its previous root volume."""
+    """Check the pool's free space. A VM that keeps its data volume needs no additional space."""
     upload = image.size if any(vm.image for vm in work.vms.values()) else 0
     count = sum(vm.data_volume for vm in work.vms.values())
     least, usual = upload + count * LEAST_SPACE, upload + count * USUAL_SPACE
@@ -72,7 +72,7 @@ def _check_space(work: HypervisorWork, free: int, image: ImageFacts) -> Iterator
 
 
 def check_memory(work: HypervisorWork) -> Iterator[Finding]:
-    """Each VM fits into the memory. All together may not: a VM takes memory as it needs it."""
+    """Check that each VM fits into memory. Only warn about the sum: VMs allocate on demand."""
     sizes = {name: work.cluster.memory_of(one) * MIB for name, one in work.created.items()}
     added = sum(size - work.vms[name].freed_memory * MIB for name, size in sizes.items())
     fix = "lower machine.memory or the `memory` of the member, or use another hypervisor"
@@ -86,16 +86,16 @@ def check_memory(work: HypervisorWork) -> Iterator[Finding]:
         yield warning("memory", f"{found}, but the new VMs can use {size_text(added)}", fix)
 
 
-def lacks_way_to_mirror(work: HypervisorWork) -> bool:
-    """Whether a VM starts from the image, and probably cannot install a package."""
-    has_way = work.spec.nameservers and work.spec.gateway
-    return not has_way and any(vm.root_volume for vm in work.vms.values())
+def cannot_reach_mirror(work: HypervisorWork) -> bool:
+    """Return whether a new VM lacks the gateway or name server needed to reach a package mirror."""
+    has_route_and_dns = work.spec.nameservers and work.spec.gateway
+    return not has_route_and_dns and any(vm.root_volume for vm in work.vms.values())
 
 
 def check_nftables(work: HypervisorWork, image: ImageFacts) -> Iterator[Finding]:
-    """New VMs have nftables, or can install it."""
+    """Check that new VMs include nftables or can install it."""
     is_proven = any(vm.is_established and not vm.image for vm in work.vms.values())
-    if not lacks_way_to_mirror(work) or image.shows_nftables or is_proven:
+    if not cannot_reach_mirror(work) or image.shows_nftables or is_proven:
         return
     key = "gateway" if work.spec.nameservers else "nameservers"
     found = f"its VMs cannot install nftables without {key}"

@@ -23,7 +23,7 @@ NEEDS = {  # by the mode of forwarding
 
 
 def check_network(work: HypervisorWork) -> Iterator[Finding]:
-    """The network or the bridge exists, and fits the configuration."""
+    """Check that the network or bridge exists and matches the configuration."""
     network = work.network
     if work.spec.bridge:
         yield from _check_bridge(work, work.spec.bridge)
@@ -100,7 +100,7 @@ def _check_address(work: HypervisorWork, network: VirtualNetwork, name: str) -> 
 
 
 def check_reach(work: HypervisorWork) -> Iterator[Finding]:
-    """This machine, and the members on existing hosts, can connect to the VMs."""
+    """Check that this machine and the members on existing hosts can connect to the VMs."""
     network, spec = work.network, work.spec
     if network is None or not network.is_closed or work.is_established:
         return
@@ -136,7 +136,7 @@ def check_forwarding(work: HypervisorWork) -> Iterator[Finding]:
 
 
 def check_other_vms(work: HypervisorWork, all_vms: Mapping[str, VmWork]) -> Iterator[Finding]:
-    """No VM is outside of a closed network that has members."""
+    """Check that no VM is cut off from members in this hypervisor's NAT or isolated network."""
     network, cluster = work.network, work.cluster
     if network is None or not network.is_closed:
         return

@@ -1,6 +1,6 @@
-"""Lets Pulumi's libvirt plugin connect to a hypervisor, before a run depends on that.
+"""Tests whether Pulumi's libvirt plugin can connect to a hypervisor, before a run needs it.
 
-The plugin has its own clients for libvirt and SSH, so it can fail where virsh works.
+The plugin has its own libvirt and SSH clients, so it can fail where virsh works.
 """
 
 import asyncio

@@ -1,4 +1,4 @@
-"""The preflight of hypervisors: all that is wrong, before anything is created."""
+"""The hypervisor preflight: finds all problems before anything is created."""
 
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
@@ -23,13 +23,13 @@ class HypervisorReport:
 
     findings: Sequence[Finding]  # their `host` is the name of a hypervisor
     unread: Mapping[str, str]  # the errors of virsh, by the name of the hypervisor
-    reservations: Sequence[str]  # sentences about those that the run adds
+    reservations: Sequence[str]  # sentences about the DHCP reservations that the run adds
 
 
 async def check_hypervisors(
     spec: ClusterSpec, vms: Mapping[str, VmWork], prefix: str = ""
 ) -> HypervisorReport:
-    """Reads and checks the hypervisors. Entries with the same URI share one reading."""
+    """Read and check the hypervisors. Each distinct URI is read once."""
     used = [spec.hypervisors[name] for name in spec.used_hypervisors]
     interests = {
         uri: Interest(
@@ -54,7 +54,7 @@ def evaluate_readings(
     plugin_errors: Mapping[str, str],
     prefix: str = "",
 ) -> HypervisorReport:
-    """Return the report for these results of virsh and of the plugin, which are by URI."""
+    """Build the report from the results of virsh and of the plugin, both keyed by URI."""
     works, unread = [], {}
     for name in spec.used_hypervisors:
         facts = readings[spec.hypervisors[name].uri]
@@ -64,7 +64,7 @@ def evaluate_readings(
             works.append(work)
         else:
             unread[name] = str(facts)
-    image = read_image(spec.vm_image, searches=any(map(machine_checks.lacks_way_to_mirror, works)))
+    image = read_image(spec.vm_image, searches=any(map(machine_checks.cannot_reach_mirror, works)))
     return HypervisorReport(
         findings=[
             copy_with(finding, host=work.name)

@@ -1,4 +1,4 @@
-"""The programs that this machine needs for VMs."""
+"""Checks that the tools needed to create VMs are installed on this machine."""
 
 import shutil
 from collections.abc import Iterable
@@ -10,7 +10,7 @@ PULUMI = "install Pulumi (https://www.pulumi.com/docs/install/)"
 
 
 def check_programs(programs: Iterable[str]) -> Finding | None:
-    """One finding with all of these programs that are not on PATH."""
+    """Return one finding that lists the programs missing from PATH, or None if all are found."""
     missing = [name for name in programs if not shutil.which(name)]
     if not missing:
         return None

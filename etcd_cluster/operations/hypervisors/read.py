@@ -21,12 +21,12 @@ Reading = HypervisorFacts | HypervisorError
 class Interest(NamedTuple):
     """The parts of a hypervisor that are read only on request."""
 
-    pools: Collection[str] = ()  # libvirt counts their free space again
+    pools: Collection[str] = ()  # these are refreshed, to update their free space
     bridges: Collection[str] = ()
 
 
 async def read_hypervisors(interests: Mapping[str, Interest]) -> dict[str, Reading]:
-    """The facts for each URI, or why it has none."""
+    """Return the facts for each URI, or the error that prevented reading them."""
 
     async def read(uri: str) -> Reading:
         try:
@@ -40,7 +40,7 @@ async def read_hypervisors(interests: Mapping[str, Interest]) -> dict[str, Readi
 
 
 async def read_network(uri: str, name: str) -> VirtualNetwork | None:
-    """The network; None if it does not exist, and HypervisorError if it cannot be read."""
+    """Return the network, or None if it does not exist. Raise HypervisorError if reading fails."""
     replies = await virsh_batch(uri, [NETWORKS, *_network_commands(name)])
     return _network(name, replies) if name in replies.lines(NETWORKS) else None
 

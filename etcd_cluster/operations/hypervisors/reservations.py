@@ -1,4 +1,4 @@
-"""The reservation of a VM's address in the DHCP of a network of libvirt. Pure.
+"""Manages the DHCP reservation of a VM's address in a libvirt network. Pure.
 
 The VM has a static address. The reservation only keeps DHCP from giving it to another guest.
 """
@@ -15,27 +15,30 @@ OF_A_STACK = re.compile(rf"etcd-[a-z0-9]{{{STAMP_LENGTH}}}-.+")
 
 
 def own_reservation(prefix: str, member: str, address: Address, mac: str) -> DhcpHost:
-    """The reservation for a VM. Its name has the stamp of the stack, and fits into a DNS label."""
+    """Return a VM's reservation. Its name contains the stack's stamp and fits into a DNS label."""
     name = f"etcd-{prefix[-STAMP_LENGTH:]}-{member}"
     return DhcpHost(address, mac if address.version == 4 else "", name)  # DHCPv6 has no MAC
 
 
 def is_of_same_vm(found: DhcpHost, own: DhcpHost) -> bool:
-    """Whether this stack, or a person, has made this reservation for the VM."""
+    """Return whether `found` is a reservation for the same VM, made by this stack or manually."""
     if OF_A_STACK.fullmatch(found.name):
         return found.name == own.name
     return bool(own.mac) and found.mac == own.mac
 
 
 def is_missing(network: VirtualNetwork, own: DhcpHost) -> bool:
-    """Whether the network has DHCP for this address, but no reservation of it for the VM."""
+    """Return whether DHCP serves this address but does not reserve it for the VM."""
     holders = [found for found in network.reservations if found.address == own.address]
     has_dhcp = network.dhcp_index(own.address) is not None
     return has_dhcp and not any(is_of_same_vm(found, own) for found in holders)
 
 
 def update_commands(network: VirtualNetwork, own: DhcpHost, *, keeps: bool) -> list[VirshCommand]:
-    """The commands after which the VM has this reservation, or none. Those of people stay."""
+    """Return the virsh commands that ensure the reservation (`keeps`) or remove it.
+
+    Manually created reservations are left alone.
+    """
     commands = [
         update_command("delete", network, found)
         for found in network.reservations
@@ -47,7 +50,7 @@ def update_commands(network: VirtualNetwork, own: DhcpHost, *, keeps: bool) -> l
 
 
 def update_command(verb: str, network: VirtualNetwork, host: DhcpHost) -> VirshCommand:
-    """The command that adds or deletes this reservation, now and for the next start."""
+    """Return the virsh command that adds or deletes a reservation, both live and persistently."""
     values = {"mac": host.mac, "name": host.name, "ip": str(host.address)}
     attributes = " ".join(f'{key}="{escape(value)}"' for key, value in values.items() if value)
     command = ["net-update", network.name, verb, "ip-dhcp-host", f"<host {attributes}/>"]

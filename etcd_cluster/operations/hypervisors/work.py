@@ -19,7 +19,7 @@ class VmWork:
     data_volume: bool = True
     reservation: bool = True
     freed_memory: int = 0  # MiB of the domain that this one replaces
-    is_established: bool = False  # the cluster has it already, at this address on this hypervisor
+    is_established: bool = False  # already a member, at this address on this hypervisor
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -30,16 +30,16 @@ class HypervisorWork:
     cluster: ClusterSpec
     facts: HypervisorFacts
     vms: Mapping[str, VmWork]
-    prefix: str  # of the names of this stack; empty before its first run
+    prefix: str  # the stack's name prefix; empty before its first run
 
     @property
     def spec(self) -> HypervisorSpec:
-        """Its configuration."""
+        """The hypervisor's configuration."""
         return self.cluster.hypervisors[self.name]
 
     @property
     def key(self) -> str:
-        """Its place in the configuration."""
+        """The hypervisor's configuration key."""
         return f"hypervisors.{self.name}"
 
     @property
@@ -54,20 +54,20 @@ class HypervisorWork:
 
     @property
     def is_established(self) -> bool:
-        """Whether a member has shown that its network works."""
+        """Whether an existing member proves that the hypervisor's network works."""
         return any(vm.is_established for vm in self.vms.values())
 
     def reservation(self, member: str) -> DhcpHost:
-        """The reservation for the VM of this member."""
+        """Return the DHCP reservation for this member's VM."""
         declared = self.cluster.vm_members[member]
         return own_reservation(self.prefix, member, declared.address, declared.mac_address)
 
     def start_advice(self, kind: str, name: str) -> str:
-        """How to start a `pool` or a `net`, now and at each boot."""
+        """Return advice on starting a `pool` or a `net`, now and at each boot."""
         start = virsh_line(self.spec.uri, (f"{kind}-start", name))
         autostart = virsh_line(self.spec.uri, (f"{kind}-autostart", name))
         return f"run '{start}' and '{autostart}'"
 
     def choice_advice(self, key: str, names: Collection[str]) -> str:
-        """The end of an advice that offers these values for a key; empty if there are none."""
+        """Return a clause that suggests setting `key` to one of `names`, or "" if there is none."""
         return f", or set {self.key}.{key} to {' or '.join(sorted(names))}" if names else ""
