@@ -1,4 +1,4 @@
-"""What the preflight expects on a host with an etcd that a stack can adopt. Pure."""
+"""Adjusts the preflight for a host that runs an etcd which a stack can adopt. Pure."""
 
 import sys
 
@@ -8,13 +8,16 @@ from etcd_cluster.operations.preflight.finding import Finding, error
 
 
 def former_process(facts: Facts, peer_port: int) -> str:
-    """The ID and the program of another etcd that has the peer port; empty if there is none."""
+    """Return "PID PROGRAM" of an unmanaged etcd that listens on the peer port, or ""."""
     holders = {holder.pid for holder in facts.holders if holder.port == peer_port}
     return next((process for process in facts.foreign if process.split()[0] in holders), "")
 
 
 def former_etcd_error(process: str) -> Finding:
-    """The one error for such an etcd. Nobody should move the files of a cluster that runs."""
+    """Return the single error for an unmanaged etcd that is running.
+
+    It replaces the usual advice about leftovers: nobody should move a running cluster's files.
+    """
     return error(
         "leftovers",
         f"another etcd runs: process {process}",
@@ -24,7 +27,7 @@ def former_etcd_error(process: str) -> Finding:
 
 
 def without_former_etcd(facts: Facts) -> Facts:
-    """The facts without the ports, unit and data of that etcd. The planner judges those."""
+    """Return the facts without the former etcd's ports, unit and data, which the planner checks."""
     processes = {process.split()[0] for process in facts.foreign}
     return copy_with(
         facts,
@@ -33,5 +36,5 @@ def without_former_etcd(facts: Facts) -> Facts:
         leftovers=(),
         unit="",
         data="",
-        free=sys.maxsize,  # the data stay on the disk that they are on
+        free=sys.maxsize,  # the data stays on its current disk
     )

@@ -1,4 +1,4 @@
-"""The advice for errors that have several usual causes. The first matching row counts. Pure."""
+"""Advice for errors that have several common causes. The first matching row wins. Pure."""
 
 import re
 from collections.abc import Sequence
@@ -20,12 +20,12 @@ DOWNLOADS = (  # by the exit code of curl
 
 
 def download_advice(failure: str) -> str:
-    """What to do about this error of curl."""
+    """Return advice for a curl error message."""
     return f"{_first_match(DOWNLOADS, failure)}, {PUSH}"
 
 
 def reach_advice(failure: str, source: str, places: Sequence[str]) -> str:
-    """What to do if `source` cannot connect to a port. `places` are both hosts."""
+    """Return advice for a port that `source` cannot connect to. `places` lists both hosts."""
     route = f"give {source} a route to the `address` of this host"
     allow = (
         f"allow connections from {source} to this port, "
@@ -41,7 +41,7 @@ def reach_advice(failure: str, source: str, places: Sequence[str]) -> str:
 
 
 def login_advice(reason: str, target: DesiredMember) -> str:
-    """What to do if the login to the host of this member fails for this reason."""
+    """Return advice for an SSH connection to the member's host that failed with `reason`."""
     user = target.host.user
     place = f"{target.host.address} port {target.host.port}"
     route = f"make sure that the host runs, and that this machine has a route to {place}"

@@ -14,7 +14,7 @@ PAUSE = 2  # seconds after a broken connection
 
 
 async def wait_for_boot(target: DesiredMember, limits: DesiredLimits, hosts: Hosts) -> None:
-    """Returns when cloud-init has set the machine up; OperationError after `limits.connect`."""
+    """Wait until cloud-init has set up the machine. Raise OperationError after `limits.connect`."""
     progress = asyncio.create_task(_print_waiting(target.name, limits.connect))
     deadline = hosts.clock() + limits.connect
     seconds = CLOUD_INIT_SECONDS + limits.observe
@@ -40,6 +40,9 @@ async def _print_waiting(name: str, limit: float) -> None:
 
 
 def _first_boot_script(target: DesiredMember) -> Script:
-    """A machine of another provider can get its packages from cloud-init, in its last stage."""
+    """Return the script that waits for cloud-init.
+
+    Machines from other providers may install packages in its final stage, so wait for that there.
+    """
     stage = "cloud-config.service" if target.data_volume else "cloud-final.service"
     return Script("first_boot", {"STAGE": stage, "WAIT_SECONDS": str(CLOUD_INIT_SECONDS)})

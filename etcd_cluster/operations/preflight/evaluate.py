@@ -1,4 +1,4 @@
-"""All findings of the preflight, and which of them stop a run. Pure."""
+"""Runs all preflight checks, and decides which findings stop a run. Pure."""
 
 from collections.abc import Iterator
 
@@ -23,7 +23,7 @@ REPAIR_HOST = f"repair this cause on the host. {manual_page('systems')} lists wh
 
 
 def all_findings(desired: Desired, visit: HostVisit) -> tuple[Finding, ...]:
-    """All findings, without the skipped checks.
+    """Return the findings of all checks that are not skipped.
 
     Errors become warnings on hosts where the member already runs.
     """
@@ -80,9 +80,9 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
 
 
 def _check_restrictions(name: str, desired: Desired, visit: HostVisit) -> Iterator[Finding]:
-    """What a container can forbid. It stops only a new cluster.
+    """Check for restrictions typical of containers. They are errors only for a new cluster.
 
-    An existing one may work on such hosts, for example with a drop-in that no trial reads.
+    An existing cluster may work on such hosts, for example with a drop-in that the trial ignores.
     """
     is_new = is_before_bootstrap(visit) and not desired.adopt
     for finding in (
@@ -105,7 +105,7 @@ def _check_without_facts(
 
 
 def is_before_bootstrap(visit: HostVisit) -> bool:
-    """Whether no reachable host has a member yet."""
+    """Return whether no reachable host has a member yet."""
     return not any(
         facts.is_running or "identity.json" in facts.marks for facts in visit.hosts.values()
     )
@@ -119,12 +119,12 @@ def blocking_errors(
     *,
     again: bool = False,
 ) -> tuple[Finding, ...]:
-    """The errors that stop the run of these members.
+    """Return the errors that stop the run for the members in `names`.
 
-    These are the errors of their hosts, and before a bootstrap those of all hosts. Another
-    unreachable host is an error only if it already exists: a new machine answers when it has
-    booted. If members passed before (`again`), no unreachable host is an error: the cluster may
-    work without this host.
+    These are the errors on their own hosts and, before the bootstrap, on all hosts. Another
+    unreachable host counts only if it is an existing host, because a new machine may still be
+    booting. If the members passed before (`again`), unreachable hosts never count: the cluster may
+    work without them.
     """
 
     def is_blocking(finding: Finding) -> bool:
@@ -145,9 +145,9 @@ def blocking_errors(
 def preflight_refusal(
     findings: tuple[Finding, ...], desired: Desired, visit: HostVisit, member: str
 ) -> RefusalError:
-    """The error for a run that the findings stop.
+    """Return the RefusalError for a run that the findings stop.
 
-    Only one member prints the table: the one that gathered the facts, if its run is stopped too.
+    The table is printed only once: by the member that gathered the facts, if its run stops too.
     """
     hosts = tuple(sorted({finding.host for finding in findings if finding.level == "error"}))
     fix = _ways_to_pass(hosts, desired, visit)
@@ -162,7 +162,7 @@ def preflight_refusal(
 
 
 def _ways_to_pass(names: tuple[str, ...], desired: Desired, visit: HostVisit) -> Fix:
-    """The fix for the errors of these hosts. A stack without a cluster gets no other advice."""
+    """Return the fix for the errors on these hosts: the only advice before a cluster exists."""
     # Slow to import, and only a refusal needs them.
     from etcd_cluster.operations.state import observed, unreachable  # noqa: PLC0415
 

@@ -30,18 +30,18 @@ class DiskRoom(Strict):
 
 
 class UnreachableHost(Strict):
-    """A host without facts."""
+    """A host whose facts could not be gathered, and the reason."""
 
     why: str
     refuses: bool  # the host answers, but the scripts cannot run as root
     has_other_host_key: bool = False
-    script_failed: bool = False  # the login has worked
+    script_failed: bool = False  # the SSH login itself succeeded
     lacks: tuple[str, ...] = ()  # all missing programs, if the script needs one of them
     package_manager: str = ""
 
 
 class Facts(Strict):
-    """One host."""
+    """The facts gathered from one host."""
 
     os: str
     systemd: int
@@ -71,10 +71,10 @@ class Facts(Strict):
     writes: tuple[float, ...]  # seconds
     rooms: tuple[DiskRoom, ...]
     unsynchronised: bool  # no service synchronises the clock
-    has_read_only_hosts: bool = False  # /etc/hosts is mounted like this
+    has_read_only_hosts: bool = False  # /etc/hosts is mounted read-only
     can_link_etcdctl: bool = True
     archives: tuple[str, ...] = ()  # directories with the data of previous members
-    timers: tuple[str, ...] = ()  # enabled, with etcd in their names, and not of this program
+    timers: tuple[str, ...] = ()  # enabled third-party timers with etcd in their names
 
     @property
     def is_running(self) -> bool:
@@ -94,12 +94,12 @@ class Reach(Strict):
     target: str
     port: int
     failure: str  # empty if the connection was opened
-    leaves_from: str = ""  # the source address of the packets, by the routes of the source
+    leaves_from: str = ""  # the source address, according to the source's routing table
     loss: PacketLoss | None = None  # of large packets
 
 
 class FailedSandbox(Strict):
-    """A trial of a sandbox that did not pass."""
+    """A failed trial run of a systemd sandbox."""
 
     kind: str  # "member" or "copy"
     unit: str
@@ -108,7 +108,7 @@ class FailedSandbox(Strict):
 
 
 class HostVisit(Strict):
-    """The facts of all hosts from one moment."""
+    """The facts gathered from all hosts in one pass."""
 
     began: float  # by the operator's clock
     ended: float
@@ -122,7 +122,7 @@ class HostVisit(Strict):
     # What the login prints before SFTP starts, which breaks uploads.
     # Empty if the SSH server offers no SFTP.
     failed_uploads: dict[str, str]
-    failed_scripts: dict[str, str] = Field(default_factory=dict)  # after the facts of the host
+    failed_scripts: dict[str, str] = Field(default_factory=dict)  # after the facts were read
     failed_sandboxes: dict[str, tuple[FailedSandbox, ...]] = Field(default_factory=dict)
 
     @property
@@ -136,7 +136,7 @@ class HostVisit(Strict):
 
 
 def parse_incomplete(printed: str) -> UnreachableHost | None:
-    """The host, if it lacks a program with which the script gathers facts."""
+    """Return an UnreachableHost if the script lacked a program that it needs, otherwise None."""
     lines = values_by_word(printed)
     if not lines["incomplete"]:
         return None
@@ -149,7 +149,7 @@ def parse_incomplete(printed: str) -> UnreachableHost | None:
 
 
 def parse_facts(printed: str) -> Facts:
-    """The facts that the script printed; ValueError or LookupError if its output is not valid."""
+    """Parse the script's output. Raise ValueError or LookupError if it is invalid."""
     lines = values_by_word(printed)
     free, filesystem, mount = lines["disk"][0].split(" ", 2)
     leftovers = [f"the package {name}" for name in lines["package"]]
@@ -192,7 +192,7 @@ def parse_facts(printed: str) -> Facts:
 
 
 def parse_failed_sandboxes(printed: str) -> tuple[FailedSandbox, ...]:
-    """The trials that `try_sandboxes` has reported, in a fixed order."""
+    """Parse the failed trials that `try_sandboxes` reported, and sort them."""
     return tuple(
         FailedSandbox(kind=kind, unit=unit, status=int(status), output=output)
         for kind, unit, status, output in sorted(FAILED_SANDBOX.findall(printed))
@@ -205,7 +205,7 @@ def _parse_room(line: str) -> DiskRoom:
 
 
 def _parse_holder(line: str) -> PortHolder:
-    """From `PORT ADDRESS users:(("name",pid=1,fd=2))`."""
+    """Parse a line of the form `PORT ADDRESS users:(("name",pid=1,fd=2))`."""
     port, _, users = line.partition(" ")
     name = users.partition('(("')[2].partition('"')[0] or "an unknown process"
     pid = users.partition("pid=")[2].partition(",")[0]

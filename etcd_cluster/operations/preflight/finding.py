@@ -1,4 +1,4 @@
-"""A finding of the preflight, and the table of findings."""
+"""Defines a preflight finding, and formats findings as a table."""
 
 from collections.abc import Iterable
 from io import StringIO
@@ -25,22 +25,22 @@ class Finding(Strict):
 
     @property
     def text_with_fix(self) -> str:
-        """What was found and what to do, if `pulumi up` finds it after the preflight."""
+        """The finding and its fix as one message, for problems found after the preflight."""
         return f"{self.found}. What to do: {self.fix}. Then run 'pulumi up' again"
 
 
 def error(check: Check, found: str, fix: str) -> Finding:
-    """A finding that stops the run."""
+    """Return an error finding, which stops the run."""
     return Finding(check=check, level="error", found=found, fix=fix)
 
 
 def warning(check: Check, found: str, fix: str) -> Finding:
-    """A finding that does not stop the run."""
+    """Return a warning finding, which does not stop the run."""
     return Finding(check=check, level="warning", found=found, fix=fix)
 
 
 def findings_table(findings: Iterable[Finding]) -> str:
-    """The findings as a table, one row each."""
+    """Format the findings as a table with one row each."""
     from rich.console import Console  # noqa: PLC0415  slow to import, and most runs print no table
     from rich.table import Table  # noqa: PLC0415
     from rich.text import Text  # noqa: PLC0415

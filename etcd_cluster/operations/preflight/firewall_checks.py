@@ -1,6 +1,6 @@
-"""Checks that firewalld and ufw let members and clients in. Pure.
+"""Checks that firewalld and ufw allow connections from members and clients. Pure.
 
-No client exists yet that could try it, so the rules are read.
+No client exists yet to try a connection, so the check reads the rules.
 """
 
 from collections.abc import Iterator
@@ -14,7 +14,7 @@ SET_KEY = "set `open_firewall: true`, so that 'pulumi up' keeps the rules for et
 
 
 def check_firewalls(host: str, desired: Desired, visit: HostVisit) -> Iterator[Finding]:
-    """Each firewall of the host needs rules for members, clients and readers of metrics."""
+    """Check that each firewall on the host allows members, clients and metrics scrapers."""
     facts = visit.hosts[host]
     reaches = [reach for reach in visit.reaches if reach.target == host]
     for firewall in facts.firewalls:
@@ -27,7 +27,7 @@ def check_firewalls(host: str, desired: Desired, visit: HostVisit) -> Iterator[F
         is_open = any(one.port == desired.client_port and not one.failure for one in reaches)
         serves_none = not is_open and not firewall.allowances_of(desired.client_port)
         if desired.open_firewall:
-            # No plan changes the firewall of a cluster without quorum.
+            # Without quorum, no plan updates the firewall, so the user may have to.
             if facts.marks and any(visit.hosts[reach.source].marks for reach in blocked):
                 yield warning("firewall", found, f"if the cluster has no quorum, {commands}")
         elif blocked:
@@ -39,14 +39,21 @@ def check_firewalls(host: str, desired: Desired, visit: HostVisit) -> Iterator[F
 
 
 def is_explained(reach: Reach, desired: Desired, visit: HostVisit) -> bool:
-    """Whether the attempt lacks a rule that the run adds, or that `check_firewalls` reports."""
+    """Return whether a failed connection is due to a missing firewall rule.
+
+    Only rules count that the run adds or that `check_firewalls` reports.
+    """
     if "firewall" in desired.preflight.skip and not desired.open_firewall:
         return False
     return any(_is_blocked(reach, one, desired) for one in visit.hosts[reach.target].firewalls)
 
 
 def opening_commands(firewall: HostFirewall, desired: Desired) -> str:
-    """They name no source, so they outlast a change of members. The table `inet etcd` has those."""
+    """Return advice with the commands that open etcd's ports in this firewall.
+
+    The rules have no source address, so they stay valid when members change. The nftables table
+    `inet etcd` restricts the sources.
+    """
     ports = [desired.client_port, desired.peer_port]
     if desired.metrics_networks:
         ports.append(desired.metrics_port)
@@ -91,7 +98,7 @@ def _missing_rules(
 
 
 def _has_rule_for_clients(firewall: HostFirewall, desired: Desired) -> bool:
-    """Whether any other host than a member can reach the client port."""
+    """Return whether a rule allows any host other than a member to reach the client port."""
     addresses = [target.address for target in desired.members]
     members = {*addresses, *(f"{one}/{128 if ':' in one else 32}" for one in addresses)}
     return any(one.source not in members for one in firewall.allowances_of(desired.client_port))

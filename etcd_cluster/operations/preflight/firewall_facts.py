@@ -1,6 +1,6 @@
-"""What firewalld and ufw let in, from the lines of shell/host_firewall_facts.sh. Pure.
+"""Parses what firewalld and ufw allow from the output of shell/host_firewall_facts.sh. Pure.
 
-Only rules that accept are read. In doubt, a rule counts as one that lets etcd's packets in.
+Only accept rules are read. If in doubt, a rule is assumed to allow etcd's traffic.
 """
 
 import re
@@ -24,12 +24,12 @@ class Allowance(Strict):
     ports: str  # ports and ranges, with commas between
 
     def has_port(self, port: int) -> bool:
-        """Whether this port is among them."""
+        """Return whether the rule covers this port."""
         ranges = re.findall(r"(\d+)(?:[-:](\d+))?", self.ports)
         return any(int(first) <= port <= int(last or first) for first, last in ranges)
 
     def has_source(self, network: str) -> bool:
-        """Whether the source has an address of this network."""
+        """Return whether the rule's source overlaps this network."""
         try:
             return ip_network(self.source, strict=False).overlaps(ip_network(network))
         except ValueError:
@@ -37,23 +37,23 @@ class Allowance(Strict):
 
 
 class HostFirewall(Strict):
-    """A firewall of the host that is on."""
+    """An active firewall on a host."""
 
     program: Literal["firewalld", "ufw"]
-    zones: tuple[str, ...] = ()  # that of the member's interface, then those with sources
+    zones: tuple[str, ...] = ()  # the zone of the member's interface, then zones with sources
     allowances: tuple[Allowance, ...]
 
     def allowances_of(self, port: int) -> list[Allowance]:
-        """Those with this port."""
+        """Return the rules that cover this port."""
         return [one for one in self.allowances if one.has_port(port)]
 
     def allows(self, source: str, port: int) -> bool:
-        """Whether a rule lets this address, or a part of this network, reach the port."""
+        """Return whether a rule lets this address, or part of this network, reach the port."""
         return any(one.has_source(source) for one in self.allowances_of(port))
 
 
 def parse_firewalls(lines: Lines) -> tuple[HostFirewall, ...]:
-    """The firewalls in the facts of a host."""
+    """Parse the active firewalls from the output of the facts script."""
     firewalls = []
     if zones := tuple(lines["firewalld_zone"]):
         allowances = tuple(_firewalld_allowances(zones, lines))
@@ -101,7 +101,7 @@ def _rich_rule_ports(rule: str, services: Mapping[str, str]) -> str:
 
 
 def _service_ports(elements: Sequence[str]) -> Mapping[str, str]:
-    """The TCP ports of each service, also those of the services that it includes."""
+    """Return the TCP ports of each firewalld service, including those of included services."""
     ports: defaultdict[str, set[str]] = defaultdict(set)
     includes = []
     for line in elements:
@@ -109,7 +109,7 @@ def _service_ports(elements: Sequence[str]) -> Mapping[str, str]:
         if 'protocol="tcp"' in element:
             ports[service].update(re.findall('port="(.*?)"', element))
         includes += [(service, other) for other in re.findall('service="(.*?)"', element)]
-    for _ in includes:  # no chain of includes is longer
+    for _ in includes:  # enough passes for the longest chain of includes
         for service, other in includes:
             ports[service] |= ports[other]
     return defaultdict(str, {service: ",".join(sorted(ports[service])) for service in ports})

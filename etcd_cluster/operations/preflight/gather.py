@@ -32,7 +32,7 @@ from etcd_cluster.operations.state.packets import parse_losses
 
 ROUTE = re.compile(r"^(?:local )?(\S+) .*\bsrc (\S+)", re.MULTILINE)  # from `ip -o route get`
 UNIT_FILE = Path(__file__).parents[2] / "etcd/etcd.service"
-SHORT = 40.0  # seconds for a quick answer, from a host that may still boot
+SHORT = 40.0  # seconds for a quick request to a host that may still be booting
 
 T = TypeVar("T")
 
@@ -43,14 +43,14 @@ class _Destination(NamedTuple):
 
 
 class _Questions:
-    """A session after its facts. If the script fails, the host keeps them."""
+    """A session for follow-up checks. It records script failures, so the host's facts survive."""
 
     def __init__(self, session: Session) -> None:
         self._session = session
         self.failure = ""
 
     async def ask(self, question: str) -> str:
-        """The answer; empty if there is none, because then this check has no result."""
+        """Return the script's answer, or "" if there is none, which leaves the check undecided."""
         try:
             return await self._session.ask(question, SHORT)
         except UnreachableError:
@@ -61,7 +61,7 @@ class _Questions:
 
 
 async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> HostVisit:
-    """The facts of all hosts; a host without facts is listed as unreachable."""
+    """Gather the facts of all hosts. A host that provides none is listed as unreachable."""
     began = time.time()
     names = [target.name for target in desired.members]
     logins = await _gather_by_name({name: _open_session(name, desired, hosts) for name in names})
@@ -96,7 +96,7 @@ async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> 
 
 
 async def _gather_by_name(work: Mapping[str, Awaitable[T]]) -> dict[str, T]:
-    """Does the work of all hosts at the same time."""
+    """Await all values concurrently, and return the results under the same keys."""
     return dict(zip(work, await asyncio.gather(*work.values()), strict=True))
 
 
@@ -157,7 +157,7 @@ async def _clock_offsets(sessions: Mapping[str, _Questions]) -> dict[str, tuple[
 
 
 async def _clock_offset(session: _Questions) -> tuple[float, float] | None:
-    """How many seconds the host's clock is ahead of the operator's clock: minimum and maximum."""
+    """Return the minimum and maximum seconds by which the host's clock is ahead of ours."""
     try:
         asked_at = time.time()
         host_time = float(await session.ask("clock"))
@@ -169,9 +169,9 @@ async def _clock_offset(session: _Questions) -> tuple[float, float] | None:
 async def _try_connections(
     desired: Desired, facts: Mapping[str, Facts], sessions: Mapping[str, _Questions]
 ) -> tuple[Reach, ...]:
-    """All attempts to connect from one host to another, in the order of the hosts.
+    """Test the connections between all pairs of hosts, and return the results in host order.
 
-    Where etcd does not run yet, the script listens on its ports meanwhile.
+    Where etcd is not running yet, the script listens on its ports during the test.
     """
     if len(facts) < 2:
         return ()
@@ -194,7 +194,7 @@ async def _try_connections(
 def _destinations(
     source: str, desired: Desired, facts: Mapping[str, Facts], open_ports: Mapping[str, list[int]]
 ) -> dict[str, _Destination]:
-    """What one host tries to reach, by ADDRESS/PORT.
+    """Return the destinations that `source` should try, keyed by ADDRESS/PORT.
 
     A running member is skipped if its firewall does not allow this host yet.
     """
@@ -215,7 +215,7 @@ def _is_allowed(address: str, target: Facts) -> bool:
 async def _connect_from(
     source: str, destinations: Mapping[str, _Destination], desired: Desired, session: _Questions
 ) -> list[Reach]:
-    """The attempts of one host. Each peer port that it reaches also gets large packets."""
+    """Try the destinations from one host, and send large packets to each reachable peer port."""
     if not destinations:
         return []
     printed = await session.ask(" ".join(["reach", *destinations]))
@@ -251,7 +251,7 @@ def _parse_reaches(
 
 
 async def _failed_downloads(desired: Desired, sessions: Mapping[str, _Questions]) -> dict[str, str]:
-    """Why hosts cannot download the release. Hosts that already have it are not checked."""
+    """Return the download error of each host that neither has the release nor can fetch it."""
     preflight = desired.preflight
     if not preflight.url:
         return {}
@@ -262,9 +262,9 @@ async def _failed_downloads(desired: Desired, sessions: Mapping[str, _Questions]
 async def _failed_sandboxes(
     desired: Desired, facts: Mapping[str, Facts], sessions: Mapping[str, _Questions]
 ) -> dict[str, tuple[FailedSandbox, ...]]:
-    """The sandboxes that do not start on each host.
+    """Try the systemd sandboxes, and return the failures by host.
 
-    Nothing is started beside a running member. A VM of this program has all privileges.
+    Hosts with a running member are skipped, and so are this stack's VMs, which have all privileges.
     """
     if "sandbox" in desired.preflight.skip:
         return {}

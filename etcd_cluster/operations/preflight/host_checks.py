@@ -1,4 +1,4 @@
-"""Checks of the system, disk, memory, data and leftovers of a host. Pure."""
+"""Checks a host's system, disk, memory and data, and looks for leftovers of another etcd. Pure."""
 
 import math
 from collections.abc import Iterator, Mapping
@@ -10,9 +10,9 @@ from etcd_cluster.operations.preflight.finding import Finding, error, warning
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 
 MIB = 1024**2
-# Older ones accept no ExecStart= without a path, which etcd-firewall.service has.
+# Older versions reject ExecStart= without an absolute path, which etcd-firewall.service uses.
 OLDEST_SYSTEMD = 239
-# Older ones ignore settings of etcd.service, the last of them ProtectProc= and ProcSubset=.
+# Older versions ignore some settings of etcd.service. ProtectProc= and ProcSubset= are the newest.
 TESTED_SYSTEMD = 247
 ARCHITECTURES = ("x86_64", "aarch64")  # etcd is published and tested for these
 SLOW_WRITE = 0.010  # seconds: etcd's recommended maximum for the 99th percentile
@@ -36,9 +36,9 @@ RELEASE_SPACE = {  # the free space that a release needs during its installation
 
 
 def login_shell_error(shell: str, user: str) -> Finding | None:
-    """The error if it is a C shell.
+    """Return an error if the login shell is a C shell, otherwise None.
 
-    Such a shell ends a quoted argument at a newline, and runs the next lines as commands.
+    A C shell ends a quoted argument at a newline, and runs the following lines as commands.
     """
     if not shell.endswith("csh"):
         return None
@@ -51,7 +51,7 @@ def login_shell_error(shell: str, user: str) -> Finding | None:
 
 
 def check_system(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
-    """The operating system must have a recent systemd and a usual login shell."""
+    """Check that systemd is recent enough and that the login shell is supported."""
     system = f"{facts.os} with systemd {facts.systemd}"
     if facts.systemd < OLDEST_SYSTEMD:
         yield error(
@@ -71,7 +71,7 @@ def check_system(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
 
 
 def check_hosts_file(facts: Facts) -> Iterator[Finding]:
-    """/etc/hosts must be writable."""
+    """Check that /etc/hosts is writable."""
     if facts.has_read_only_hosts:
         yield error(
             "system",
@@ -81,7 +81,7 @@ def check_hosts_file(facts: Facts) -> Iterator[Finding]:
 
 
 def check_etcdctl_link(facts: Facts) -> Iterator[Finding]:
-    """The link to etcdctl is only a convenience."""
+    """Warn if the convenience link to etcdctl cannot be created."""
     if not facts.can_link_etcdctl and not facts.is_running:
         yield warning(
             "system",
@@ -91,7 +91,7 @@ def check_etcdctl_link(facts: Facts) -> Iterator[Finding]:
 
 
 def check_architecture(facts: Facts, hosts: Mapping[str, Facts]) -> Iterator[Finding]:
-    """All hosts get the same release, so they need the same architecture."""
+    """Check that the architecture is supported and the same on all hosts, which share a release."""
     architecture = facts.architecture
     if architecture not in ARCHITECTURES:
         yield error("architecture", architecture, f"use a host with {' or '.join(ARCHITECTURES)}")
@@ -106,7 +106,7 @@ def check_architecture(facts: Facts, hosts: Mapping[str, Facts]) -> Iterator[Fin
 
 
 def check_name_and_address(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
-    """The hostname and the address must match the configuration."""
+    """Check that the hostname and the address match the configuration."""
     if not _is_same_name(facts.hostname, target.name):
         yield warning(
             "name",
@@ -125,18 +125,18 @@ def check_name_and_address(target: DesiredMember, facts: Facts) -> Iterator[Find
 
 
 def _is_same_name(hostname: str, member: str) -> bool:
-    """One of the two names may lack the domain."""
+    """Return whether the names match, ignoring case and a domain that only one of them has."""
     labels = zip(hostname.lower().split("."), member.lower().split("."), strict=False)
     return all(actual == expected for actual, expected in labels)
 
 
 def _is_data_disk_ready(target: DesiredMember, facts: Facts) -> bool:
-    """The data volume of a new VM is mounted only after the preflight."""
+    """Return whether the data disk can be checked. A new VM mounts it only after the preflight."""
     return facts.mounted or not target.data_volume
 
 
 def check_free_space(target: DesiredMember, facts: Facts, desired: Desired) -> Iterator[Finding]:
-    """A new member needs space for a database of the size settings.quota, and for the release."""
+    """Check that a new member has space for the release and for a database of settings.quota."""
     if facts.is_running:
         return
     for_data = 2 * desired.preflight.quota + desired.preflight.max_wals * WAL_FILE_SIZE
@@ -160,7 +160,7 @@ def check_free_space(target: DesiredMember, facts: Facts, desired: Desired) -> I
 
 
 def check_memory(facts: Facts, quota: int) -> Iterator[Finding]:
-    """The memory should be large enough for a database of the size settings.quota."""
+    """Warn if a database as large as settings.quota would not fit into memory."""
     if facts.memory < quota:
         yield warning(
             "memory",
@@ -171,7 +171,7 @@ def check_memory(facts: Facts, quota: int) -> Iterator[Finding]:
 
 
 def check_data_directory(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
-    """The data directory must be empty or have the data of a member, and be on a local disk."""
+    """Check that the data directory is on a local disk, and is empty or belongs to a member."""
     if facts.data and not facts.marks and not facts.is_running:
         yield error(
             "data",
@@ -194,7 +194,7 @@ def check_data_directory(target: DesiredMember, facts: Facts) -> Iterator[Findin
 
 
 def check_copy(target: DesiredMember, facts: Facts, desired: Desired) -> Iterator[Finding]:
-    """The host must not have the files of another member, as the copy of its disk does."""
+    """Check that the host's disk is not a clone of another member's disk."""
     original = facts.member
     if (
         original == target.name
@@ -212,7 +212,7 @@ def check_copy(target: DesiredMember, facts: Facts, desired: Desired) -> Iterato
 
 
 def check_latency(facts: Facts) -> Iterator[Finding]:
-    """How long a synchronous write takes. The measured value is always a finding."""
+    """Report the 99th percentile of the synchronous write latency, as a warning if it is slow."""
     count = len(facts.writes)
     if not count:
         return
@@ -230,7 +230,7 @@ def check_latency(facts: Facts) -> Iterator[Finding]:
 
 
 def check_leftovers(facts: Facts) -> Iterator[Finding]:
-    """Another etcd must not run. Its packages and data are reported too."""
+    """Check for another etcd, and for leftover units, timers, packages and data."""
     for process in facts.foreign:
         yield error(
             "leftovers",
@@ -261,7 +261,7 @@ def check_leftovers(facts: Facts) -> Iterator[Finding]:
 
 
 def check_previous_data(facts: Facts) -> Iterator[Finding]:
-    """A new cluster should not begin unnoticed beside the data of a destroyed one."""
+    """Warn if a new cluster would start empty next to the data of a destroyed one."""
     if facts.archives:
         yield warning(
             "data",

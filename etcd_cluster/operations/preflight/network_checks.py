@@ -1,4 +1,4 @@
-"""Checks of ports, connections between hosts, the download, and clocks. Pure."""
+"""Checks ports, connections between hosts, the release download or upload, and clocks. Pure."""
 
 from collections.abc import Iterator
 
@@ -17,7 +17,7 @@ OPERATOR_SKEW = 60.0  # seconds between this machine and a host
 
 
 def check_ports(facts: Facts, ports: Ports) -> Iterator[Finding]:
-    """Each port must be free, or used by the member's etcd."""
+    """Check that each port is free or used by the member's own etcd."""
     uses = {ports.client: "client", ports.peer: "peer", ports.metrics: "metrics"}
     for holder in sorted(set(facts.holders), key=str):
         if holder.pid not in facts.ours:
@@ -30,7 +30,7 @@ def check_ports(facts: Facts, ports: Ports) -> Iterator[Finding]:
 
 
 def check_connections(host: str, desired: Desired, visit: HostVisit) -> Iterator[Finding]:
-    """Every other host must be able to connect to this one."""
+    """Check that every other host can connect to this one."""
     for reach in visit.reaches:
         if reach.target == host and reach.failure and not is_explained(reach, desired, visit):
             places = [_with_firewalls(name, visit) for name in (host, reach.source)]
@@ -47,14 +47,14 @@ def _with_firewalls(host: str, visit: HostVisit) -> str:
 
 
 def check_large_packets(host: str, visit: HostVisit) -> Iterator[Finding]:
-    """Packets of the full MTU must arrive. Otherwise connections open, but no handshake ends."""
+    """Check that full-size packets arrive. Otherwise connections open, but handshakes hang."""
     losses = [reach.loss for reach in visit.reaches if reach.target == host and reach.loss]
     if losses:
         yield error("reach", packets.describe_losses(losses), str(packets.lower_mtu_action(losses)))
 
 
 def check_source_address(host: str, address: str, visit: HostVisit) -> Iterator[Finding]:
-    """Other hosts must see the configured address: their firewalls and etcd reject all others."""
+    """Check that packets leave from the configured address. The other members reject any other."""
     source_addresses = {reach.leaves_from for reach in visit.reaches if reach.source == host}
     wrong_addresses = sorted(source_addresses - {"", address})
     if wrong_addresses and address in visit.hosts[host].addresses:
@@ -68,7 +68,7 @@ def check_source_address(host: str, address: str, visit: HostVisit) -> Iterator[
 
 
 def check_download(host: str, visit: HostVisit, url: str) -> Iterator[Finding]:
-    """The host must be able to download the release."""
+    """Check that the host can download the release."""
     if failure := visit.failed_downloads.get(host):
         yield error(
             "release",
@@ -78,13 +78,13 @@ def check_download(host: str, visit: HostVisit, url: str) -> Iterator[Finding]:
 
 
 def check_upload(host: str, visit: HostVisit) -> Iterator[Finding]:
-    """pulumi-command must be able to upload the release."""
+    """Check that pulumi-command can upload the release to the host."""
     if host in visit.failed_uploads:
         yield sftp_error(visit.failed_uploads[host])
 
 
 def sftp_error(printed: str) -> Finding:
-    """The error if SFTP does not start. `printed` is what the login prints instead."""
+    """Return the error for a host on which SFTP does not start. `printed` is the login's output."""
     fix = (
         "write 'Subsystem sftp internal-sftp' into /etc/ssh/sshd_config on this host, "
         "instead of any other line with 'Subsystem sftp', and reload the SSH server"
@@ -98,7 +98,7 @@ def sftp_error(printed: str) -> Finding:
 
 
 def check_time_service(facts: Facts) -> Iterator[Finding]:
-    """A service must synchronise the clock."""
+    """Warn if no service synchronizes the host's clock."""
     if facts.unsynchronised:
         yield warning(
             "clock",
@@ -108,7 +108,7 @@ def check_time_service(facts: Facts) -> Iterator[Finding]:
 
 
 def check_clock(host: str, visit: HostVisit) -> Iterator[Finding]:
-    """Clocks must not differ by more than a second. A slow answer never causes a finding."""
+    """Check that the host's clock is within a second of the others, allowing for slow replies."""
     if host not in visit.clocks:
         return
     own_minimum, own_maximum = visit.clocks[host]

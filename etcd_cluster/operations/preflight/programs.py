@@ -1,4 +1,4 @@
-"""The programs that the host of a member needs, besides bash, coreutils and systemd. Pure."""
+"""Checks for the tools that a member's host needs besides bash, coreutils and systemd. Pure."""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -10,7 +10,7 @@ from etcd_cluster.operations.state.downloads import download_programs
 
 
 class Package(NamedTuple):
-    """Its two names, and those of its programs that scripts call."""
+    """A package's names in apt and dnf, and those of its commands that the scripts call."""
 
     apt: str
     dnf: str
@@ -53,7 +53,7 @@ WITHOUT_OPENSSL = (
 def check_programs(
     target: DesiredMember, facts: Facts, preflight: DesiredPreflight
 ) -> Iterator[Finding]:
-    """The host must have the programs, and nft must work."""
+    """Check that the required tools are installed and that nft works."""
     lacks = list(facts.lacks)
     has_member = bool(facts.marks) or facts.is_running
     # `install` adds nftables to a new VM. It does not notice if the package is removed later.
@@ -74,7 +74,7 @@ def check_programs(
 def check_missing(
     target: DesiredMember, lacks: Sequence[str], manager: str, preflight: DesiredPreflight
 ) -> Iterator[Finding]:
-    """One finding for all programs that this host lacks and needs."""
+    """Yield one finding that lists all required tools missing from the host, if there are any."""
     unused = (FOR_DOWNLOADS | FOR_SFTP) - {*preflight.programs, *download_programs(preflight.url)}
     if not target.data_volume:
         unused |= FOR_VOLUMES

@@ -29,9 +29,9 @@ from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 
 
 def run_preflight(desired: Desired, member: str | None, *, again: bool = False) -> str:
-    """All findings as JSON; RefusalError with a table of the findings if one of them stops the run.
+    """Run the preflight and return the findings as JSON. Raise RefusalError if any stop the run.
 
-    With `again`, for a member that passed before, unreachable hosts do not stop the run.
+    Set `again` for a member that has passed before. Unreachable hosts then do not stop the run.
     """
     all_names = {target.name for target in desired.members}
     names = {member} if member else all_names
@@ -51,7 +51,7 @@ def run_preflight(desired: Desired, member: str | None, *, again: bool = False) 
 def results_without_waiting(
     desired: Desired, gathered_by: str, *, again: bool
 ) -> dict[str, SharedResult]:
-    """The output for each member that passes without waiting for any host."""
+    """Return the preflight output of each member that passes without waiting for any host."""
     visit = _shared_visit(desired, gathered_by, {})
     if _hosts_missing_for_bootstrap(desired, visit):
         return {}
@@ -64,7 +64,7 @@ def results_without_waiting(
 
 
 def _hosts_missing_for_bootstrap(desired: Desired, visit: HostVisit) -> set[str]:
-    """The existing hosts that are unreachable, if no host has a member yet."""
+    """Return the unreachable existing hosts, if the cluster is not bootstrapped yet."""
     if not is_before_bootstrap(visit):
         return set()
     return set(visit.unreachable) & set(desired.preflight.existing)
@@ -75,9 +75,9 @@ def _findings_json(findings: tuple[Finding, ...]) -> str:
 
 
 def _measured_values(findings: tuple[Finding, ...], names: set[str]) -> str:
-    """A line for each value of these hosts.
+    """Return a progress line for each informational finding on these hosts.
 
-    Warnings are reported by commands/ instead, because Pulumi cuts progress lines.
+    Warnings are reported by commands/ instead, because Pulumi truncates progress lines.
     """
     return "\n".join(
         f"{finding.host}: {finding.found}"
@@ -87,9 +87,9 @@ def _measured_values(findings: tuple[Finding, ...], names: set[str]) -> str:
 
 
 async def _wait_for_hosts(desired: Desired, names: set[str]) -> dict[str, float]:
-    """When each of these hosts answered, if it did so within limits.connect.
+    """Wait up to limits.connect for the hosts, and return the time at which each one answered.
 
-    The visit after this makes one attempt to connect. So a VM must have restarted its sshd.
+    The visit that follows tries to connect only once, so a VM must have restarted sshd by then.
     """
     targets = tuple(target for target in desired.members if target.name in names)
     answered_at: dict[str, float] = {}
@@ -107,14 +107,17 @@ async def _wait_for_hosts(desired: Desired, names: set[str]) -> dict[str, float]
 
 
 def is_visit_outdated(visit: HostVisit, began: float, answered_at: dict[str, float]) -> bool:
-    """Whether a command that started at `began`, and got these answers, needs new facts."""
+    """Return whether the cached facts are too old for a command that started at `began`.
+
+    They are also outdated if a host that they list as unreachable has answered since.
+    """
     if visit.ended < began:  # an administrator may have repaired a host in between
         return True
     return any(visit.began < answered_at.get(name, 0) for name in visit.unreachable)
 
 
 def _shared_visit(desired: Desired, gathered_by: str, answered_at: dict[str, float]) -> HostVisit:
-    """The facts of all hosts, shared by the commands of all members that run at the same time."""
+    """Return the facts of all hosts, gathered once for the concurrent commands of all members."""
     topic = _note_topic(desired)
     with stack_lock(f"{lock_name(desired)} preflight", "preflight", WAIT_SECONDS, WAITING):
         visit = _read_visit(topic)
@@ -131,7 +134,7 @@ def _shared_visit(desired: Desired, gathered_by: str, answered_at: dict[str, flo
 
 
 def _note_topic(desired: Desired) -> str:
-    """The same for all commands whose desired state leads to the same facts."""
+    """Return a cache key that is equal for desired states that lead to the same facts."""
     relevant = copy_with(desired, limits=DesiredLimits(), known_cluster="")
     digest = hashlib.sha256(relevant.model_dump_json().encode()).hexdigest()[:16]
     return f"{lock_name(desired)} preflight {digest}"

@@ -1,4 +1,4 @@
-"""The trials of the sandboxes that systemd sets up for etcd, and for copies of its data. Pure."""
+"""Evaluates trial runs of the systemd sandboxes for etcd and for copies of its data. Pure."""
 
 from collections.abc import Iterator, Sequence
 
@@ -16,7 +16,7 @@ FIRST_SYSTEMD = {
     "ProcSubset": 247,
     "ProtectProc": 247,
 }
-FIRST_STATUS_OF_SYSTEMD = 200  # from here on, systemd has failed before it started the program
+FIRST_STATUS_OF_SYSTEMD = 200  # statuses from here up mean that systemd failed before exec
 CAUSES = {
     217: "systemd cannot set up the user or its namespace",
     225: "systemd cannot create a network namespace",
@@ -26,18 +26,18 @@ TITLES = {"member": "the sandbox of etcd.service", "copy": "the sandbox for copi
 
 
 def sandbox_settings(unit: str) -> list[str]:
-    """The settings to try, from the text of etcd.service: the last paragraph of [Service]."""
+    """Return the sandbox settings to try: the last paragraph of [Service] in etcd.service."""
     paragraph = unit.partition("\n\n[Install]")[0].rpartition("\n\n")[2]
     return [line for line in paragraph.splitlines() if not line.startswith(("#", *NOT_TRIED))]
 
 
 def unknown_settings(systemd: int) -> list[str]:
-    """The names of the settings that this version of systemd does not have."""
+    """Return the sandbox settings that this systemd version does not support."""
     return [name for name, first in FIRST_SYSTEMD.items() if systemd < first]
 
 
 def check_sandboxes(failures: Sequence[FailedSandbox]) -> Iterator[Finding]:
-    """The sandbox of etcd must start. A cluster works without the other one."""
+    """Report sandboxes that do not start. Only etcd's own sandbox causes an error."""
     for failure in failures:
         title = TITLES[failure.kind]
         journal = f"run 'journalctl -u {failure.unit}' on this host for the reason"

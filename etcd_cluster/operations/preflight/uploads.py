@@ -11,7 +11,7 @@ from etcd_cluster.operations.errors import UnreachableError
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.library import asyncssh
 
-# Begins SFTP version 3. The answer begins with a zero byte, and text does not.
+# The SFTP version 3 init packet. The reply starts with a zero byte, unlike text output.
 HELLO = b"\0\0\0\5\1\0\0\0\3"
 ANSWER = 10.0  # seconds
 SHOWN = 100  # characters
@@ -21,14 +21,14 @@ class Uploads(Connections):
     """Connections that can test uploads."""
 
     async def failed(self, names: Iterable[str]) -> dict[str, str]:
-        """The hosts without working SFTP, as in `HostVisit.failed_uploads`."""
+        """Return the hosts without working SFTP, in the format of `HostVisit.failed_uploads`."""
         members = tuple(names)
         results = await asyncio.gather(*map(self._test_sftp, members))
         by_name = zip(members, results, strict=True)
         return {name: printed for name, printed in by_name if printed is not None}
 
     async def _test_sftp(self, name: str) -> str | None:
-        """None if SFTP works, or if the host does not answer: then this check has no result."""
+        """Return the login's output if SFTP fails, or None if it works or the host is down."""
         try:
             async with self._connection_to(name) as connection, asyncio.timeout(ANSWER):
                 return await _printed_before_sftp(connection)
@@ -42,7 +42,7 @@ async def _printed_before_sftp(connection: asyncssh.SSHClientConnection) -> str 
         process = await connection.create_process(subsystem="sftp", encoding=None)
     except asyncssh.ChannelOpenError:
         return ""
-    with suppress(BrokenPipeError):  # the login has already ended, after it printed something
+    with suppress(BrokenPipeError):  # the login shell printed something and exited
         process.stdin.write(HELLO)
     try:
         printed = (await process.stdout.readuntil(b"\0"))[:-1]
