@@ -1,10 +1,10 @@
-"""Explains a failed SSH handshake: no common algorithm, or another host key."""
+"""Explains a failed SSH handshake: no common algorithm, or an unexpected host key."""
 
 import re
 
 from etcd_cluster.operations.ssh.library import asyncssh
 
-# asyncssh has no fields for this.
+# asyncssh reports these details only in the message text.
 MISMATCH = re.compile(r"No matching (.+) algorithm found, sent \S+ and received (\S+)")
 HOST_KEY = "host key"
 # By the kind of algorithm: the option of sshd, and values that Pulumi's own SSH client has too.
@@ -17,7 +17,7 @@ EXTENSIONS = ("ext-info-", "kex-strict-")  # sshd lists them among its key excha
 
 
 def _mismatch(error: Exception) -> tuple[str, list[str]]:
-    """The kind of algorithm, and those that the host offers; empty for another error."""
+    """Return the kind of algorithm that failed to match and the host's offers, or empty values."""
     is_negotiation = isinstance(error, asyncssh.KeyExchangeFailed)
     found = MISMATCH.search(str(error)) if is_negotiation else None
     if not found:
@@ -26,7 +26,7 @@ def _mismatch(error: Exception) -> tuple[str, list[str]]:
 
 
 class OtherHostKeyError(asyncssh.HostKeyNotVerifiable):
-    """The host has presented this key instead of the pinned one."""
+    """The host presented `key` instead of the pinned host key."""
 
     def __init__(self, key: asyncssh.SSHKey) -> None:
         super().__init__("Host key is not trusted")
@@ -34,7 +34,7 @@ class OtherHostKeyError(asyncssh.HostKeyNotVerifiable):
 
 
 class PinningClient(asyncssh.SSHClient):
-    """Rejects every host key but the pinned one, and reports which key the host has presented."""
+    """An SSH client that rejects any host key but the pinned one, and reports the presented key."""
 
     def validate_host_public_key(
         self, _host: str, _addr: str, _port: int, key: asyncssh.SSHKey
@@ -44,12 +44,12 @@ class PinningClient(asyncssh.SSHClient):
 
 
 def has_other_host_key(error: Exception) -> bool:
-    """Whether the host has presented another key than the pinned one, or has none of its type."""
+    """Return whether the host presented a different key, or has no key of the pinned type."""
     return isinstance(error, asyncssh.HostKeyNotVerifiable) or _mismatch(error)[0] == HOST_KEY
 
 
 def algorithm_problem(error: Exception) -> str:
-    """What sshd must allow; empty for another error."""
+    """Return advice on which algorithm sshd must allow, or "" for any other kind of error."""
     kind, offered = _mismatch(error)
     if kind not in OPTIONS:
         return ""

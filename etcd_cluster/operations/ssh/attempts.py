@@ -1,7 +1,7 @@
-"""When to connect to a host again, and what its errors mean. Pure.
+"""Decides when to retry an SSH connection, and explains connection errors. Pure.
 
-`ufw limit`, fail2ban, and sshd from OpenSSH 9.8 on block an address that connects or fails too
-often. So existing hosts get fewer and fewer attempts, and a refused login is not repeated.
+`ufw limit`, fail2ban, and sshd since OpenSSH 9.8 block an address that connects or fails too often.
+So retries to existing hosts back off, and a rejected login is not repeated.
 """
 
 import math
@@ -16,20 +16,20 @@ UNBLOCK = "wait some minutes, or unblock the address of this machine on the host
 
 
 class ClosedError(OSError):
-    """The host closes connections before the login. So it exists."""
+    """The host closes connections before authentication, which shows that it exists."""
 
 
 @dataclass
 class Attempts:
-    """The failed attempts to log in to a host since the last login."""
+    """The failed connection attempts to a host since the last successful login."""
 
-    is_vm: bool  # of this stack: cloud-init may not have installed the key yet
+    is_vm: bool  # a VM of this stack, where cloud-init may not have installed the key yet
     answered: bool = False  # an earlier login worked
     failures: int = 0
     refusal: Exception | None = None  # the first one: after it, sshd may only close connections
 
     def add(self, error: Exception) -> None:
-        """Counts a failed attempt."""
+        """Record a failed attempt."""
         is_refusal = isinstance(error, asyncssh.PermissionDenied) or algorithm_problem(error)
         if is_refusal and self.refusal is None:
             self.refusal = error
@@ -38,7 +38,7 @@ class Attempts:
 
     @property
     def pause(self) -> float:
-        """Seconds until the next attempt; infinite if it is useless."""
+        """The seconds until the next attempt, or infinity if retrying is pointless."""
         is_refused = self.refusal is not None
         if self.is_vm and not is_refused:
             return BOOTING
@@ -47,17 +47,17 @@ class Attempts:
         return min(LONGEST, 2.0 ** (self.failures - 1))
 
     def pause_within(self, left: float) -> float:
-        """Seconds until the next attempt if so many seconds are left; infinite if there is none.
+        """Return the delay before the next attempt within `left` seconds, or infinity if none.
 
-        The last pause is shortened, so that an attempt is made at the end. But not after a refused
-        login: an earlier attempt could cause the block.
+        The last delay is shortened so that one attempt is made at the deadline, except after a
+        rejected login, where an early retry could trigger a block.
         """
         if left < BOOTING or (self.refusal is not None and left < self.pause):
             return math.inf
         return min(self.pause, left)
 
     def reason(self, error: Exception, waited: float) -> Exception:
-        """The error to report after so many seconds."""
+        """Return the error to report after waiting for `waited` seconds."""
         if self.refusal is not None:
             return self.refusal
         if isinstance(error, TimeoutError) and not str(error):

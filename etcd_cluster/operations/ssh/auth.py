@@ -1,4 +1,4 @@
-"""Logins over SSH: options, keys, jump hosts, and the texts of their errors."""
+"""SSH authentication: connection options, keys, jump hosts and error messages."""
 
 import asyncio
 import os
@@ -46,7 +46,7 @@ ADVICE = {  # by the class of asyncssh's error
 
 
 class NoAccessError(OSError):
-    """No connection to a host, for a reason outside this host: a missing key, or the jump host."""
+    """A connection failure whose cause is not on the host: a missing key, or the jump host."""
 
     def __init__(self, reason: str, *, refused: bool = True, exists: bool = True) -> None:
         super().__init__(reason)
@@ -56,7 +56,7 @@ class NoAccessError(OSError):
 
 
 def connect_options(access: SshAccess) -> dict[str, Any]:
-    """The options of asyncssh for a host, without keys and tunnel."""
+    """Return the asyncssh options for a host, except for the client keys and the tunnel."""
     host_key = asyncssh.import_public_key(access.host_key)
     key_type = access.host_key.split()[0]
     return {
@@ -75,7 +75,11 @@ def connect_options(access: SshAccess) -> dict[str, Any]:
 
 @asynccontextmanager
 async def login_keys(access: SshAccess) -> AsyncIterator[Sequence[asyncssh.SSHKeyPair]]:
-    """The keys for the login, that of `identity_file` first. It explains a refused certificate."""
+    """Yield the SSH keys to offer, starting with that of `identity_file`.
+
+    If the host rejects them for a known reason, such as an expired certificate, raise a
+    NoAccessError that explains it.
+    """
     file = access.identity_file
     async with AsyncExitStack() as stack:
         keys: Sequence[asyncssh.SSHKeyPair] = ()
@@ -118,7 +122,7 @@ async def _stored_or_agent_keys(access: SshAccess) -> AsyncIterator[Sequence[asy
     try:
         yield await _agent_keys(agent)
     finally:
-        # Do not wait for the end: that raises an error if the agent has closed the connection.
+        # Do not wait for the close: that raises an error if the agent has closed the connection.
         agent.close()
 
 
@@ -139,10 +143,10 @@ async def _agent_keys(agent: asyncssh.SSHAgentClient) -> Sequence[asyncssh.SSHKe
 
 
 def failure_reason(error: Exception) -> str:
-    """Why the connection to a host failed, as a text for users."""
+    """Return a user-facing explanation of a connection error."""
     if isinstance(error, TimeoutError):
         return str(error) or "no answer within the time limit"
-    if isinstance(error, gaierror):  # its numbers are not those of `strerror`
+    if isinstance(error, gaierror):  # its error numbers are not errno values
         return f"its name cannot be resolved ({error.strerror})"
     if isinstance(error, OSError) and error.errno:
         return os.strerror(error.errno)
@@ -153,7 +157,7 @@ def failure_reason(error: Exception) -> str:
 
 
 def is_login_refused(error: Exception) -> bool:
-    """Whether the login is refused, so that waiting does not help."""
+    """Return whether the error is a rejected login, for which waiting does not help."""
     if isinstance(error, NoAccessError):
         return error.refused
     if isinstance(error, asyncssh.PermissionDenied | asyncssh.KeyImportError):
@@ -162,16 +166,16 @@ def is_login_refused(error: Exception) -> bool:
 
 
 def is_host_present(error: Exception) -> bool:
-    """Whether the host is not gone, or at least nothing shows that it is."""
+    """Return whether the host must be assumed to still exist after this error."""
     if is_login_refused(error) or isinstance(error, ClosedError):
         return True
     return isinstance(error, NoAccessError) and error.exists
 
 
 def jump_host_error(jump: SshAccess, error: Exception) -> NoAccessError:
-    """The error for a host behind a jump host that cannot be used.
+    """Return the error for a host whose jump host cannot be used.
 
-    The host may be gone only if the jump host is unreachable.
+    The host counts as possibly gone only if the jump host is unreachable.
     """
     has_other_key = has_other_host_key(error)
     return NoAccessError(

@@ -1,4 +1,4 @@
-"""The scripts for the host of a client."""
+"""Builds the scripts that run on client hosts."""
 
 from collections.abc import Iterable
 
@@ -8,7 +8,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import ClientTarget, file_
 
 
 def client_script(verb: str, target: ClientTarget, **values: str) -> Script:
-    """The script client_hosts_VERB.sh, with the places of this client."""
+    """Return the script client_hosts_VERB.sh, with this client's paths as variables."""
     places = {
         "DIRECTORY": target.client.directory,
         "RECORDS": target.records,
@@ -21,5 +21,5 @@ def client_script(verb: str, target: ClientTarget, **values: str) -> Script:
 
 
 def file_lines(target: ClientTarget, names: Iterable[str]) -> str:
-    """A line for each of these files, as the scripts read them."""
+    """Return a `NAME MODE PATH` line for each of these files, as the scripts expect."""
     return "".join(f"{name} {file_mode(name)} {target.paths[name]}\n" for name in names)

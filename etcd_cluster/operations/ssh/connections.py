@@ -58,16 +58,16 @@ logging.getLogger("asyncssh").setLevel(logging.CRITICAL)
 class _Dialer:
     """The state of the attempts to connect to one host or jump host."""
 
-    patience: float  # seconds that attempts are repeated; one attempt is always made
+    patience: float  # seconds to keep retrying; one attempt is always made
     attempts: Attempts
-    last_error: Exception | None = None  # is raised again until `next_attempt_at`
+    last_error: Exception | None = None  # re-raised until `next_attempt_at`
     next_attempt_at: float = -inf
     was_silent: bool = False
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)
 
 
 class Connections:
-    """Hosts over SSH. A connection is opened at its first use, and stays open for the whole run."""
+    """SSH connections to hosts. Each is opened on first use and stays open for the whole run."""
 
     def __init__(
         self,
@@ -101,7 +101,7 @@ class Connections:
         self._host_locks = HostLocks(self, run, turn)  # waits `turn` seconds for another run
 
     async def __aenter__(self) -> Self:
-        """Opens no connection yet, but takes those that `hand_over` has kept."""
+        """Take over the connections that `hand_over` kept, without opening new ones."""
         for access in set(self._access.values()):
             if route := take_route(access):
                 self._taken.append(route)
@@ -114,7 +114,7 @@ class Connections:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        """Unlocks all hosts and closes all connections."""
+        """Unlock all hosts and close all connections."""
         await self._host_locks.end()
         for overflow in self._overflows.values():
             overflow.close()
@@ -122,37 +122,37 @@ class Connections:
             close_route(route)
 
     def hand_over(self) -> None:
-        """Leaves the connection to the only host open, for the next `Connections` to it."""
+        """Keep the connection to the only host open for the next `Connections` to reuse."""
         [access] = self._access.values()
         if access in self._open and not self._taken:
             keep_route(access, self._open)
             self._open = {}
 
     def count_silence(self, name: str, seconds: float) -> None:
-        """Counts these seconds as waited for the host. It still gets a short attempt."""
+        """Deduct time already spent waiting for this host. It still gets one short attempt."""
         dialer = self._dialers[self._access[name]]
         dialer.patience = max(0, dialer.patience - int(seconds))
         dialer.was_silent = True
 
     @property
     def names(self) -> tuple[str, ...]:
-        """The members whose hosts these are."""
+        """The names of the members on these hosts."""
         return self._names
 
     async def sleep(self, seconds: float) -> None:
-        """Returns after this time."""
+        """Sleep for this many seconds."""
         await asyncio.sleep(seconds)
 
     def clock(self) -> float:
-        """A monotonic clock, in seconds."""
+        """Return the time of a monotonic clock, in seconds."""
         return asyncio.get_running_loop().time()
 
     async def lock(self, names: Iterable[str]) -> bool:
-        """Locks these hosts against other runs until this one ends; see `HostLocks.take`."""
+        """Lock these hosts against other runs until this run ends. See `HostLocks.take`."""
         return await self._host_locks.take(names)
 
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:
-        """Runs the script as root on the member's host; see `Hosts.run`."""
+        """Run the script as root on the member's host. See `Hosts.run`."""
         if name in self._host_locks:
             script = script.with_signature(self._host_locks.run)
         key = ""
@@ -166,7 +166,7 @@ class Connections:
         return output
 
     async def open_session(self, name: str, script: Script) -> SshSession:
-        """Starts the script as root, and waits for its first line; raises the errors of `run`."""
+        """Start the script as root and wait for its first line. Raise the same errors as `run`."""
         async with self._connection_to(name) as connection, time_limit(ANSWER, script):
             process = await self._shells[name].start(connection, script)
             login_output = ""
@@ -183,7 +183,7 @@ class Connections:
 
     @asynccontextmanager
     async def _connection_to(self, name: str) -> AsyncIterator[asyncssh.SSHClientConnection]:
-        """The connection to a host; its errors become an UnreachableError."""
+        """Yield the connection to a host, and convert connection errors to UnreachableError."""
         access = self._access[name]
         try:
             yield await self._reuse_or_connect(access)
@@ -203,7 +203,7 @@ class Connections:
     async def _script_error(
         self, name: str, script: Script, result: asyncssh.SSHCompletedProcess, login_output: str
     ) -> OperationError:
-        """The error of a script; `login_output` is the standard output from before it started."""
+        """Return the error for a failed script. `login_output` is stdout from before it started."""
         access = self._access[name]
         code = await own_exit_code(result, self._open.get(access))
         if code is None:
@@ -235,7 +235,7 @@ class Connections:
             return self._open[access]
 
     async def _connect_when_due(self, access: SshAccess) -> asyncssh.SSHClientConnection:
-        """A new connection. After a failure, its error is raised until the next attempt is due."""
+        """Open a connection, or re-raise the last error if the next attempt is not due yet."""
         dialer = self._dialers[access]
         began = self.clock()
         if dialer.last_error is not None and began < dialer.next_attempt_at:
@@ -250,7 +250,7 @@ class Connections:
             raise
 
     async def _connect_with_retries(self, access: SshAccess) -> asyncssh.SSHClientConnection:
-        """A new connection, with retries while the patience lasts: the host may still boot."""
+        """Open a connection, retrying for `patience` seconds because the host may be booting."""
         dialer = self._dialers[access]
         deadline = self.clock() + dialer.patience
         options = connect_options(access)
@@ -275,7 +275,7 @@ class Connections:
             await asyncio.sleep(pause)
 
     async def _open_tunnel(self, jump: SshAccess) -> asyncssh.SSHClientConnection:
-        """The connection to a jump host; NoAccessError with its address if that fails."""
+        """Return the connection to a jump host, or raise NoAccessError with its address."""
         try:
             return await self._reuse_or_connect(jump)
         except (OSError, asyncssh.Error, asyncssh.KeyImportError, TimeoutError) as error:
@@ -284,7 +284,7 @@ class Connections:
 
 @dataclass
 class _LoginTimer(PinningClient):
-    """Moves the time limit of an attempt when the host has accepted the TCP connection."""
+    """An SSH client that extends the attempt's timeout once the TCP connection is established."""
 
     limit: asyncio.Timeout
     deadline: float
@@ -297,7 +297,7 @@ class _LoginTimer(PinningClient):
 async def _connect(
     access: SshAccess, options: dict[str, Any], seconds: float, tcp_seconds: float
 ) -> asyncssh.SSHClientConnection:
-    """One attempt. A proxy command does not show when it has its TCP connection."""
+    """Try to connect once. `tcp_seconds` does not apply to a proxy command, which hides TCP."""
     if not access.proxy_command:
         deadline = asyncio.get_running_loop().time() + seconds
         async with asyncio.timeout(tcp_seconds) as limit:

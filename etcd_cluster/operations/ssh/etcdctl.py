@@ -1,6 +1,6 @@
-"""Runs etcdctl on the host of a member: member list changes, leader, downgrade, alarms, health.
+"""Runs etcdctl on a member's host: membership, leadership, downgrades, alarms and health.
 
-`through` is the member on whose host etcdctl runs, and `endpoint` the client URL that it asks.
+`through` is the member on whose host etcdctl runs, and `endpoint` is the client URL that it uses.
 """
 
 import json
@@ -17,14 +17,14 @@ from etcd_cluster.operations.state.desired import Record
 PATIENCE = 15.0
 PAUSE = 1.0
 TEST_KEY = "/etcd-cluster/test"
-# Errors of etcd that pass by themselves.
+# Transient etcd errors.
 NOT_NOW = ("unhealthy cluster", "not enough started members", "in sync with leader")
 # A member with a full database still reads, votes and leads.
 ONLY_NOSPACE = re.compile(r"Active Alarm\(s\):( NOSPACE)+ *")
 
 
 class EndpointHealth(Record):
-    """Whether a member answers a linearizable read at its client URL; its database may be full."""
+    """The result of a linearizable read at a client URL. A full database counts as healthy."""
 
     client_url: str
     healthy: bool
@@ -36,20 +36,20 @@ def _script(endpoint: str, arguments: str) -> Script:
 
 
 async def move_leader(through: str, endpoint: str, new_leader_id: str, hosts: Hosts) -> None:
-    """Moves leadership to another voter. `endpoint` must be the leader; `through` need not be."""
+    """Transfer leadership to another voter. `endpoint` must be the leader; `through` need not."""
     await hosts.run(through, _script(endpoint, f"move-leader {new_leader_id}"))
 
 
 async def remove_member(through: str, endpoint: str, member_id: str, hosts: Hosts) -> None:
-    """Removes a member from the cluster."""
+    """Remove a member from the cluster."""
     script = _script(endpoint, f"member remove {member_id}")
     await _run_with_retries(through, script, hosts, PATIENCE)
 
 
 async def add_learner(through: str, endpoint: str, member: Member, hosts: Hosts) -> None:
-    """Adds a member as a learner.
+    """Add a member as a learner.
 
-    It may be in the member list even after an error: check the list before a retry.
+    The member may have been added even after an error, so check the member list before retrying.
     """
     script = _script(endpoint, f"member add {member.name} --learner --peer-urls={member.peer_url}")
     await _run_with_retries(through, script, hosts, PATIENCE)
@@ -58,26 +58,26 @@ async def add_learner(through: str, endpoint: str, member: Member, hosts: Hosts)
 async def promote_learner(
     through: str, endpoint: str, member_id: str, hosts: Hosts, seconds: float
 ) -> None:
-    """Promotes a learner to a voter.
+    """Promote a learner to a voter.
 
-    Retries until the learner is in sync with the leader, which only etcd can tell.
+    Retry until the learner is in sync with the leader, which only etcd can tell.
     """
     script = _script(endpoint, f"member promote {member_id}")
     await _run_with_retries(through, script, hosts, seconds)
 
 
 async def run_downgrade(through: str, endpoint: str, arguments: str, hosts: Hosts) -> None:
-    """Has etcd `validate` or `enable` a downgrade to a minor version, or `cancel` it."""
+    """Run `etcdctl downgrade` with `validate VERSION`, `enable VERSION` or `cancel`."""
     await hosts.run(through, _script(endpoint, f"downgrade {arguments}"))
 
 
 async def disarm_alarms(through: str, endpoint: str, hosts: Hosts) -> None:
-    """Disarms all alarms."""
+    """Disarm all alarms."""
     await hosts.run(through, _script(endpoint, "alarm disarm"))
 
 
 async def try_write(through: str, endpoint: str, hosts: Hosts) -> None:
-    """Writes a key of this program, and deletes it."""
+    """Write a test key, then delete it."""
     await hosts.run(through, _script(endpoint, f"put {TEST_KEY} test"))
     await hosts.run(through, _script(endpoint, f"del {TEST_KEY}"))
 
@@ -99,7 +99,7 @@ async def _run_with_retries(through: str, script: Script, hosts: Hosts, seconds:
 async def read_health(
     name: str, endpoint: str, hosts: Hosts, seconds: int = 10
 ) -> tuple[EndpointHealth, ...]:
-    """The health of every member, checked from this host; empty if there is no member list."""
+    """Return the health of every member as seen from this host, or () if the check fails."""
     script = Script("health", {"ENDPOINT": endpoint, "SECONDS_EACH": str(seconds)})
     try:
         printed = await hosts.run(name, script)

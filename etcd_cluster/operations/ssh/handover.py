@@ -1,4 +1,4 @@
-"""Keeps a connection for a moment, so that the next look at the same host needs no second login."""
+"""Keeps an SSH connection open briefly, so that the next use of the host needs no new login."""
 
 import asyncio
 from collections.abc import Mapping
@@ -15,7 +15,7 @@ _kept: WeakKeyDictionary[asyncio.AbstractEventLoop, dict[SshAccess, Route]] = We
 
 
 def keep_route(access: SshAccess, route: Route) -> None:
-    """Closes the connections soon, unless `take_route` gets them before."""
+    """Keep the connections for `take_route`, and close them if they are not taken in time."""
     loop = asyncio.get_running_loop()
     close_route(take_route(access))
     _kept.setdefault(loop, {})[access] = route
@@ -23,12 +23,12 @@ def keep_route(access: SshAccess, route: Route) -> None:
 
 
 def take_route(access: SshAccess) -> Route:
-    """The kept connections for this host, if there are any. The caller closes them."""
+    """Return the kept connections for this host, if any. The caller must close them."""
     return _kept.get(asyncio.get_running_loop(), {}).pop(access, {})
 
 
 def close_route(route: Route) -> None:
-    """Ends the connections at once."""
+    """Abort the connections."""
     for connection in route.values():
         connection.abort()
 

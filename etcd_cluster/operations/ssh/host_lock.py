@@ -1,12 +1,11 @@
 """Locks hosts against other runs.
 
-A process on each host keeps the lock for as long as it receives heartbeats from this run. So a run
+A process on each host holds the lock for as long as it receives heartbeats from this run. So a run
 that dies for any reason releases its locks, and no cleanup is necessary.
 
-Hosts are locked in the order of their names. A run waits for long only for a host that comes after
-all hosts that it has locked, so two runs cannot wait for each other.
-
-Only the host measures the time without heartbeats, so no clocks are compared.
+Hosts are locked in name order. To prevent deadlocks, a run waits a long time only for a host that
+sorts after all hosts that it has locked. Only the host measures the time since the last heartbeat,
+so no clocks are compared.
 """
 
 import asyncio
@@ -36,14 +35,14 @@ class HostLocks:
         self._heartbeats: asyncio.Task[None] | None = None
 
     def __contains__(self, name: str) -> bool:
-        """Whether this run has ever locked the host."""
+        """Return whether this run has ever locked the host."""
         return name in self._sessions
 
     async def take(self, names: Iterable[str]) -> bool:
-        """Locks these hosts, and skips unreachable ones.
+        """Lock these hosts, skipping unreachable ones, and return whether any lock is new.
 
-        Returns whether a lock is new: then an earlier observation of that host may be outdated.
-        Raises RefusalError with the signature of another run if that run does not end in time.
+        After a new lock, an earlier observation of that host may be outdated. Raise RefusalError,
+        identifying the other run, if it does not release a lock in time.
         """
         unlocked = sorted(set(names) - self._locked_names)
         has_new_lock = False
@@ -62,15 +61,15 @@ class HostLocks:
         return has_new_lock
 
     async def end(self) -> None:
-        """Unlocks all hosts."""
+        """Unlock all hosts."""
         if self._heartbeats:
             self._heartbeats.cancel()
         await asyncio.gather(*(session.end() for session in self._sessions.values()))
 
     async def _lock_until_busy(self, names: list[str]) -> tuple[dict[str, Session], str]:
-        """The locks of the hosts before the first busy one, and the name of that host, if any.
+        """Lock the hosts before the first busy one. Return the locks and the busy host, or "".
 
-        All hosts are tried at the same time. Those after the busy host are unlocked again.
+        All hosts are tried concurrently. Those after the busy host are unlocked again.
         """
         sessions = await asyncio.gather(*map(self._try_lock, names))
         locks: dict[str, Session] = {}
@@ -103,7 +102,7 @@ class HostLocks:
             self._heartbeats = asyncio.create_task(self._send_heartbeats())
 
     async def _try_lock(self, name: str) -> Session | None:
-        """A session that has the lock or names the run that has it; None if unreachable."""
+        """Return a session that holds the lock or reports its holder, or None if unreachable."""
         script = Script("lock_host", {"RUN": self.run, "SILENCE": str(HEARTBEAT_TIMEOUT)})
         try:
             return await self._hosts.open_session(name, script)
@@ -111,7 +110,7 @@ class HostLocks:
             return None
 
     async def _wait_for_lock(self, name: str, seconds: float) -> Session | None:
-        """The session when the host is unlocked; None if the host becomes unreachable."""
+        """Wait for the lock and return its session, or None if the host becomes unreachable."""
         clock = asyncio.get_running_loop().time
         deadline = clock() + seconds
         reported_run = ""

@@ -1,6 +1,7 @@
-"""SSH certificates and public keys on this machine.
+"""Loads SSH certificates and public keys from this machine.
 
-A certificate often lasts only some hours. So a stack has its path, and each login reads the file.
+A certificate is often valid for only a few hours, so a stack stores its path and each login reads
+the file again.
 """
 
 import base64
@@ -13,19 +14,22 @@ from pathlib import Path
 from etcd_cluster.operations.ssh.library import asyncssh
 
 CERTIFICATE = "-cert.pub"
-FIDO = b"sk-"  # begins the algorithms of security keys, for which only an agent can sign
+FIDO = b"sk-"  # algorithm prefix of security keys, which can sign only through an agent
 USER_CERTIFICATE = 1
 
 
 def identity_keys(name: str, known: Sequence[asyncssh.SSHKeyPair]) -> list[asyncssh.SSHKeyPair]:
-    """The certificate of this file and its key, which is `known` or lies beside the file."""
+    """Return the key pairs for a certificate or public key file, the certified one first.
+
+    The private key must be in `known` or next to the file. Otherwise the result is empty.
+    """
     path = _public_path(name)
     certificate = _read_certificate(path)
     try:
         public = certificate.key if certificate else asyncssh.read_public_key(path)
     except (OSError, ValueError):
         return []
-    with suppress(OSError, ValueError):  # the agent has a key with a passphrase
+    with suppress(OSError, ValueError):  # a key with a passphrase must come from the agent
         beside = asyncssh.read_private_key(str(path).removesuffix(CERTIFICATE).removesuffix(".pub"))
         if not beside.algorithm.startswith(FIDO):
             known = [*known, *asyncssh.load_keypairs([beside])]
@@ -38,7 +42,7 @@ def identity_keys(name: str, known: Sequence[asyncssh.SSHKeyPair]) -> list[async
 
 
 def identity_problem(name: str | None, offered: Sequence[asyncssh.SSHKeyPair]) -> str:
-    """What is wrong with this file, or with an offered certificate; empty if nothing is."""
+    """Describe the problem with the identity file or an offered certificate, or return ""."""
     if name:
         path = _public_path(name)
         if problem := _validity_problem(_read_certificate(path), name):
@@ -71,7 +75,7 @@ def _validity_problem(certificate: asyncssh.SSHCertificate | None, name: str) ->
 
 
 def _public_path(name: str) -> Path:
-    """As for ssh, the name of a private key stands for the certificate beside it."""
+    """Return the path of the certificate next to a private key, as ssh does, or else `name`."""
     path = os.path.expanduser(name)
     return Path(path + CERTIFICATE if os.path.isfile(path + CERTIFICATE) else path)
 

@@ -11,56 +11,59 @@ from etcd_cluster.operations.ssh.script import Script
 
 
 class Session(Protocol):
-    """A script on a host that stays open and answers questions."""
+    """A long-running script on a host that answers requests."""
 
     first_line: str
 
     @property
     def is_open(self) -> bool:
-        """Whether the script still runs, as far as this side can see."""
+        """Whether the script is still running, as far as is known locally."""
 
     def keepalive(self) -> None:
-        """Sends a heartbeat of this run; does nothing if the script has ended."""
+        """Send a heartbeat. Do nothing if the script has exited."""
 
     async def ask(self, question: str, seconds: float) -> str:
-        """The answer; ScriptError if the script has ended, or else UnreachableError."""
+        """Send a request and return the answer.
+
+        Raise ScriptError if the script has exited, and UnreachableError on any other failure.
+        """
 
     async def end(self) -> None:
-        """Returns when the script has ended."""
+        """End the session and wait for the script to exit."""
 
 
 class Hosts(Protocol):
-    """The hosts of some members."""
+    """The interface for running scripts on the hosts of members."""
 
     @property
     def names(self) -> tuple[str, ...]:
-        """The members whose hosts these are."""
+        """The names of the members on these hosts."""
 
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:
-        """Runs the script as root on the member's host, and returns its output.
+        """Run the script as root on the member's host, and return its output.
 
-        Raises UnreachableError or ScriptError. Without `seconds`, the time limit is limits.step.
+        Raise UnreachableError or ScriptError on failure. The default timeout is limits.step.
         """
 
     async def open_session(self, name: str, script: Script) -> Session:
-        """Starts the script as root on the member's host; raises the errors of `run`."""
+        """Start the script as root on the member's host. Raise the same errors as `run`."""
 
     async def lock(self, names: Iterable[str]) -> bool:
-        """Locks these hosts against other runs until this one ends; see `HostLocks.take`."""
+        """Lock these hosts against other runs until this run ends. See `HostLocks.take`."""
 
     async def sleep(self, seconds: float) -> None:
-        """Returns after this time."""
+        """Sleep for this many seconds."""
 
     def clock(self) -> float:
-        """A monotonic clock, in seconds."""
+        """Return the time of a monotonic clock, in seconds."""
 
 
 async def run_on_hosts(
     hosts: Hosts, names: Iterable[str], make: Callable[[str], Script], seconds: float | None = None
 ) -> None:
-    """Runs a script on all these hosts at the same time.
+    """Run the script `make(name)` on each of these hosts concurrently.
 
-    All scripts end before the first error is raised.
+    Wait for all scripts to finish before raising the first error.
     """
     runs = [hosts.run(name, make(name), seconds) for name in names]
     for result in await asyncio.gather(*runs, return_exceptions=True):

@@ -1,7 +1,7 @@
-"""Reads and writes keys through the script keys.sh: those of the cluster, or of a sandbox.
+"""Reads and writes etcd keys in the cluster or in a sandbox, through the script keys.sh.
 
-Each request is a transaction on the standard input of etcdctl. So a value is in no argument, and
-keys and values can have any bytes.
+Each request is a transaction on etcdctl's standard input. So values never appear in command
+arguments, and keys and values can contain any bytes.
 """
 
 import base64
@@ -32,16 +32,16 @@ _ESCAPES = [chr(byte) if byte in _PLAIN else f"\\x{byte:02x}" for byte in range(
 
 
 class TooLargeError(OperationError):
-    """etcd accepts no transaction of this size."""
+    """The transaction exceeds etcd's size limits."""
 
 
 class NoRevisionError(OperationError):
-    """etcd does not have the revision."""
+    """The requested revision has been compacted or does not exist yet."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class KeyStore:
-    """The keys of the cluster or of the sandbox, now or at one revision."""
+    """Access to the etcd keys of the cluster or the sandbox, at the latest or a fixed revision."""
 
     name: str  # of the member on whose host the script runs
     session: Session
@@ -50,17 +50,17 @@ class KeyStore:
     revision: int = 0
 
     async def at_current_revision(self) -> Self:
-        """The same keys, which no later write changes."""
+        """Return a store pinned to the current revision, which later writes do not affect."""
         answer = await self._read([self._get(KeyRange.only(b"\0"))])
         return replace(self, revision=int(answer["header"]["revision"]))
 
     async def first_keys(self, keys: KeyRange, limit: int = 1) -> list[bytes]:
-        """The first keys of the range, without their values."""
+        """Return the first `limit` keys of the range, without their values."""
         answer = await self._read([self._get(keys, f"--limit={limit}", "--keys-only")])
         return [entry.key for entry in _entries(answer)]
 
     async def read_range(self, keys: KeyRange) -> AsyncIterator[KeyValue]:
-        """The keys in their order. Only one page is in memory."""
+        """Yield the entries of the range in key order, holding only one page in memory."""
         limit = FIRST_PAGE
         while True:
             page = list(_entries(await self._read([self._get(keys, f"--limit={limit}")])))
@@ -73,13 +73,13 @@ class KeyStore:
             limit = max(1, min(fitting, 4 * limit, LARGEST_PAGE))
 
     async def read_keys(self, keys: Sequence[bytes]) -> dict[bytes, KeyValue]:
-        """Those of these keys that exist."""
+        """Return the entries for these keys, omitting keys that do not exist."""
         return await self.read_ranges([KeyRange.only(key) for key in keys])
 
     async def read_ranges(
         self, ranges: Sequence[KeyRange], limit: int = 0
     ) -> dict[bytes, KeyValue]:
-        """All keys of these ranges at once, or the first `limit` keys of each."""
+        """Return all entries in these ranges, or only the first `limit` of each range."""
         entries: dict[bytes, KeyValue] = {}
         for first in range(0, len(ranges), RANGES_AT_ONCE):
             entries |= await self._read_together(ranges[first : first + RANGES_AT_ONCE], limit)
@@ -97,9 +97,10 @@ class KeyStore:
         return {entry.key: entry for entry in _entries(answer)}
 
     async def commit(self, writes: Sequence[KeyWrite]) -> int | None:
-        """The revision of all these writes; None if a key has changed, and nothing was written.
+        """Apply the writes atomically and return the revision, or None if a key has changed.
 
-        After an error other than TooLargeError, etcd may have done them all the same.
+        If it returns None, nothing was written. After an error other than TooLargeError, etcd may
+        still have applied the writes.
         """
         answer = await self._ask(list(map(_condition, writes)), list(map(_operation, writes)))
         return int(answer["header"]["revision"]) if answer.get("succeeded") else None
@@ -142,7 +143,7 @@ def _quoted(data: bytes) -> str:
 
 
 def _condition(write: KeyWrite) -> str:
-    """A key that does not exist has the revision 0."""
+    """Return the condition that the key is unchanged. A missing key has revision 0."""
     revision = write.previous.mod_revision if write.previous else 0
     return f'mod({_quoted(write.key)}) = "{revision}"'
 
@@ -154,7 +155,7 @@ def _operation(write: KeyWrite) -> str:
 
 
 def _entries(answer: object) -> Iterator[KeyValue]:
-    """The releases of etcdctl nest the answers of a transaction in different ways."""
+    """Yield the entries in a transaction's answer, whose nesting depends on the etcdctl version."""
     if isinstance(answer, list):
         for part in answer:
             yield from _entries(part)

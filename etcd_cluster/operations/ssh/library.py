@@ -13,6 +13,6 @@ ctypes.util.find_library = lambda name: None  # noqa: ARG005
 try:
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
-        import asyncssh as asyncssh  # noqa: PLC0414  for those who import it from here
+        import asyncssh as asyncssh  # noqa: PLC0414  re-exported
 finally:
     ctypes.util.find_library = _search

@@ -1,4 +1,4 @@
-"""Why a login that sshd has accepted starts no root shell, and what to do. Pure."""
+"""Explains why a login that sshd accepted gets no root shell, and how to fix that. Pure."""
 
 import re
 
@@ -9,7 +9,7 @@ NO_SUDO = (
 )
 NO_SHELL = "gets no shell: check the login shell of this user"
 NOT_IN_SUDOERS = "cannot use sudo: allow all commands in sudoers, or log in as root"
-PROBLEMS = {  # by what the login has printed
+PROBLEMS = {  # by a pattern in the login's output
     "Please login as the user": "may not log in to this cloud image: use the user that it names",
     "[Pp]assword (has expired|change required)": "has an expired password: change it on the host",
     "account is currently not available": NO_SHELL,
@@ -20,6 +20,6 @@ PROBLEMS = {  # by what the login has printed
 
 
 def no_shell_reason(user: str, output: str, otherwise: str) -> str:
-    """The reason with its fix. `otherwise` is the problem if the output shows no other."""
+    """Return the cause and its fix. `otherwise` is used if the output shows no known cause."""
     problems = (problem for pattern, problem in PROBLEMS.items() if re.search(pattern, output))
     return f"the user {user} {next(problems, otherwise)} (output: {output or 'none'})"

@@ -1,7 +1,7 @@
-"""Further connections to a host, for the sessions that its sshd refuses on the first one.
+"""Opens additional connections to a host when sshd refuses more sessions on the first one.
 
-sshd limits the sessions of each connection (MaxSessions), and does not report the number. To wait
-for a free one would not help: the lock of a run keeps its session until the end.
+sshd limits the sessions per connection (MaxSessions) and does not report the limit. Waiting for a
+free session would not help, because the host lock keeps its session until the run ends.
 """
 
 import asyncio
@@ -14,7 +14,7 @@ NO_SESSION = "sshd accepts the login, but opens no session: check MaxSessions in
 
 
 class Overflow:
-    """Starts commands for one login. Its connections stay open until `close`."""
+    """The additional connections to one host. They stay open until `close`."""
 
     def __init__(self, connect: Callable[[], Awaitable[asyncssh.SSHClientConnection]]) -> None:
         self._connect = connect
@@ -24,7 +24,7 @@ class Overflow:
     async def start_command(
         self, first: asyncssh.SSHClientConnection, command: str
     ) -> "asyncssh.SSHClientProcess[str]":
-        """Starts it on the first connection that has a free session, or on a new one."""
+        """Start the command on the first connection with a free session, or on a new one."""
         if process := await _try_command(first, command):
             return process
         async with self._lock:
@@ -38,7 +38,7 @@ class Overflow:
         raise NoAccessError(NO_SESSION, refused=True)
 
     def close(self) -> None:
-        """Ends the further connections at once."""
+        """Abort the additional connections."""
         while self._connections:
             self._connections.pop().abort()
 
@@ -46,7 +46,7 @@ class Overflow:
 async def _try_command(
     connection: asyncssh.SSHClientConnection, command: str
 ) -> "asyncssh.SSHClientProcess[str] | None":
-    """None if sshd refuses the session. Then the command has not begun."""
+    """Start the command, or return None without starting it if sshd refuses the session."""
     try:
         return await connection.create_process(command, encoding="utf-8", errors="replace")
     except asyncssh.ChannelOpenError as error:

@@ -1,6 +1,6 @@
-"""Runs the proxy command of a host, as ssh runs a ProxyCommand.
+"""Runs a host's proxy command in the same way as ssh runs a ProxyCommand.
 
-That of asyncssh has no shell, and mixes the error output of the command into the connection.
+asyncssh's own implementation uses no shell, and mixes the command's stderr into the connection.
 """
 
 import os
@@ -24,14 +24,14 @@ SHOWN = 300  # characters
 
 
 def proxy_line(access: SshAccess) -> str:
-    """The proxy command with the values of its tokens."""
+    """Return the proxy command with its tokens expanded and quoted."""
     values = {"h": access.address, "p": str(access.port), "r": access.user, "%": "%"}
     command = access.proxy_command or ""
     return re.sub("%([hpr%])", lambda token: shlex.quote(values[token[1]]), command)
 
 
 class ProxyProcess(PinningClient):
-    """A running proxy command. As the client of a connection, it ends with that connection."""
+    """A running proxy command. Used as an asyncssh client, it stops when the connection closes."""
 
     def __init__(self, access: SshAccess) -> None:
         self.socket, other_end = socket.socketpair()
@@ -48,11 +48,11 @@ class ProxyProcess(PinningClient):
             )
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002
-        """Ends the command."""
+        """Stop the proxy command."""
         self.end()
 
     def end(self) -> None:
-        """Ends the command, and all that it has started."""
+        """Stop the proxy command and its child processes."""
         if self._errors.closed:
             return
         for number in (signal.SIGHUP, signal.SIGKILL):
@@ -66,7 +66,7 @@ class ProxyProcess(PinningClient):
 
     @contextmanager
     def connecting(self, seconds: float) -> Iterator[None]:
-        """An error in this context ends the command, and names it if it can be the cause."""
+        """Stop the proxy command on an error, and report its output if it may be the cause."""
         try:
             yield
         except BaseException as error:

@@ -1,4 +1,4 @@
-"""The scripts that run on hosts: the files in scripts/, with quoted values before them."""
+"""Builds the scripts that run on hosts: a file from scripts/, preceded by quoted variables."""
 
 import os
 import shlex
@@ -33,7 +33,7 @@ PLACES = {
 BEGUN = "etcd-cluster: begun\n"
 # The last line of each run of a repeated script. No output of a script can contain it.
 ENDED = f"etcd-cluster: ended {os.urandom(8).hex()}\n"
-IDLE_SECONDS = 60  # for which the shell of a repeated script waits for the next request
+IDLE_SECONDS = 60  # how long the shell of a repeated script waits for the next request
 CHANGED = 65  # exit code: the host has changed after the step was planned
 LOCKED = 75  # exit code: another run changes the host
 
@@ -42,13 +42,13 @@ LOCKED = 75  # exit code: another run changes the host
 class Script:
     """A script to run on a host, and its variables."""
 
-    name: str  # that of its file, which is the only one of that name in all folders
+    name: str  # the file name without .sh, which is unique across all script directories
     values: dict[str, str] = field(default_factory=dict)
-    # Its shell stays on the host, and runs it again on request. Such a script reads no input.
+    # If set, the shell stays open and reruns the script on request. The script must read no input.
     is_repeated: bool = False
 
     def with_signature(self, run: str) -> "Script":
-        """The same script for this run. It fails if another run has locked the host meanwhile."""
+        """Return a copy of the script that fails unless `run` still holds the host's lock."""
         return replace(self, values={**self.values, "RUN": run})
 
     @property
@@ -78,7 +78,7 @@ class Script:
 
     @property
     def _loop(self) -> str:
-        """The text in a subshell, so that no run sees variables of an earlier one."""
+        """The script in a request loop. Each run uses a subshell, so no variables carry over."""
         marks = _assignments({"BEGUN": BEGUN, "ENDED": ENDED, "IDLE_SECONDS": str(IDLE_SECONDS)})
         return "\n".join([*marks, "run_once() (", self.text, ")", library.script_text("repeat")])
 

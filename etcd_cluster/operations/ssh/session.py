@@ -1,4 +1,4 @@
-"""A script that runs on a host: its time limit, and a session that stays open."""
+"""Handles scripts running on a host: timeouts, exit codes, errors and long-running sessions."""
 
 import asyncio
 import signal
@@ -17,14 +17,14 @@ CLOSING = 2.0  # seconds that a session may take to end
 
 
 def error_text(stderr: str) -> str:
-    """What a user sees of the error output of a script."""
+    """Return the end of a script's error output, formatted for the user."""
     return with_sentences(stderr).strip()[-ERROR_LENGTH:]
 
 
 async def own_exit_code(
     result: asyncssh.SSHCompletedProcess, connection: asyncssh.SSHClientConnection | None
 ) -> int | None:
-    """The exit code of a script, as a shell has it; None if it has ended with its host."""
+    """Return the script's exit code (128 + N for signal N), or None if its host went away."""
     code = result.returncode
     if code is None or code >= 0:
         return code
@@ -38,13 +38,13 @@ async def own_exit_code(
 
 
 def script_error(name: str, script: str, code: int, stderr: str) -> ScriptError:
-    """The error of a script that has failed on a host that answers."""
+    """Return the ScriptError for a script that failed on a reachable host."""
     return ScriptError(name, script, code, error_text(stderr), reported_fault(stderr))
 
 
 @asynccontextmanager
 async def time_limit(seconds: float, script: Script, key: str = "") -> AsyncIterator[None]:
-    """Stops the work after this time; the TimeoutError names the script and the limit's key."""
+    """Cancel the block after `seconds`, with a TimeoutError that names the script and `key`."""
     try:
         async with asyncio.timeout(seconds):
             yield
@@ -54,7 +54,7 @@ async def time_limit(seconds: float, script: Script, key: str = "") -> AsyncIter
 
 
 class SshSession:
-    """A script that runs on a member's host until its connection closes, and answers questions."""
+    """A script that runs on a member's host until its connection closes, and answers requests."""
 
     def __init__(
         self,
@@ -72,18 +72,18 @@ class SshSession:
 
     @property
     def is_open(self) -> bool:
-        """Whether the script still runs, as far as this side can see."""
+        """Whether the script is still running, as far as is known locally."""
         if self._connection.is_closed() or self._process.is_closing():
             return False
         return self._process.returncode is None
 
     def keepalive(self) -> None:
-        """Sends a heartbeat of this run; does nothing if the script has ended."""
+        """Send a heartbeat. Do nothing if the script has exited."""
         with suppress(OSError, asyncssh.Error):
             self._process.stdin.write("\n")
 
     async def ask(self, question: str, seconds: float) -> str:
-        """The answer; ScriptError if the script has ended, or else UnreachableError."""
+        """Send a request and return the answer. See `Session.ask` for the errors."""
         try:
             async with asyncio.timeout(seconds):
                 with suppress(BrokenPipeError):  # then its exit code has the reason
@@ -93,7 +93,7 @@ class SshSession:
             raise UnreachableError(self._name, failure_reason(error)) from None
 
     async def _read_answer(self) -> str:
-        """The lines up to a line with only a dot."""
+        """Read the output up to a line that contains only a dot."""
         lines: list[str] = []
         while line := await self._process.stdout.readline():
             if line == ".\n":
@@ -107,7 +107,7 @@ class SshSession:
         raise script_error(self._name, self._script, code, stderr)
 
     async def end(self) -> None:
-        """Returns when the script has ended, or after CLOSING seconds."""
+        """Close the script's input, and wait up to CLOSING seconds for it to exit."""
         with suppress(OSError, asyncssh.Error, TimeoutError):
             self._process.stdin.write_eof()
             async with asyncio.timeout(CLOSING):

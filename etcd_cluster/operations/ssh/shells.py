@@ -1,9 +1,8 @@
-"""The root shells on one host.
+"""Starts and reuses the root shells on one host.
 
-A run observes its hosts again and again. So the shell of such a script stays, and runs it again on
-request. That saves a session of sshd, sudo and three starts of bash, and two round trips.
-
-That shell ends before any other script, so a host needs no further session.
+A run observes its hosts repeatedly, so the shell of a repeated script stays open and reruns it on
+request. That saves an SSH session, sudo, three starts of bash and two round trips. The idle shell
+is closed before any other script starts, so it needs no additional session.
 """
 
 import asyncio
@@ -31,7 +30,7 @@ class _Shell:
 
 
 class Shells:
-    """Starts scripts on the host of one member. At most one shell waits between them."""
+    """Starts scripts on one member's host, and keeps at most one idle shell between them."""
 
     def __init__(self, access: SshAccess, start_command: StartCommand) -> None:
         self._start_command = start_command
@@ -41,13 +40,13 @@ class Shells:
     async def start(
         self, connection: asyncssh.SSHClientConnection, script: Script
     ) -> "asyncssh.SSHClientProcess[str]":
-        """Starts the script in a new shell."""
+        """Start the script in a new root shell."""
         return await self.feed(connection, script.shell_input)
 
     async def feed(
         self, connection: asyncssh.SSHClientConnection, text: str, arguments: Sequence[str] = ()
     ) -> "asyncssh.SSHClientProcess[str]":
-        """Starts a new shell with this input and these arguments."""
+        """Start a new root shell with these arguments, and write `text` to its input."""
         await self._end_waiting_shell()  # a hardened sshd allows only two sessions at a time
         start = partial(self._start_command, connection)
         quoted = " ".join(map(quote_argument, arguments))
@@ -64,7 +63,7 @@ class Shells:
     async def run(
         self, connection: asyncssh.SSHClientConnection, script: Script
     ) -> asyncssh.SSHCompletedProcess:
-        """The exit status and the outputs of the script."""
+        """Run the script to completion, and return its exit status and output."""
         if not script.is_repeated:
             process = await self.start(connection, script)
             process.stdin.write_eof()
@@ -80,7 +79,7 @@ class Shells:
         return await self._read_result(_Shell(script, await self.start(connection, script)))
 
     async def _read_result(self, shell: _Shell) -> asyncssh.SSHCompletedProcess:
-        """The result of one run. If the shell has not ended, it waits for the next one."""
+        """Read the result of one run, and keep the shell for reuse unless it has exited."""
         output = ""
         try:
             output = await shell.process.stdout.readuntil(ENDED)

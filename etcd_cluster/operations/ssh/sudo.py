@@ -1,7 +1,7 @@
-"""Gives sudo its password: only if sudo asks for it, and a wrong one only once.
+"""Passes the password to sudo, only when sudo asks, and never retries a wrong password.
 
-pam_faillock locks an account after three wrong passwords, and one `pulumi up` is many processes.
-So they take turns, and a file on this machine records a refusal.
+pam_faillock locks an account after three wrong passwords, and one `pulumi up` runs many processes.
+So they take turns, and a local file records a rejected password.
 """
 
 import asyncio
@@ -23,7 +23,7 @@ from etcd_cluster.operations.state_home import state_home
 PROMPT = "etcd-cluster-password:"  # sudo-rs prints it within its own prompt
 READY = "etcd-cluster-root"
 ROOT_SHELL = f"""bash -c 'echo {READY} >&2; exec bash -s -- "$@"' bash"""
-MINUTES = 15  # for so long, pam_faillock counts a wrong password
+MINUTES = 15  # how long pam_faillock remembers a wrong password
 ANSWER = 60.0  # seconds for sudo
 ENDING = 2.0  # seconds until a killed sudo has ended
 NOT_ALLOWED = re.compile("sudoers|not allowed|may not run|can't do that")
@@ -34,14 +34,14 @@ Start = Callable[[str], Awaitable["asyncssh.SSHClientProcess[str]"]]
 
 
 class SudoError(Exception):
-    """sudo starts no shell. The connection still works."""
+    """sudo did not start a shell. The SSH connection still works."""
 
 
 async def start_root_shell(
     start: Start, access: SshAccess, password: str, arguments: str
 ) -> "asyncssh.SSHClientProcess[str]":
-    """A root shell that has read no input yet; otherwise SudoError."""
-    # Enough to notice another password, and too short to find the password from it.
+    """Start a root shell with sudo and return it before it reads any input, or raise SudoError."""
+    # Long enough to detect a changed password, but too short to recover the password from.
     mark = hashlib.sha256(f"{access.host_key}{password}".encode()).hexdigest()[:4]
     async with _refusal_file(access) as file:
         age = time.time() - os.fstat(file.fileno()).st_mtime
@@ -71,7 +71,7 @@ async def start_root_shell(
 
 def _refusal_text(access: SshAccess, file: str) -> str:
     key = f"sudo_passwords.{access.password_name}" if access.password_name else "sudo_password"
-    if Path(file).is_relative_to(Path.home()):  # a table cuts a long path
+    if Path(file).is_relative_to(Path.home()):  # tables truncate long paths
         file = f"~/{Path(file).relative_to(Path.home())}"
     return (
         f"sudo does not accept the password of {access.user}. {CORRECT_PASSWORD.format(key)}. "
@@ -81,7 +81,7 @@ def _refusal_text(access: SshAccess, file: str) -> str:
 
 
 async def _read_until_mark(process: "asyncssh.SSHClientProcess[str]") -> str:
-    """The error output until sudo asks, the shell starts, or sudo ends."""
+    """Read stderr until sudo prompts, the shell starts, or sudo exits."""
     try:
         async with asyncio.timeout(ANSWER):
             return await process.stderr.readuntil((PROMPT, f"{READY}\n"))
@@ -92,7 +92,7 @@ async def _read_until_mark(process: "asyncssh.SSHClientProcess[str]") -> str:
 
 
 async def _kill(process: "asyncssh.SSHClientProcess[str]") -> None:
-    """If only its input ends, PAM counts the open question of sudo as another wrong password."""
+    """Kill sudo. If its input were only closed, PAM would count another wrong password."""
     with suppress(OSError, asyncssh.Error):
         process.kill()
         async with asyncio.timeout(ENDING):
@@ -102,7 +102,7 @@ async def _kill(process: "asyncssh.SSHClientProcess[str]") -> None:
 
 @asynccontextmanager
 async def _refusal_file(access: SshAccess) -> AsyncIterator[IO[str]]:
-    """The file for this user on this host. No other process or task has it at the same time."""
+    """Yield the exclusively locked file that records a rejected password for this user and host."""
     name = hashlib.sha256(f"{access.user} {access.host_key}".encode()).hexdigest()[:16]
     path = state_home() / "sudo" / name
     try:
@@ -114,7 +114,7 @@ async def _refusal_file(access: SshAccess) -> AsyncIterator[IO[str]]:
             "Repair that, or set XDG_STATE_HOME to another folder"
         ) from None
     with file:
-        while not _try_lock(file):  # noqa: ASYNC110  another process sets no event
+        while not _try_lock(file):  # noqa: ASYNC110  the holder can be another process
             await asyncio.sleep(0.02)
         file.seek(0)
         yield file
