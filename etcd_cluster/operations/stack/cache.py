@@ -1,6 +1,6 @@
-"""Results that commands of one `pulumi up` share, so that only one of them connects to the hosts.
+"""Shares results among the commands of one `pulumi up`, so that only one connects to the hosts.
 
-This module imports nothing slow, so a command that finds its result here ends at once.
+This module imports nothing slow, so a command that finds its result here exits quickly.
 """
 
 import hashlib
@@ -24,7 +24,7 @@ WAITING = "waiting: another preflight checks the hosts"
 
 
 class SharedResult(NamedTuple):
-    """The output of a command that has nothing else to do for a member."""
+    """The complete output of a command for one member, if no other work is needed."""
 
     words: str  # progress lines
     text: str  # standard output
@@ -36,9 +36,10 @@ FindResults = Callable[[], dict[str, SharedResult]]
 def shared_result(
     question: str, desired_json: str, member: str, find: FindResults
 ) -> SharedResult | None:
-    """The member's result, from `find` or from a command that has just ended; None without one.
+    """Return the member's result from a command that just finished, or else from `find`.
 
-    Only good results are shared. An administrator may have repaired a bad one since then.
+    Return None if there is no result for the member. Only successes are shared, because an
+    administrator may have fixed a failure since then.
     """
     try:
         cluster = lock_name_in_json(json.loads(desired_json))

@@ -1,7 +1,7 @@
-"""Waits for a checkpoint that a run is writing.
+"""Retries reading a stack's checkpoint while a run is writing it.
 
-A local backend without `metadata=skip` empties the file `.attrs` of a stack before each write
-(`setAttrs` in gocloud.dev/blob/fileblob). Readers take no lock, not even those of the same run.
+A local backend without `metadata=skip` truncates the stack's `.attrs` file before each write
+(`setAttrs` in gocloud.dev/blob/fileblob). Readers take no lock, even within the same run.
 """
 
 import time
@@ -9,13 +9,13 @@ from collections.abc import Callable
 from typing import TypeVar
 
 BEING_WRITTEN = "failed to load checkpoint: EOF"
-PAUSES = (0.05, 0.2, 1.0)  # seconds. If the error lasts, a killed run has left the empty file
+PAUSES = (0.05, 0.2, 1.0)  # seconds. If the error persists, a killed run left the file empty
 
 Result = TypeVar("Result")
 
 
 def read_between_writes(read: Callable[[], Result], error_of: Callable[[Result], str]) -> Result:
-    """The result of `read`, which is repeated if it has met a write."""
+    """Call `read` and return its result, retrying if it collides with a checkpoint write."""
     for pause in PAUSES:
         result = read()
         if BEING_WRITTEN not in error_of(result):

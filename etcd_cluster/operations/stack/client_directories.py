@@ -1,4 +1,4 @@
-"""The directories of clients on the operator's machine, and which cluster they belong to."""
+"""Manages the client directories on the operator's machine, and tells which cluster owns them."""
 
 from collections.abc import Collection, Iterable
 from contextlib import suppress
@@ -16,31 +16,34 @@ from etcd_cluster.operations.state.client_hosts.texts import (
 )
 from etcd_cluster.operations.state.desired import Record
 
-REMOVAL = "-client-files"  # ends the name of the command whose input is `ClientFiles`
+REMOVAL = "-client-files"  # name suffix of the command whose input is `ClientFiles`
 FILES = (CA, CERTIFICATE, KEY)
-ARCHIVE = "clients"  # in `.recovery`, with a date: keys that were in the way of another stack
+ARCHIVE = "clients"  # dated directories in `.recovery`, for keys that another stack displaced
 
 
 class ClientFiles(Record):
-    """Where the machines of a team may have keys of a cluster. The input of `pre-destroy`.
+    """The input of `pre-destroy`: where a team's machines may hold a cluster's client keys.
 
     It keeps the values of earlier runs, because a colleague's files can be of any age.
     """
 
     cluster: str  # as in Folders
     stacks: tuple[str, ...]  # every name that the stack has had
-    authorities: tuple[str, ...]  # the digests of all that have signed for clients
-    # The directories on the hosts of clients, in words. Their files stay.
+    authorities: tuple[str, ...]  # the digests of all CAs that have signed client certificates
+    # Descriptions of the directories on client hosts. Their files are not removed.
     places: tuple[str, ...] = Field(default=(), exclude_if=lambda places: not places)
 
 
 def own_places(places: Iterable[str], delivered: Collection[str] | None) -> list[str]:
-    """Those on the `delivered` hosts, if these are known. Another cluster can use the others."""
+    """Return the locations on `delivered` hosts, or all of them if `delivered` is None.
+
+    The other locations may be in use by another cluster.
+    """
     return [one for one in places if delivered is None or one.partition(": ")[0] in delivered]
 
 
 def files_stay_note(places: Iterable[str], reason: str, *, is_certain: bool = True) -> str:
-    """The note on the hosts of clients that this program leaves."""
+    """Return the notice that client files remain on hosts that are no longer managed."""
     condition = (
         "If a host" if is_certain else "If they are not those of another cluster, and a host"
     )
@@ -52,22 +55,22 @@ def files_stay_note(places: Iterable[str], reason: str, *, is_certain: bool = Tr
 
 
 def trusts_any(directory: Path, authorities: Collection[str]) -> bool:
-    """Whether this client trusts one of the authorities with these digests."""
+    """Return whether the client in `directory` trusts any of the CAs with these digests."""
     path = directory / CA
     trusted = path.read_text(errors="replace") if path.exists() else ""
     return not authority_digests(trusted).isdisjoint(authorities)
 
 
 def remove_client(directory: Path) -> None:
-    """Removes the files of this client. Other files stay."""
-    for name in (PASSWORD, *reversed(FILES)):  # until the end, the authority shows whose they are
+    """Remove the client's files, and its directory if that leaves it empty."""
+    for name in (PASSWORD, *reversed(FILES)):  # the CA goes last: it identifies the owner
         (directory / name).unlink(missing_ok=True)
     if not any(directory.iterdir()):
         directory.rmdir()
 
 
 def remove_own_clients(folders: Folders, authorities: Collection[str]) -> None:
-    """Removes the clients of these authorities. Another stack can have the same folders by now."""
+    """Remove only the clients that trust these CAs: another stack may use the same directories."""
     for folder in (folders.clients, *folders.recovery.glob(f"{ARCHIVE}-*/")):
         for directory in sorted(folder.glob("*/")):
             if trusts_any(directory, authorities):
@@ -76,7 +79,7 @@ def remove_own_clients(folders: Folders, authorities: Collection[str]) -> None:
 
 
 def remove_if_empty(folder: Path) -> None:
-    """Removes a folder below `.clients` or `.recovery`, and its parents, if they are empty."""
+    """Remove a directory below `.clients` or `.recovery`, and its parents, if they are empty."""
     with suppress(OSError):
         for directory in (folder, *folder.parents[:-2]):
             directory.rmdir()

@@ -1,4 +1,4 @@
-"""Updates the hosts of clients in a desired state that Pulumi recorded in an earlier run."""
+"""Updates the client hosts in a desired state that Pulumi recorded in an earlier run."""
 
 from typing import TYPE_CHECKING
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:  # slow to import
 
 
 def with_client_hosts_of(newest: Desired, desired: Desired) -> Desired:
-    """The desired state with the hosts of clients that the newest one has."""
+    """Return `desired` with the client hosts taken from `newest`."""
     return copy_with(
         desired,
         declared=newest.declared,
@@ -29,9 +29,9 @@ def with_client_hosts_of(newest: Desired, desired: Desired) -> Desired:
 
 
 def with_removed_client_hosts(desired: Desired, cluster: RecordedCluster) -> Desired:
-    """The desired state, also with hosts that only a failed or refused run has removed.
+    """Add back the client hosts that only a failed or refused run removed from `desired`.
 
-    `pulumi up` is refused during a restore, whose end must start their API servers.
+    `pulumi up` is refused during a restore, and the restore must start their API servers again.
     """
     if not desired.delivered:
         return desired
@@ -47,9 +47,9 @@ def with_removed_client_hosts(desired: Desired, cluster: RecordedCluster) -> Des
 
 
 def with_configured_clients(desired: Desired, spec: "ClusterSpec", *, drops_hosts: bool) -> Desired:
-    """The recorded hosts, with the logins and the commands of the configuration.
+    """Update the recorded client hosts with the configured SSH settings and commands.
 
-    With `drops_hosts`, only those that the configuration still has.
+    With `drops_hosts`, omit the hosts that are no longer configured.
     """
     clients = []
     for client in desired.declared:

@@ -1,8 +1,8 @@
-"""Divides the state of a stack into its clusters, and finds the one that is meant. Pure.
+"""Splits a stack's state into its clusters, and selects the requested one. Pure.
 
-A resource belongs to the component `Cluster` among its parents. Releases before 0.3.0 had no such
-component, so all other resources belong to the stack cluster: the one that `EtcdCluster` creates.
-After a failed first run of a later version, that cluster has resources in both places.
+A resource belongs to the `Cluster` component among its ancestors. Releases before 0.3.0 had no such
+component, so all other resources belong to the "stack cluster", which `EtcdCluster` creates. After
+a failed first run of a later version, that cluster has resources in both places.
 """
 
 from collections.abc import Mapping
@@ -28,7 +28,7 @@ STACK_SENTINEL = "sentinel"  # the sentinels of other clusters end with -sentine
 
 @dataclass(frozen=True, kw_only=True)
 class RecordedCluster:
-    """One cluster in the state of a stack. Without resources, the stack does not have it."""
+    """One cluster in a stack's state. `resources` is empty if the stack does not contain it."""
 
     name: str
     resources: Resources = ()
@@ -38,12 +38,12 @@ class RecordedCluster:
 
     @property
     def is_in_program(self) -> bool:
-        """Whether its keys are arguments, so that the file of the stack does not describe it."""
+        """Whether it is configured by arguments in a program instead of by the stack file."""
         return not self.is_stack_cluster or self.memory.from_arguments
 
 
 def recorded_clusters(resources: Resources) -> dict[str, RecordedCluster]:
-    """The clusters among the resources of a stack, by their names."""
+    """Group a stack's resources into clusters, keyed by cluster name."""
     by_component = _group_by_component(resources)
     outside = by_component.pop("", [])
     stack_name = _stack_cluster_name(outside, by_component)
@@ -64,25 +64,25 @@ def recorded_clusters(resources: Resources) -> dict[str, RecordedCluster]:
 
 
 def find_cluster(resources: Resources, name: str) -> RecordedCluster:
-    """The cluster with exactly this name; one without resources if the stack does not have it."""
+    """Return the cluster with exactly this name, or an empty one if the stack lacks it."""
     return recorded_clusters(resources).get(name) or RecordedCluster(name=name)
 
 
 def choose_cluster(stack: str, resources: Resources, typed: str) -> RecordedCluster:
-    """The cluster that a person has named, or the only one; OperationError if that is not clear."""
+    """Return the cluster that the user named, or the only one. Raise OperationError if unclear."""
     clusters = recorded_clusters(resources)
     return named_cluster(stack, clusters, typed) if clusters else no_cluster(resources, typed)
 
 
 def no_cluster(resources: Resources, name: str = "") -> RecordedCluster:
-    """Stands for the cluster of a stack that has none yet."""
+    """Return a placeholder cluster for a stack that has none yet."""
     return RecordedCluster(name=name, resources=resources, memory=_memory(resources))
 
 
 def named_cluster(
     stack: str, clusters: Mapping[str, RecordedCluster], typed: str
 ) -> RecordedCluster:
-    """The one of these clusters that a person means. A cluster without a name has every name."""
+    """Return the cluster that `typed` selects. An unnamed cluster matches any name."""
     name = known_spelling(typed, clusters) if typed else min(clusters)
     if "" in clusters:
         return clusters.get(name) or replace(clusters[""], name=typed)
@@ -102,7 +102,7 @@ def named_cluster(
 def counterpart(
     stack: str, clusters: Mapping[str, RecordedCluster], own: RecordedCluster
 ) -> RecordedCluster:
-    """The one of these clusters with which a cluster of another stack is compared."""
+    """Return the cluster in `stack` to compare with `own`, which belongs to another stack."""
     if own.name in clusters:
         return clusters[own.name]
     for cluster in clusters.values():
@@ -119,7 +119,7 @@ def counterpart(
 
 
 def _group_by_component(resources: Resources) -> dict[str, list[RecordedResource]]:
-    """The resources by the URN of their component; by "" those that have none."""
+    """Group resources by the URN of their `Cluster` component, or under "" if they have none."""
     component_of: dict[str, str] = {}
     groups: dict[str, list[RecordedResource]] = {}
     for resource in resources:  # Pulumi keeps each parent before its children
@@ -132,7 +132,7 @@ def _group_by_component(resources: Resources) -> dict[str, list[RecordedResource
 
 
 def _stack_cluster_name(outside: Resources, by_component: Mapping[str, Resources]) -> str:
-    """The name of the stack cluster; empty if the stack has none."""
+    """Return the name of the stack cluster, or "" if there is none."""
     for component, parts in by_component.items():
         for sentinel in _sentinels(component, parts):
             if sentinel.name == STACK_SENTINEL:
@@ -144,7 +144,7 @@ def _stack_cluster_name(outside: Resources, by_component: Mapping[str, Resources
 
 
 def _cluster_name(component: str, parts: Resources) -> str:
-    """The name of the component's cluster. The component has it only after a whole run."""
+    """Return the name of the component's cluster. Its outputs have it only after a complete run."""
     names = [sentinel.stashed for sentinel in _sentinels(component, parts)]
     names += [_memory(parts).name, _name_of_rollout(parts)]
     return next(filter(None, names), "")
@@ -163,6 +163,6 @@ def _name_of_rollout(resources: Resources) -> str:
 
 
 def _memory(parts: Resources) -> LastRun:
-    """The outputs of the component. Until it has some, a stack cluster has those of the stack."""
+    """Parse the component's outputs, or the stack's outputs if the component has none yet."""
     holders = [*of_type(parts, COMPONENT), *(one for one in parts if ROOT in one.urn)]
     return LastRun.parse(next((holder.outputs for holder in holders if holder.outputs), {}))

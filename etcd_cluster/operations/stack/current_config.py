@@ -1,6 +1,6 @@
-"""The current configuration of a stack. The record of its last run can have older values.
+"""Reads a stack's current configuration, which can be newer than what its last run recorded.
 
-`pulumi config` reads the files, so values from Pulumi.yaml and secrets are as in `pulumi up`.
+It uses `pulumi config`, so secrets and values from Pulumi.yaml are the same as in `pulumi up`.
 """
 
 import json
@@ -17,7 +17,7 @@ PREFIX = f"{NAMESPACE}:"
 
 
 def read_spec(stack: str, cluster: str) -> ClusterSpec | None:
-    """The configuration; None if it cannot be read, is not valid, or is of another cluster."""
+    """Return the configuration, or None if it is unreadable, invalid or for another cluster."""
     try:
         return read_valid_spec(stack, cluster)
     except (InvalidConfigError, OperationError):
@@ -25,7 +25,10 @@ def read_spec(stack: str, cluster: str) -> ClusterSpec | None:
 
 
 def read_valid_spec(stack: str, cluster: str) -> ClusterSpec | None:
-    """The same, but OperationError if it cannot be read, and InvalidConfigError if not valid."""
+    """Return the configuration, or None if it is for another cluster.
+
+    Raise OperationError if it cannot be read, and InvalidConfigError if it is invalid.
+    """
     process = run_pulumi(*READ_CONFIG, stack=stack)
     if process.returncode != 0:
         raise _unreadable(stack, process.stderr.strip())
@@ -40,7 +43,7 @@ def _unreadable(stack: str, reason: str) -> OperationError:
 
 
 def read_without_secrets(stack: str) -> Mapping[str, object]:
-    """The configuration without its secrets, which needs no passphrase; else OperationError."""
+    """Return the non-secret configuration, which needs no passphrase, or raise OperationError."""
     process = run_pulumi("config", "--json", stack=stack, may_be_other_stack=True)
     if process.returncode != 0:
         raise _unreadable(stack, process.stderr.strip())
@@ -52,9 +55,9 @@ def read_without_secrets(stack: str) -> Mapping[str, object]:
 
 
 def parse_spec(printed: str, cluster: str, stack: str = "dev") -> ClusterSpec | None:
-    """The configuration that `pulumi config --json` printed; None if it is of another cluster.
+    """Parse the output of `pulumi config --json`. Return None if it is for another cluster.
 
-    InvalidConfigError if it is not valid.
+    Raise InvalidConfigError if it is invalid.
     """
     texts = {}
     secrets = []

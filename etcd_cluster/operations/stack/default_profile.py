@@ -1,4 +1,4 @@
-"""The profile of a stack whose configuration names none. The stack has it among its outputs."""
+"""Determines the profile of a stack that configures none. A stack output records it."""
 
 from etcd_cluster.config.profile import KUBERNETES, Profile
 from etcd_cluster.operations.stack.recorded import LastRun
@@ -7,6 +7,6 @@ OUTPUT = "etcd_cluster_profile"
 
 
 def default_profile(last: LastRun) -> Profile | None:
-    """The default profile of this stack; None if a version without profiles created its cluster."""
+    """Return the stack's default profile, or None if its cluster predates profiles."""
     is_new = not (last.cluster_id or last.etcd_cluster_version)
     return KUBERNETES if is_new else last.etcd_cluster_profile

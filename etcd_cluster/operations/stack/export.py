@@ -28,27 +28,27 @@ from etcd_cluster.operations.state.fixes import UP, way
 
 
 def read_desired(stack: str, cluster: str = "") -> Desired:
-    """The desired state of the last run; OperationError if there is none.
+    """Return the desired state of the last run, or raise OperationError if there is none.
 
-    Without `cluster`, the stack must have only one.
+    `cluster` can be omitted if the stack has only one cluster.
     """
     return require_desired(stack, read_cluster(stack, cluster))
 
 
 def read_cluster(stack: str, typed: str, *, secrets: bool = True) -> RecordedCluster:
-    """The cluster that a person has named, or the only one; OperationError if that is not clear."""
+    """Read the cluster that the user named, or the only one. Raise OperationError if unclear."""
     resources = read_resources(stack, secrets=secrets)
     return _unless_later_version(stack, clusters.choose_cluster(stack, resources, typed))
 
 
 def read_cluster_id(desired: Desired) -> str:
-    """The ID that the stack has for this cluster; empty if no run has bootstrapped it."""
+    """Return the cluster ID recorded in the stack, or "" before the bootstrap."""
     cluster = own_cluster(desired, read_resources(desired.stack))
     return rollout_output(cluster.resources, cluster.name).cluster_id
 
 
 def own_cluster(desired: Desired, resources: Resources) -> RecordedCluster:
-    """What the stack has of the cluster of this desired state, which may be nothing yet."""
+    """Return the recorded cluster that `desired` describes. It may have no resources yet."""
     cluster = clusters.find_cluster(resources, desired.cluster)
     return _unless_later_version(desired.stack, cluster)
 
@@ -60,9 +60,9 @@ def _unless_later_version(stack: str, cluster: RecordedCluster) -> RecordedClust
 
 
 def read_resources(stack: str, *, secrets: bool = True) -> Resources:
-    """All resources of the stack; OperationError if this version cannot read them.
+    """Return all resources of the stack. Raise OperationError if this version cannot read them.
 
-    Without `secrets`, it needs no passphrase.
+    No passphrase is needed if `secrets` is false.
     """
     resources = exported_resources(export_stack(stack, secrets=secrets))
     recorded_by = LastRun.parse(stack_outputs(resources)).etcd_cluster_version
@@ -72,7 +72,7 @@ def read_resources(stack: str, *, secrets: bool = True) -> Resources:
 
 
 def export_stack(stack: str, *, secrets: bool) -> dict[str, Any]:
-    """The output of `pulumi stack export`; OperationError if the stack cannot be read."""
+    """Return the parsed output of `pulumi stack export`, or raise OperationError."""
     arguments = READ_STATE if secrets else ("stack", "export")
     process = run_pulumi(*arguments, stack=stack)
     if process.returncode != 0:
@@ -83,7 +83,7 @@ def export_stack(stack: str, *, secrets: bool) -> dict[str, Any]:
 
 
 def require_desired(stack: str, cluster: RecordedCluster) -> Desired:
-    """The newest desired state of a cluster with secrets; OperationError if there is none."""
+    """Return the newest desired state of a cluster read with secrets, or raise OperationError."""
     desired = newest_desired(cluster)
     if desired is None:
         name = f" {cluster.name}" if cluster.has_neighbours else ""
@@ -92,7 +92,7 @@ def require_desired(stack: str, cluster: RecordedCluster) -> Desired:
 
 
 def newest_desired(cluster: RecordedCluster) -> Desired | None:
-    """The newest desired state; None if no run has reached the cluster yet."""
+    """Return the newest recorded desired state, or None if no run has recorded one yet."""
     resources = cluster.resources
     commands = desired_state_commands(resources)
     if not commands:
@@ -115,7 +115,7 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
 
 
 def departed_members(desired: Desired, cluster: RecordedCluster) -> tuple[DesiredMember, ...]:
-    """The newest record of each member of the cluster that this desired state lacks."""
+    """Return the newest record of each recorded member that is missing from `desired`."""
     # A record with the address of a member is that member under a previous name.
     addresses = {member.address for member in desired.members}
     departed = {}
@@ -127,18 +127,18 @@ def departed_members(desired: Desired, cluster: RecordedCluster) -> tuple[Desire
 
 
 def desired_state_commands(resources: Resources) -> Resources:
-    """The commands whose input is the whole desired state, the newest one last."""
+    """Return the command resources whose input is the whole desired state, newest last."""
     commands = [resource for resource in resources if resource.is_command(ROLLOUT, MEMBERSHIP)]
     return sorted(commands, key=lambda command: command.modified)
 
 
 def recorded_desired(command: RecordedResource) -> Desired:
-    """The desired state that this command last ran with."""
+    """Return the desired state that this command last ran with."""
     return with_stack_of(parse_desired(command.stdin), command.urn)
 
 
 def with_stack_of(desired: Desired, urn: str) -> Desired:
-    """The desired state with the stack in this URN: `pulumi stack rename` changes only URNs."""
+    """Return `desired` with the stack name from `urn`. `pulumi stack rename` updates only URNs."""
     organization, is_full_name, _ = desired.stack.partition("/")
     names = re.match(r"urn:pulumi:(?P<stack>.+?)::(?P<project>.+?)::", urn)
     if not is_full_name or not names:
@@ -148,7 +148,7 @@ def with_stack_of(desired: Desired, urn: str) -> Desired:
 
 
 def _copy_expiries(memory: LastRun) -> dict[str, datetime]:
-    """When the first certificate of each client expires that may be in use."""
+    """Return, for each client, the earliest expiry of its certificates that may still be in use."""
     expiries = {}
     for client, ends in memory.client_copies.items():
         expiries[client] = min(map(datetime.fromisoformat, ends.values()))
@@ -156,13 +156,13 @@ def _copy_expiries(memory: LastRun) -> dict[str, datetime]:
 
 
 def _renewal_window(certificates: Resources) -> timedelta:
-    """The time before expiry in which `pulumi up` renews every one of these certificates."""
+    """Return how long before expiry `pulumi up` renews all of these certificates."""
     hours = [certificate.inputs.get("earlyRenewalHours", 0) for certificate in certificates]
     return timedelta(hours=min(hours, default=0))
 
 
 def _client_expiries(cluster: str, certificates: Resources) -> dict[str, datetime]:
-    """When the certificate of each client expires."""
+    """Return the expiry time of each client's certificate."""
     expiries = {}
     for certificate in certificates:
         if certificate.delete:
@@ -173,7 +173,10 @@ def _client_expiries(cluster: str, certificates: Resources) -> dict[str, datetim
 
 
 def parse_desired(desired_json: str) -> Desired:
-    """The desired state in this JSON. InvalidInputError shows no value: some are private keys."""
+    """Parse a desired state from JSON, or raise InvalidInputError.
+
+    The error message contains no values, because some of them are private keys.
+    """
     if not desired_json.strip():
         raise InvalidInputError(
             "name the stack with --stack NAME. The selected stack is used only in a terminal"

@@ -1,4 +1,4 @@
-"""The folders of one cluster in the project, on the operator's machine."""
+"""Locates a cluster's directories in the project on the operator's machine."""
 
 from dataclasses import dataclass
 from pathlib import Path
@@ -10,24 +10,24 @@ RECOVERY = Path(".recovery")
 
 @dataclass(frozen=True)
 class Folders:
-    """The name of the stack can include its organization and its project."""
+    """The local directories of one cluster. `stack` may include the organization and project."""
 
     stack: str
     cluster: str = ""  # empty: the one cluster of the stack, which `EtcdCluster` has created
 
     @classmethod
     def of(cls, stack: str, cluster: str, *, by_name: bool) -> Self:
-        """The folders of this cluster. `by_name` is the field of its ClusterSpec or Desired."""
+        """Return a cluster's directories. `by_name` comes from its ClusterSpec or Desired."""
         return cls(stack, cluster if by_name else "")
 
     @property
     def clients(self) -> Path:
-        """It has a directory for each client."""
+        """The directory that contains one subdirectory per client."""
         return CLIENTS / self._own_part
 
     @property
     def recovery(self) -> Path:
-        """It has the recovery page and saved snapshots, which stay after `pulumi destroy`."""
+        """The directory for the recovery page and saved snapshots. It survives `pulumi destroy`."""
         return RECOVERY / self._own_part
 
     @property

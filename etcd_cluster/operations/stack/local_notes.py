@@ -1,4 +1,4 @@
-"""Small results of commands, as files beside the locks of a stack.
+"""Stores small results of commands ("notes") in files next to a stack's lock files.
 
 A file that cannot be read counts as missing.
 """
@@ -11,14 +11,14 @@ from etcd_cluster.operations.stack.lock import file_advice, lock_path
 
 
 def read_note(topic: str) -> str:
-    """The text of this topic; empty if there is none."""
+    """Return the note stored under `topic`, or "" if there is none."""
     with suppress(OSError, ValueError):
         return _note_path(topic).read_text()
     return ""
 
 
 def write_note(topic: str, text: str) -> None:
-    """Replaces the text of this topic."""
+    """Store a note under `topic`, replacing any previous one."""
     path = _note_path(topic)
     try:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -30,7 +30,7 @@ def write_note(topic: str, text: str) -> None:
 
 
 def delete_note(topic: str) -> None:
-    """Deletes the text of this topic."""
+    """Delete the note stored under `topic`, if there is one."""
     _note_path(topic).unlink(missing_ok=True)
 
 

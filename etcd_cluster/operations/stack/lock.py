@@ -29,14 +29,14 @@ if TYPE_CHECKING:  # slow to import
 
 PAUSE = 0.05  # seconds between two attempts
 TURN = 1.0  # seconds that other commands of the same run have to take the lock
-# Different reasons to wait for. Without a limit, reasons that always change could block for ever.
+# The most distinct reasons to wait for. Otherwise, ever-changing reasons could block forever.
 MOST_REASONS = 9
 
 T = TypeVar("T")
 
 
 def run_signature(command: str, stack: str) -> str:
-    """The user, command and start time of this run, in one line that is different for every run."""
+    """Return a line that uniquely identifies this run: command, user, process and start time."""
     try:
         user = getpass.getuser()
     except (OSError, KeyError):  # the user ID has no name
@@ -47,32 +47,31 @@ def run_signature(command: str, stack: str) -> str:
 
 
 def lock_name(desired: "Desired") -> str:
-    """The name of the cluster's lock. The names of its notes begin with it."""
+    """Return the name of the cluster's lock, which is also the prefix of its note topics."""
     return _lock_name(desired.stack, desired.cluster if desired.by_name else "")
 
 
 def lock_name_in_json(desired: Mapping[str, Any]) -> str:
-    """The same, for a desired state that is not validated; KeyError if it lacks a key."""
+    """Return the lock name for an unvalidated desired state. Raise KeyError if a key is missing."""
     stack = str(desired["stack"])
     return _lock_name(stack, desired["cluster"] if desired.get("by_name") else "")
 
 
 def _lock_name(stack: str, cluster: str) -> str:
-    """Released versions lock a stack cluster by the name of its stack."""
+    """Return the lock name. A stack cluster uses just the stack name, as released versions do."""
     return f"{stack} (cluster {cluster})" if cluster else stack
 
 
 def lock_path(stack: str) -> Path:
-    """The lock file of the stack."""
+    """Return the path of the stack's lock file."""
     return state_home() / "locks" / hashlib.sha256(stack.encode()).hexdigest()[:16]
 
 
 def change_under_lock(stack: str, verb: str, seconds: float, change: Callable[[], T]) -> T:
-    """Makes the change with the stack's lock and returns its result.
+    """Call `change` while holding the stack's lock, and return its result.
 
-    Members leave and join again one at a time. If another member has left and has to join first,
-    this releases the lock and tries the change again later.
-    The time limit starts again with each new reason to wait.
+    Members leave and rejoin one at a time. If another member has left and must rejoin first,
+    release the lock and retry later. The timeout restarts with each new reason to wait.
     """
     deadline = time.monotonic() + seconds
     reasons: set[str] = set()
@@ -96,9 +95,9 @@ def change_under_lock(stack: str, verb: str, seconds: float, change: Callable[[]
 
 @contextmanager
 def stack_lock(stack: str, verb: str, seconds: float, waiting: str = "") -> Iterator[None]:
-    """Locks the stack. RefusalError if another run has the lock for so many seconds.
+    """Hold the stack's lock. Raise RefusalError if another run keeps it for `seconds`.
 
-    While it waits, it prints `waiting`, or else the signature of that run.
+    While waiting, print `waiting`, or else the signature of the other run.
     """
     path = lock_path(stack)
     with _explain_errors(path, stack):
@@ -114,7 +113,7 @@ def stack_lock(stack: str, verb: str, seconds: float, waiting: str = "") -> Iter
 
 @contextmanager
 def _explain_errors(path: Path, stack: str) -> Iterator[None]:
-    """Adds the path and the fix to an error of the lock file."""
+    """Convert an OSError on the lock file to an OperationError with the path and a fix."""
     try:
         yield
     except OSError as error:
@@ -125,7 +124,7 @@ def _explain_errors(path: Path, stack: str) -> Iterator[None]:
 
 
 def _wait_for_lock(descriptor: int, path: Path, stack: str, seconds: float, waiting: str) -> None:
-    """Takes the lock. The time limit starts again with each new holder."""
+    """Acquire the lock. The timeout restarts whenever the holder changes."""
     deadline = time.monotonic() + seconds
     reported_holder = ""
     while not _try_lock(descriptor):
@@ -151,5 +150,5 @@ def _try_lock(descriptor: int) -> bool:
 
 
 def file_advice() -> str:
-    """What to do about a file of this program that cannot be written."""
+    """Return advice for a local file that cannot be written."""
     return f"Correct the permissions, or free up space, then run {typed_command()} again"

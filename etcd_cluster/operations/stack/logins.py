@@ -1,8 +1,7 @@
-"""The logins of recorded members, with the values of the current configuration.
+"""Updates the SSH settings of recorded members from the current configuration.
 
-If the keys of a cluster are arguments in a program, the state has the newest values that exist.
-
-The schema of the configuration is slow to import, so this module does not import it at run time.
+If a cluster is configured by arguments in a program, the state has the newest available values. The
+configuration schema is slow to import, so this module does not import it at load time.
 """
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -24,7 +23,7 @@ if TYPE_CHECKING:
 
 
 def read_current_spec(desired: Desired) -> "ClusterSpec | None":
-    """The configuration in the file of the stack; None if that does not describe this cluster."""
+    """Return the configuration in the stack file, or None if it does not describe this cluster."""
     if is_in_program(desired):
         return None
     from etcd_cluster.operations.stack.current_config import read_spec  # noqa: PLC0415
@@ -33,10 +32,10 @@ def read_current_spec(desired: Desired) -> "ClusterSpec | None":
 
 
 def with_recorded_login(member: DesiredMember, records: Sequence[DesiredMember]) -> DesiredMember:
-    """The member with the newest login to its machine. `records` ends with the newest one.
+    """Return the member with the newest recorded SSH settings. `records` is sorted oldest first.
 
-    No run updates the record of a member that has left the program. But existing hosts share
-    their keys and their password, so those of the newest record count.
+    No run updates the record of a member that was removed from the program. But existing hosts
+    share their SSH keys and sudo password, so those are taken from the newest record.
     """
     if member.data_volume or not records:
         return member
@@ -53,14 +52,14 @@ def with_recorded_login(member: DesiredMember, records: Sequence[DesiredMember])
 
 
 def _with_keys(login: SshAccess, keys: Mapping[str | None, SecretStr | None]) -> SshAccess:
-    """The login with these private keys, by their names. Other keys stay."""
+    """Return the SSH settings with private keys replaced by name, also for jump hosts."""
     jump = login.jump and _with_keys(login.jump, keys)
     key = keys.get(login.key_name, login.private_key)
     return copy_with(login, private_key=key, jump=jump)
 
 
 def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> DesiredMember:
-    """The member with the configured host key, if its address is the same.
+    """Return the member with the configured host key, if its address is unchanged.
 
     Without quorum, `pulumi up` is refused before it records the key of a reinstalled host.
     """
@@ -76,7 +75,7 @@ def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> Desi
 def with_configured_logins(
     members: Iterable[DesiredMember], spec: "ClusterSpec", replaced: Collection[str]
 ) -> list[DesiredMember]:
-    """The members with the configured logins. The `replaced` ones keep their previous machines."""
+    """Apply the configured SSH settings. Members in `replaced` keep their previous machines."""
     current = []
     for recorded in members:
         member = recorded if recorded.name in replaced else with_configured_host_key(recorded, spec)
@@ -85,10 +84,10 @@ def with_configured_logins(
 
 
 def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
-    """The login for the host of a member, from the configuration.
+    """Return the SSH settings for a member's host according to the configuration.
 
-    A member that is not in the configuration any more keeps its recorded user and port.
-    VMs keep the recorded login behind their route, because Pulumi creates their key.
+    A member that is no longer configured keeps its recorded user and port. For a VM, only the jump
+    host or proxy command is updated, because Pulumi creates its SSH key.
     """
     login = member.host
     if member.data_volume:
@@ -100,7 +99,7 @@ def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
 
 
 def _with_route_of_vm(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
-    """The login through the configured jump host or proxy command of its hypervisor."""
+    """Return the VM's SSH settings with its hypervisor's configured jump host or proxy command."""
     declared = spec.vm_members.get(member.name)
     if declared is None or str(declared.address) != str(member.address):
         return member.host
@@ -111,10 +110,10 @@ def _with_route_of_vm(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
 
 
 def removed_host_access(ssh: "Ssh", name: str, recorded: SshAccess) -> SshAccess:
-    """The login to a host that has left the configuration, with what `ssh` has for all hosts."""
+    """Return the SSH settings for a host that is no longer configured, using the `ssh` defaults."""
     identity_file = recorded.identity_file or ssh.identity_file
     access = copy_with(recorded, agent=ssh.agent, identity_file=identity_file)
-    # Its own password may have left together with the host.
+    # The host's own password may have been removed from the configuration with it.
     if name in ssh.sudo_passwords or (ssh.sudo_password and not recorded.password_name):
         access = copy_with(access, sudo_password=ssh.password_of(name, recorded.user))
     if (ssh.jump or ssh.proxy_command) and not recorded.has_own_proxy:
@@ -128,7 +127,7 @@ def removed_host_access(ssh: "Ssh", name: str, recorded: SshAccess) -> SshAccess
 def host_access(
     ssh: "Ssh", name: str, host: "SshMember | ClientHostConfig", address: str
 ) -> SshAccess:
-    """The login to a configured host."""
+    """Return the SSH settings for a configured host."""
     return _access(host_route(ssh, name, host, address))
 
 

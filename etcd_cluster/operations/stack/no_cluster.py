@@ -1,6 +1,6 @@
-"""The note of the preflight that a stack has no cluster yet. With it, `join` connects to no host.
+"""Caches the preflight's result that no cluster exists yet, so `join` need not connect to hosts.
 
-This module imports nothing slow, so a command that finds the note ends at once.
+This module imports nothing slow, so a command that finds the note exits quickly.
 """
 
 import json
@@ -16,9 +16,9 @@ VALID_SECONDS = 600.0  # not longer, because another machine may run the same st
 
 
 def note_no_cluster(lock_name: str, hosts: Mapping[str, str]) -> None:
-    """Notes that all these hosts answered and none has a member.
+    """Record that all these hosts answered and that none has a member.
 
-    `hosts` has the host keys by the names of members.
+    `hosts` maps member names to host keys.
     """
     note = {"until": time.time() + VALID_SECONDS, "hosts": dict(hosts)}
     with suppress(OperationError):  # without the note, `join` observes the hosts itself
@@ -26,12 +26,12 @@ def note_no_cluster(lock_name: str, hosts: Mapping[str, str]) -> None:
 
 
 def forget_no_cluster(lock_name: str) -> None:
-    """Deletes the note. Must be called before a cluster is bootstrapped."""
+    """Delete the note. This must be called before a cluster is bootstrapped."""
     local_notes.delete_note(_topic(lock_name))
 
 
 def has_no_cluster_note(desired_json: str) -> bool:
-    """Whether a valid note for exactly these members and hosts exists."""
+    """Return whether an unexpired note exists for exactly these members and hosts."""
     with suppress(ValueError, KeyError, TypeError):
         desired = json.loads(desired_json)
         note = json.loads(local_notes.read_note(_topic(lock_name_in_json(desired))))

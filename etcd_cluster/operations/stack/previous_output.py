@@ -1,4 +1,4 @@
-"""The previous output of a command: one line of JSON, which Pulumi gives to its next run."""
+"""Reads a command's previous output: one line of JSON that Pulumi passes to its next run."""
 
 import json
 import os
@@ -8,12 +8,12 @@ PREVIOUS = "PULUMI_COMMAND_STDOUT"  # pulumi-command sets it for an update
 
 
 def previous_output() -> str:
-    """The whole line; empty before the first run."""
+    """Return the command's previous output, or "" on its first run."""
     return os.environ.get(PREVIOUS, "")
 
 
 def previous_text(key: str) -> str:
-    """The value of this key in the previous output; empty if there is none."""
+    """Return the value of `key` in the previous output, or "" if there is none."""
     try:
         return str(json.loads(previous_output())[key] or "")
     except (ValueError, KeyError, TypeError):
@@ -21,5 +21,5 @@ def previous_text(key: str) -> str:
 
 
 def join_output(machine: str) -> str:
-    """The output of `join`. The time makes every output different, so the rollout runs."""
+    """Return the output of `join`. Its timestamp makes it unique, which triggers the rollout."""
     return json.dumps({"machine": machine, "at": time.time_ns()})

@@ -1,9 +1,9 @@
-"""The Pulumi project of this folder: the configuration files of its stacks.
+"""Finds the current Pulumi project and reads the configuration files of its stacks.
 
 `current_config.py` asks Pulumi for values. This module reads files for what Pulumi does not print:
-the path of a stack's file, and which keys are in it rather than in Pulumi.yaml.
-The search for a circle also reads files: it is part of each preview, and would start Pulumi once
-for each stack.
+the path of a stack file, and which keys are set there rather than in Pulumi.yaml. The check for
+promotion cycles also reads files, because it is part of every preview and would otherwise start
+Pulumi once per stack.
 """
 
 import os
@@ -20,7 +20,7 @@ PROJECT_FILES = ("Pulumi.yaml", "Pulumi.yml")
 
 
 def configuration_file(stack: str) -> Path:
-    """The path of the stack's configuration file, which need not exist."""
+    """Return the path of the stack's configuration file, which need not exist."""
     project = project_file()
     settings = read_yaml_mapping(project)
     *qualifiers, name = stack.split("/")  # organization/project/stack, organization/stack or stack
@@ -34,12 +34,12 @@ def configuration_file(stack: str) -> Path:
 
 
 def chosen_configuration_file() -> Path | None:
-    """The file that a variable names in place of that of the stack."""
+    """Return the file that PULUMI_OPTION_CONFIG_FILE selects instead of the stack file, if any."""
     return Path(os.environ[CONFIG_FILE]) if os.environ.get(CONFIG_FILE) else None
 
 
 def project_file() -> Path:
-    """The path of Pulumi.yaml; OperationError outside of a project."""
+    """Return the path of Pulumi.yaml, or raise OperationError outside a project."""
     here = Path.cwd()
     for folder in (here, *here.parents):
         for name in PROJECT_FILES:
@@ -49,9 +49,9 @@ def project_file() -> Path:
 
 
 def promotion_circle(own: str, source: str) -> tuple[str, ...]:
-    """The stacks that wait for each other in a circle; empty if there is none.
+    """Return the stacks that form a promotion cycle, or () if there is none.
 
-    `own` is the full name of a stack that waits for `source`.
+    `own` is the full name of a stack that is promoted from `source`.
     """
     chain = [own]
     while source:
@@ -65,14 +65,14 @@ def promotion_circle(own: str, source: str) -> tuple[str, ...]:
 
 
 def _project_of(stack: str) -> str:
-    """The organization and the project in the full name of a stack."""
+    """Return the `organization/project` part of a full stack name."""
     return stack.rpartition("/")[0]
 
 
 def _promotion_source(stack: str, own: str) -> str:
-    """The stack that this one waits for; empty if the files of this project do not show it."""
+    """Return the stack's `promotion.from`, or "" if this project's files do not show it."""
     if _project_of(stack) != _project_of(own):
-        return ""  # a file with the name of this stack belongs to the own organization and project
+        return ""  # a local file with this name would describe a stack of our own project
     try:
         path = configuration_file(stack)
     except OperationError:
@@ -85,7 +85,7 @@ def _promotion_source(stack: str, own: str) -> str:
 
 
 def read_yaml_mapping(path: Path) -> dict[str, Any]:
-    """The content of a YAML file; empty if it cannot be read. Pulumi reports what is wrong."""
+    """Return the mapping in a YAML file, or {} if it cannot be read. Pulumi reports the error."""
     try:
         content = yaml.safe_load(path.read_bytes())
     except (OSError, yaml.YAMLError):

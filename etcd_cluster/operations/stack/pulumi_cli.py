@@ -1,6 +1,6 @@
-"""Runs the program `pulumi`.
+"""Runs the Pulumi CLI.
 
-Secrets travel through pipes: they are never in an argument or an environment variable.
+Secrets are passed through pipes, never in arguments or environment variables.
 """
 
 import os
@@ -15,7 +15,7 @@ from etcd_cluster.operations.stack.checkpoint import read_between_writes
 
 Finished = subprocess.CompletedProcess[str]
 NOT_FOUND = "the program pulumi is not on PATH. Install Pulumi, or correct PATH"
-CONFIG_FILE = "PULUMI_OPTION_CONFIG_FILE"  # names the file of one stack
+CONFIG_FILE = "PULUMI_OPTION_CONFIG_FILE"  # overrides the stack file, so it suits only one stack
 READ_STATE = ("stack", "export", "--show-secrets")
 READ_CONFIG = ("config", "--json", "--show-secrets")
 
@@ -58,7 +58,10 @@ def run_pulumi(
     variables: Mapping[str, str] | None = None,
     may_be_other_stack: bool = False,
 ) -> Finished:
-    """The finished command, which asks nothing. If it cannot start, it has failed, and says why."""
+    """Run `pulumi` non-interactively and return the finished process.
+
+    If it cannot start, return a failed process with the reason in `stderr`.
+    """
     if read := _shared_reads.get((stack, *arguments)):
         return read.result()
     return _run(arguments, stack, stdin, variables, may_be_other_stack=may_be_other_stack)

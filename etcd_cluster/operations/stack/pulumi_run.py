@@ -1,7 +1,8 @@
-"""The run of Pulumi that has started this process.
+"""Finds the Pulumi run that started this process, and sends messages to its engine.
 
-This module has all that commands assume of Pulumi without a promise: the command lines of their
-parents, the port of the engine, and its rows. tests/toolchain/test_assumptions.py checks each.
+This module contains everything undocumented that commands assume about Pulumi: the command lines of
+their parent processes, the engine's port, and the rows of its progress table.
+tests/toolchain/test_assumptions.py checks each assumption.
 """
 
 import os
@@ -23,21 +24,21 @@ _rows = count()
 
 @dataclass(frozen=True, kw_only=True)
 class PulumiRun:
-    """All fields are empty if Pulumi has not started this process."""
+    """The Pulumi run that started this process. All fields are empty if there is none."""
 
-    engine: str = ""  # its address; only a command of the program has it
+    engine: str = ""  # the engine's address; set only for commands of the Pulumi program
     started_at: float = 0
-    words: frozenset[str] = frozenset()  # of its command line; of an option only its name
+    words: frozenset[str] = frozenset()  # its command-line arguments, without any `=VALUE`
     has_terminal: bool = False
 
     @property
     def shows_table(self) -> bool:
-        """Whether a person sees a row for each resource, and no lines of progress."""
+        """Whether Pulumi shows its interactive resource table instead of progress lines."""
         return self.has_terminal and not self.words & WITHOUT_TABLE
 
     @property
     def typed_command(self) -> str:
-        """What a person has typed, as advice names it."""
+        """The command that the user ran, as advice refers to it."""
         if not self.engine:
             return "the command"
         return "'pulumi destroy'" if self.words & DESTROY else "'pulumi up'"
@@ -45,7 +46,7 @@ class PulumiRun:
     def report(
         self, message: str, severity: str, urn: str = "", *, ephemeral: bool = False
     ) -> bool:
-        """Whether Pulumi has got the message, for this resource or for the stack."""
+        """Log a message for a resource or the stack, and return whether Pulumi received it."""
         if not self.engine:
             return False
         # The SDK is slow to import, and such messages are rare.
@@ -64,14 +65,14 @@ class PulumiRun:
         return True
 
     def add_row(self, kind: str, name: str, status: str) -> None:
-        """Pulumi's table has a row for every URN that gets a message, and records nothing of it."""
-        parent = f"etcd:process{os.getpid()}:Step{next(_rows)}"  # a name can come twice
+        """Add a row to Pulumi's table by logging to a made-up URN. The state is not affected."""
+        parent = f"etcd:process{os.getpid()}:Step{next(_rows)}"  # unique, as names can repeat
         urn = f"urn:pulumi:stack::project::{parent}${kind}::{name}"
         self.report(status, "INFO", urn, ephemeral=True)
 
 
 def resource_urn(stack: str, types_and_name: str) -> str:
-    """The URN of a resource in the stack `organization/project/stack`."""
+    """Return the URN of a resource in the stack `organization/project/stack`."""
     path, _, name = stack.rpartition("/")
     project = path.rpartition("/")[2]
     return f"urn:pulumi:{name}::{project}::{types_and_name}"
@@ -79,7 +80,10 @@ def resource_urn(stack: str, types_and_name: str) -> str:
 
 @cache
 def current_run() -> PulumiRun:
-    """A command that can outlive its parents calls this before its work."""
+    """Return the Pulumi run that started this process, found among its parent processes.
+
+    The result is cached. A command that can outlive its parents must call this first.
+    """
     import psutil  # noqa: PLC0415  slow to import
 
     engine = ""

@@ -1,8 +1,8 @@
-"""What a stack has recorded, as typed records. Pure.
+"""Typed records for the contents of a stack's state. Pure.
 
-It has two sources. `pulumi stack export` has inputs, parents and times, but is slow. The engine
-gives a program only types and outputs. A record lacks what an earlier release did not write, and
-ignores what a later one has added.
+There are two sources. `pulumi stack export` includes inputs, parents and timestamps, but is slow.
+The engine gives a program only types and outputs. Fields that an earlier release did not write keep
+their defaults, and fields that a later release added are ignored.
 """
 
 import json
@@ -26,7 +26,7 @@ ROOT = "::pulumi:pulumi:Stack::"
 COMMAND = "etcd:cluster:Cluster$command:local:Command::"
 EXISTING_HOST = "etcd:hosts:Existing$command:local:Command::"
 CLIENT_CERTIFICATE = "etcd:pki:Pki$etcd:pki:Leaf$tls:index/locallySignedCert:LocallySignedCert::"
-# The endings of the commands whose input is a desired state
+# Name suffixes of the commands whose input is a desired state
 ROLLOUT = "-rollout"
 MEMBERSHIP = "-membership"
 BOOTSTRAP = "-bootstrap"  # it keeps the input of its only run
@@ -44,7 +44,7 @@ def _known_fields(record: type[Known], values: Mapping[str, Any]) -> Known:
 
 
 def _json_object(text: str) -> Mapping[str, Any]:
-    """A command that has failed or was left out can have recorded any text."""
+    """Parse a JSON object, or return {}: a failed or skipped command can have recorded any text."""
     try:
         return dict(json.loads(text))
     except (ValueError, TypeError):
@@ -69,9 +69,9 @@ class RecordedMember:
 
 @dataclass(frozen=True, kw_only=True)
 class RecordedInput:
-    """The parts of a recorded `Desired` that the program needs in every run.
+    """The parts of a recorded `Desired` that the Pulumi program needs in every run.
 
-    The whole one is slow to validate.
+    Validating a complete `Desired` would be slow.
     """
 
     cluster: str = ""
@@ -88,7 +88,7 @@ class RecordedInput:
 
     @classmethod
     def parse(cls, stdin: str) -> Self:
-        """The input with this text, which may be empty."""
+        """Parse a command's recorded input, which may be empty."""
         values = _json_object(stdin)
         members = [_known_fields(RecordedMember, one) for one in values.get("members", ())]
         return _known_fields(cls, {**values, "members": members})
@@ -102,7 +102,7 @@ class RolloutOutput:
     members: Mapping[str, str] | None = None  # their IDs
     waiting: Sequence[str] | None = None  # members that wait for `pause_after`
     left_out: Sequence[str] = ()  # members whose hosts were unreachable
-    # Clients of the previous authority, and clients that connected without it. Both are None if
+    # Clients of the previous CA, and clients that connected without it. Both are None if
     # the rollout did not look for them.
     refused: Sequence[str] | None = None
     accepted: Sequence[str] | None = None
@@ -111,18 +111,18 @@ class RolloutOutput:
     done: Sequence[str] | None = None
     state: str | None = None
     warnings: int | None = None
-    problems: Sequence[str] | None = None  # why the cluster is not well
+    problems: Sequence[str] | None = None  # why the cluster needs attention
 
     @classmethod
     def parse(cls, stdout: str) -> Self:
-        """The output with this text, which may be empty."""
+        """Parse a command's recorded output, which may be empty."""
         values = _json_object(stdout)
         hosts = values.get("client_hosts") or {}
         delivered = {name: Delivered.model_validate(host) for name, host in hosts.items()}
         return _known_fields(cls, {**values, "client_hosts": delivered})
 
     def as_json(self) -> str:
-        """One line, without the keys that have their defaults."""
+        """Return the output as one line of JSON, omitting unset fields."""
         hosts = {name: host.model_dump(mode="json") for name, host in self.client_hosts.items()}
         values = asdict(replace(self, client_hosts={})) | {
             "left_out": self.left_out or None,
@@ -134,10 +134,10 @@ class RolloutOutput:
 
 @dataclass(frozen=True, kw_only=True)
 class LastRun:
-    """The memory of a cluster: the outputs of its last run that has ended, by their names."""
+    """The outputs of a cluster's last finished run, which carry its memory between runs."""
 
     name: str = ""
-    cluster_id: str = ""  # before 0.3.0, the own program of a user need not have exported it
+    cluster_id: str = ""  # before 0.3.0, a user's own program may not have exported it
     ca_certificate: str = ""
     from_arguments: bool = False  # a program describes this stack cluster
     applied_configuration: str = ""  # a secret
@@ -149,19 +149,19 @@ class LastRun:
     healthy_since: Mapping[str, Mapping[str, str]] | None = None  # a `History`
     promotion_overrides: Mapping[str, str] = field(default_factory=dict)  # the reasons, by time
     authorities: Mapping[str, Any] = field(default_factory=dict)  # a `Rotation`
-    # When the certificates of each client expire, by the generation of their authority.
+    # When each client's certificates expire, by the generation of their CA.
     client_copies: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     certificates: Mapping[str, str] = field(default_factory=dict)  # only before 0.3.0
 
     @classmethod
     def parse(cls, outputs: Mapping[str, Any]) -> Self:
-        """The memory in the outputs of a component, or of a stack."""
+        """Parse the outputs of a component or of a stack."""
         return _known_fields(cls, outputs)
 
 
 @dataclass(frozen=True, kw_only=True)
 class RecordedResource:
-    """One resource. A secret is its plain value, or is missing without the passphrase."""
+    """A resource in the state. Secrets are in plain text, or missing without the passphrase."""
 
     urn: str = ""  # empty: the stack does not have the resource
     type: str = ""
@@ -186,7 +186,7 @@ class RecordedResource:
 
     @property
     def stdout(self) -> str:
-        """What this command has last printed."""
+        """The output of this command's last run."""
         return str(self.outputs.get("stdout") or "")
 
     @property
@@ -200,7 +200,7 @@ class RecordedResource:
         return EXISTING_HOST in self.urn and self.urn.endswith(VACATE)
 
     def is_command(self, *endings: str) -> bool:
-        """Whether it is one of these commands of a running cluster."""
+        """Return whether this is a cluster command whose name ends with one of `endings`."""
         return COMMAND in self.urn and self.urn.endswith(endings)
 
 
@@ -208,17 +208,17 @@ Resources = Sequence[RecordedResource]  # each parent before its children
 
 
 def exported_resources(exported: Mapping[str, Any]) -> Resources:
-    """The resources in the output of `pulumi stack export`."""
+    """Return the resources in the output of `pulumi stack export`."""
     resources = exported.get("deployment", {}).get("resources") or []
     return [_known_fields(RecordedResource, _without_secrecy(one)) for one in resources]
 
 
 def engine_resources(by_urn: Mapping[str, Mapping[str, Any]]) -> Resources:
-    """The resources in the answer of the engine."""
+    """Return the resources that the Pulumi engine reported, given by URN."""
     return [_known_fields(RecordedResource, {**one, "urn": urn}) for urn, one in by_urn.items()]
 
 
-def _without_secrecy(value: object) -> Any:  # noqa: ANN401  what JSON can have
+def _without_secrecy(value: object) -> Any:  # noqa: ANN401  any JSON value
     if isinstance(value, list):
         return [_without_secrecy(item) for item in value]
     if not isinstance(value, dict):
@@ -229,23 +229,23 @@ def _without_secrecy(value: object) -> Any:  # noqa: ANN401  what JSON can have
 
 
 def of_type(resources: Iterable[RecordedResource], kind: str) -> Resources:
-    """All resources of this type."""
+    """Return all resources of this type."""
     return [resource for resource in resources if resource.type == kind]
 
 
 def find_resource(resources: Resources, kind: str, name: str) -> RecordedResource:
-    """The resource with this type and name; an empty one if there is none."""
+    """Return the resource with this type and name, or an empty resource if there is none."""
     found = (resource for resource in of_type(resources, kind) if resource.name == name)
     return next(found, RecordedResource())
 
 
 def stack_outputs(resources: Resources) -> Mapping[str, Any]:
-    """The outputs of the stack itself."""
+    """Return the outputs of the root stack resource."""
     return next((resource.outputs for resource in resources if ROOT in resource.urn), {})
 
 
 def rollout_output(resources: Resources, cluster: str) -> RolloutOutput:
-    """What the last rollout of this cluster has printed, or else its bootstrap."""
+    """Return the output of the cluster's last rollout, or else that of its bootstrap."""
     commands = (
         find_resource(resources, LOCAL_COMMAND, cluster + end) for end in (ROLLOUT, BOOTSTRAP)
     )

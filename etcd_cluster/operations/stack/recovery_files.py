@@ -1,4 +1,4 @@
-"""The files in `.recovery/` on the operator's machine. They stay after `pulumi destroy`.
+"""Writes the files in `.recovery/` on the operator's machine, which survive `pulumi destroy`.
 
 Only their owner can read them, and git ignores them.
 """
@@ -19,9 +19,9 @@ CHECKSUM_BYTES = 32  # a snapshot ends with the SHA-256 of everything before
 
 
 async def save_snapshot(path: Path, parts: AsyncGenerator[bytes]) -> None:
-    """Writes a snapshot; OperationError if it is damaged or cannot be written.
+    """Write and verify a snapshot. Raise OperationError if it is damaged or cannot be written.
 
-    The file has another name until it is complete.
+    The data goes to a temporary file that is renamed when it is complete.
     """
     incomplete = path.with_name(f"{path.name}.part")
     try:
@@ -53,7 +53,10 @@ async def _write_and_verify(file: BinaryIO, parts: AsyncGenerator[bytes]) -> Non
 
 
 def save_page(path: Path, text: str) -> None:
-    """Writes the recovery page where no later `pulumi up` replaces it; else OperationError."""
+    """Write the recovery page to a new file that `pulumi up` never replaces.
+
+    Raise OperationError if it cannot be written.
+    """
     try:
         prepare_folder(path.parent)
         with _create_private_file(path) as file:
@@ -67,19 +70,19 @@ def _write_error(path: Path, error: OSError) -> OperationError:
 
 
 def _create_private_file(path: Path) -> BinaryIO:
-    """A new file with mode 0600."""
+    """Create a new file with mode 0600, and open it for writing."""
     return os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb")
 
 
 def prepare_folder(folder: Path) -> None:
-    """Creates the directory of a stack, and deletes the incomplete files of a killed command."""
+    """Create a stack's directory, and delete partial files left by a killed command."""
     create_private_folder(folder)
     for incomplete in folder.glob("*.part"):
         incomplete.unlink()
 
 
 def create_private_folder(path: Path) -> None:
-    """Creates a directory below the project, with mode 0700. Git ignores its first part."""
+    """Create a directory in the project with mode 0700, and make git ignore its top level."""
     for directory in (*reversed(path.parents), path):
         directory.mkdir(mode=0o700, exist_ok=True)
     ignored = Path(path.parts[0], ".gitignore")
@@ -88,7 +91,7 @@ def create_private_folder(path: Path) -> None:
 
 
 def dated_path(folder: Path, name: str) -> Path:
-    """A path in this folder that does not exist yet: the name, with the time."""
+    """Return an unused path in `folder`, made of `name` with a timestamp before its suffix."""
     undated = Path(name)
     time = datetime.now(UTC)
     while True:

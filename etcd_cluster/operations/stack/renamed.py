@@ -18,14 +18,14 @@ STAMP_LENGTH = 8
 
 
 def token_prefix(cluster: str, fingerprint: str) -> str:
-    """What only the cluster with this operator key has, under every name of its stack."""
+    """Return the cluster name plus a stamp of its operator key, which survives a stack rename."""
     digest = fingerprint.removeprefix("SHA256:").lower()
     stamp = "".join(filter(str.isalnum, digest))[:STAMP_LENGTH]
     return f"{cluster}-{stamp}"
 
 
 def with_current_stack(desired: Desired) -> Desired:
-    """The desired state with the name that its stack has now; unchanged if none is found."""
+    """Return `desired` with its stack's current name, or unchanged if the stack is not found."""
     if not desired.token_prefix:
         return desired
     for candidate in _candidates(desired.stack):
@@ -36,13 +36,13 @@ def with_current_stack(desired: Desired) -> Desired:
 
 
 def _candidates(recorded: str) -> Iterator[str]:
-    """Only a renamed stack needs the list of stacks."""
+    """Yield the recorded stack name first, then all others, in case the stack was renamed."""
     yield recorded
     yield from read_stack_names()
 
 
 def read_stack_names() -> list[str]:
-    """The stacks of this project, the selected one first; empty if they cannot be listed."""
+    """Return the project's stack names, the selected one first, or [] if listing fails."""
     process = run_pulumi("stack", "ls", "--json")
     try:
         stacks = json.loads(process.stdout)
@@ -52,7 +52,10 @@ def read_stack_names() -> list[str]:
 
 
 def _operator_key_urn(stack: str, desired: Desired) -> str:
-    """Empty if this stack does not have the cluster. Pulumi deletes the key after all commands."""
+    """Return the URN of the cluster's operator key in `stack`, or "" if it is not there.
+
+    Pulumi deletes that key only after all commands.
+    """
     for resource in export.read_resources(stack, secrets=False):
         fingerprint = resource.outputs.get("publicKeyFingerprintSha256")
         if token_prefix(desired.cluster, str(fingerprint)) == desired.token_prefix:

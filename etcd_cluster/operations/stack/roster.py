@@ -1,7 +1,7 @@
-"""The roster: every member that the stack has, with its current login.
+"""Builds the roster: every member in the stack, with its current SSH settings.
 
-Pulumi runs a command with the values from when it recorded them. Since then, members may have
-joined or left, logins may have changed, and a machine may have been deleted.
+Pulumi runs a command with the values that it recorded earlier. Since then, members may have joined
+or left, credentials may have changed, and a machine may have been deleted.
 """
 
 from dataclasses import replace
@@ -34,17 +34,17 @@ if TYPE_CHECKING:
 
 
 def read_roster(desired: Desired, own: str = "") -> Desired:
-    """The desired state with what the state and the configuration have now.
+    """Return `desired` updated from the current state and configuration.
 
-    The `own` member of a command stays on its recorded machine: the command must not change the
-    machine that replaces it.
+    `own`, the command's own member, keeps its recorded machine, because the command must not change
+    the machine that replaces it.
     """
     roster, _ = read_member_roster(desired, own)
     return roster
 
 
 def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNotes]:
-    """The same, with the notes about the `own` member."""
+    """Return the roster as `read_roster` does, together with notes about the member `own`."""
     try:
         resources = export.read_resources(recorded.stack)
         desired = with_newest_state(recorded, own, resources)
@@ -66,7 +66,7 @@ def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNote
 
 
 def with_newest_state(desired: Desired, own: str, resources: Resources) -> Desired:
-    """The desired state, updated from the resources of its stack."""
+    """Return `desired` updated from the resources of its stack."""
     cluster = export.own_cluster(desired, resources)
     if own:
         if newest := export.newest_desired(cluster):
@@ -79,9 +79,9 @@ def with_newest_state(desired: Desired, own: str, resources: Resources) -> Desir
 
 
 def with_configuration(desired: Desired, own: str, spec: "ClusterSpec") -> Desired:
-    """The desired state with the configured logins.
+    """Return `desired` with the SSH settings of the current configuration.
 
-    A refused run may have recorded fewer members. Those that are configured again are members.
+    A refused run may have recorded fewer members. Those that are configured again count as members.
     """
     recorded = (*desired.members, *desired.departed)
     everyone = with_configured_logins(recorded, spec, replaced=[own])
@@ -120,7 +120,7 @@ def _with_members_of(newest: Desired, desired: Desired, own: str) -> Desired:
 
 
 def is_vm_deleted(member: DesiredMember, resources: Resources) -> bool:
-    """Whether the member had a VM, which the stack does not have any more."""
+    """Return whether the member had a VM that is no longer in the stack."""
     if not member.data_volume or not member.host_identity:
         return False
     ids = {resource.id for resource in resources if resource.id}
@@ -130,7 +130,7 @@ def is_vm_deleted(member: DesiredMember, resources: Resources) -> bool:
 def _with_program_logins(
     desired: Desired, members: tuple[DesiredMember, ...], cluster: RecordedCluster
 ) -> tuple[DesiredMember, ...]:
-    """The members with the newest logins in the state, if a program describes their cluster."""
+    """Apply the newest recorded SSH settings, if the cluster is configured by program arguments."""
     if not is_in_program(desired):
         return members
     records = _members_on_existing_hosts(cluster)
@@ -138,7 +138,7 @@ def _with_program_logins(
 
 
 def _members_on_existing_hosts(cluster: RecordedCluster) -> list[DesiredMember]:
-    """Each with its login, the newest record last. A run records these before all else."""
+    """Return the members that `vacate` recorded, newest last. A run updates these records first."""
     commands = [resource for resource in cluster.resources if resource.is_vacate]
     commands.sort(key=lambda command: command.modified)
     return [export.recorded_desired(command).members[0] for command in commands]

@@ -1,6 +1,6 @@
-"""The note that hosts which this run of Pulumi gives up have not answered at its start.
+"""Records which hosts that this Pulumi run removes were already unreachable when it started.
 
-Three commands delete a member, one after the other. Without the note, each would wait for its host.
+Three commands run in sequence to delete a member. Without the note, each would wait for its host.
 """
 
 import json
@@ -16,7 +16,7 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 def note_silent_hosts(desired: Desired, names: Collection[str], since: float) -> None:
-    """Replaces the note. `since` is in seconds since 1970."""
+    """Record that these hosts have been unreachable since the Unix time `since`."""
     if not current_run().started_at:
         return
     note = {"run": current_run().started_at, "since": since, "members": sorted(names)}
@@ -25,7 +25,7 @@ def note_silent_hosts(desired: Desired, names: Collection[str], since: float) ->
 
 
 def seconds_of_silence(desired: Desired, name: str) -> float:
-    """How long ago this run has first missed the recorded host of this member; 0 if it has not."""
+    """Return how long this run has known the member's recorded host to be unreachable, or 0."""
     with suppress(ValueError, KeyError, TypeError):
         note = json.loads(local_notes.read_note(_topic(desired)))
         if note["run"] == current_run().started_at and name in note["members"]:

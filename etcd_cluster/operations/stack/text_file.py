@@ -1,4 +1,4 @@
-"""Text files of users. They keep their encoding, their line ends and their permissions."""
+"""Reads and replaces users' text files, preserving encoding, line endings and permissions."""
 
 import codecs
 import json
@@ -15,7 +15,7 @@ KEEPING_BOM = {"utf-8-sig": "utf-8", "utf-16": "utf-16-le"}
 
 
 def read_text_file(path: Path) -> tuple[str, str]:
-    """The text and its encoding; OperationError if the file cannot be read."""
+    """Return the file's text and encoding, or raise OperationError if it cannot be read."""
     try:
         data = path.read_bytes()
         encoding = _detect_encoding(data)
@@ -36,15 +36,15 @@ def _detect_encoding(data: bytes) -> str:
 
 
 def replace_text_file(path: Path, text: str, encoding: str) -> None:
-    """Replaces the text at once: a killed command leaves the previous one."""
-    target = path.resolve()  # a link stays a link
+    """Replace the file's content atomically, so that a killed command leaves the previous text."""
+    target = path.resolve()  # preserve a symbolic link
     new = target.with_name(f".{target.name}.new")
     try:
-        with target.open("ab"):  # a file that is read-only stays as it is
+        with target.open("ab"):  # fails if the file is read-only
             previous = target.stat()
         new.write_bytes(text.encode(encoding))
         shutil.copymode(target, new)
-        with suppress(PermissionError):  # root keeps the owner
+        with suppress(PermissionError):  # only root can preserve the owner
             os.chown(new, previous.st_uid, previous.st_gid)
         new.replace(target)
     except OSError as error:

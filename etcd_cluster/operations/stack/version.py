@@ -1,4 +1,4 @@
-"""The version of this program that changed a stack last. The stack has it among its outputs."""
+"""Guards a stack against older versions of etcd-cluster, using a version in its outputs."""
 
 from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.operations.errors import RefusalError
@@ -9,7 +9,7 @@ OUTPUT = "etcd_cluster_version"
 
 
 def version_refusal(stack: str, previous: str) -> RefusalError | None:
-    """Why this version may not change the stack, which `previous` has changed; None if it may."""
+    """Return a refusal if `previous`, which last changed the stack, is newer than this version."""
     if version_numbers(previous) <= version_numbers(VERSION):
         return None
     return RefusalError(
