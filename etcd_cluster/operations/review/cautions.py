@@ -1,4 +1,4 @@
-"""The changes that lose data, stop the service, lock a client out or replace a VM."""
+"""Warns about changes that lose data, interrupt service, lock out a client or replace a VM."""
 
 from collections.abc import Collection, Iterator
 from ipaddress import ip_network
@@ -10,14 +10,14 @@ from etcd_cluster.etcd.versions import Version
 from etcd_cluster.operations.environments.edits import Edit
 from etcd_cluster.operations.review.changes import Changes
 
-MACHINE_KEYS = ("machine_id", "former_host_key", "host_key")  # the first that is set counts
+MACHINE_KEYS = ("machine_id", "former_host_key", "host_key")  # the first that is set is used
 NO_BACKUPS = "the cluster makes no further backups"
 
 
 def find_cautions(
     changes: Changes, recreated: Collection[str] = (), *, stops_service: bool = False
 ) -> tuple[str, ...]:
-    """One sentence for each. Pulumi creates the machines of the `recreated` members."""
+    """Return one sentence for each risky change. `recreated` lists members with a new machine."""
     if changes.is_first_run:
         return tuple(changes.vm_cautions)
     found = [*_fewer_members(changes), *_rebuilds(changes), *changes.vm_cautions]

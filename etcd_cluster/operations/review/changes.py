@@ -1,4 +1,4 @@
-"""What a run changes, in the words of the configuration."""
+"""Describes what a run changes, in terms of configuration keys."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -20,12 +20,12 @@ NOT_COMPARED = (
     "The last run was one of an earlier release. So only the members, their addresses, the "
     "release, the networks and the recorded settings are compared. The next preview compares all."
 )
-SHORTEST_PART = 6  # a shorter secret can be in any text by chance
+SHORTEST_PART = 6  # a shorter secret could occur in any text by chance
 
 
 @dataclass(frozen=True, kw_only=True)
 class ChangeRow:
-    """One line of the changes."""
+    """One row in the list of changes."""
 
     key: str
     text: str
@@ -35,12 +35,12 @@ class ChangeRow:
 
 @dataclass(frozen=True, kw_only=True)
 class Changes:
-    """How this run differs from the last one that has ended."""
+    """The differences between this run and the last finished run."""
 
     values: Values = field(default_factory=dict)
     edits: Sequence[Edit] = ()
     is_first_run: bool = False
-    is_whole: bool = True  # the last run has recorded all its values
+    is_whole: bool = True  # False if the last run recorded only some of its values
     previous_version: str = VERSION
     # Only a preview has the other fields.
     file_sets: Mapping[str, Mapping[str, str]] = field(default_factory=dict)  # of the last rollout
@@ -50,20 +50,20 @@ class Changes:
     restored: tuple[str, str] | None = None  # the recorded ID of the cluster, and the new one
 
     def text(self, *place: str | int) -> str:
-        """The configured value, also if it is a secret."""
+        """Return the configured value at this path, even if it is a secret."""
         return self.values.get(place, UNSET).text
 
     def previous_text(self, *place: str | int) -> str:
-        """The value of the last run."""
+        """Return the value that this path had in the last run."""
         edited = (edit.before.text for edit in self.edits if edit.place == place)
         return next(edited, self.text(*place))
 
     def shown(self, *place: str | int) -> str:
-        """The configured value for a person."""
+        """Return the configured value for display, with secrets hidden."""
         return shown_text(place, self.values.get(place, UNSET))
 
     def names(self, key: str) -> list[str]:
-        """The names of the members, or of the clients."""
+        """Return the sorted entry names below a top-level key, such as `members` or `clients`."""
         return sorted({str(place[1]) for place in self.values if place[0] == key})
 
     @property
@@ -73,12 +73,12 @@ class Changes:
         return sorted({ADMIN, *listed, *self.names("clients")} - {""})
 
     def keys_below(self, *patterns: Place) -> list[str]:
-        """The edited keys at or below these places."""
+        """Return the edited configuration keys at or below these paths."""
         return [edit.key for edit in outer_edits(self.edits) if edit.is_below(*patterns)]
 
 
 def removal_note(changes: Changes) -> str:
-    """Empty if no member and no client is removed."""
+    """Return a note that removed members and clients keep valid keys, or "" if none is removed."""
     removed = set()
     for edit in changes.edits:
         if edit.place[:-1] in {("members",), ("clients",)} and edit.before.is_group:
@@ -95,7 +95,7 @@ def removal_note(changes: Changes) -> str:
 
 
 def with_secrets(values: Values, secrets: set[str]) -> dict[Place, ConfiguredValue]:
-    """The values, of which those that have one of these texts are secrets."""
+    """Return the values, marking as secret those that match or overlap one of `secrets`."""
     parts = {secret.strip().casefold() for secret in secrets} - {""}
 
     def has_secret(text: str) -> bool:
@@ -111,7 +111,7 @@ def with_secrets(values: Values, secrets: set[str]) -> dict[Place, ConfiguredVal
 
 
 def change_rows(changes: Changes) -> tuple[ChangeRow, ...]:
-    """A row for each edit, and for each other change that has no step."""
+    """Return a row for each edit, and for each other change that is not a step of the plan."""
     if changes.is_first_run:
         return tuple(_summary_rows(changes))
     edited = [_edit_row(edit, changes) for edit in outer_edits(changes.edits)]
@@ -119,7 +119,7 @@ def change_rows(changes: Changes) -> tuple[ChangeRow, ...]:
 
 
 def shown_text(place: Place, value: ConfiguredValue) -> str:
-    """The value without secrets."""
+    """Format a configured value for display, with secrets hidden."""
     if value.is_unknown:
         return UNKNOWN
     if value.is_secret:
@@ -148,7 +148,7 @@ def _edit_row(edit: Edit, changes: Changes) -> ChangeRow:
 
 
 def _is_listed(place: Place, listed: str) -> bool:
-    """Whether this is a client that exists without an entry. `listed` is certificates.clients."""
+    """Return whether `place` is the admin client or one in `listed` (certificates.clients)."""
     return place[:-1] == ("clients",) and place[-1] in {ADMIN, *listed.split(", ")}
 
 
@@ -161,7 +161,7 @@ def _secret_change(edit: Edit) -> str:
 
 
 def _details(group: Place, changes: Changes) -> Iterator[str]:
-    """The values of a new mapping that are not its defaults."""
+    """Yield descriptions of the non-default values in a newly added mapping."""
     access = (*group[:2], "access")
     if group[0] == "clients" and group == access[: len(group)]:
         yield _rights(str(group[1]), changes)

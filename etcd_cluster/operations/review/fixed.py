@@ -11,7 +11,7 @@ CHECKED_ELSEWHERE = (("adopt",), ("members",), ("hypervisors",))
 
 
 def fixed_keys_refusal(changes: Changes) -> str:
-    """The refusal with the way to another value; empty if no such key was edited."""
+    """Return the refusal text and its fix if an immutable key was edited, otherwise ""."""
     edits = [
         edit
         for edit in changes.edits

@@ -1,6 +1,6 @@
-"""Gives each step of a preview its reason: a key, a renewal, a repair or a newer program.
+"""Adds a reason to each step of a preview: an edited key, a renewal, a repair or a new version.
 
-The planner compares hosts with the desired state, and does not know why that has changed.
+The planner only compares the hosts with the desired state. It does not know why that has changed.
 """
 
 from collections.abc import Sequence
@@ -33,7 +33,7 @@ MACHINE_KEYS = (("image",), ("machine",), ("hypervisors",))
 
 
 def with_reason(changes: Changes, desired: Desired, step: steps.Step) -> steps.Step:
-    """The step with its reason. The planner's own one stays, unless a key is the cause."""
+    """Return the step with a reason. An existing reason is replaced only for firewall updates."""
     if changes.is_first_run or (step.reason and not isinstance(step, steps.UpdateFirewall)):
         return step
     cause = _cause(step, changes, desired)
@@ -41,7 +41,7 @@ def with_reason(changes: Changes, desired: Desired, step: steps.Step) -> steps.S
 
 
 def _cause(step: steps.Step, changes: Changes, desired: Desired) -> str:
-    """Empty for a step that only continues the one before it."""
+    """Return the cause of a step, or "" if it only continues the previous step."""
     own_keys: list[Place] = [("members", name) for name in step.members]
     keys, otherwise = [], ""
     match step:

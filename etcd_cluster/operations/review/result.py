@@ -1,4 +1,4 @@
-"""What a run ends with: what was done, and what is true now."""
+"""Formats the summary at the end of a run: what was done, and the resulting state."""
 
 import textwrap
 from collections.abc import Iterator, Sequence
@@ -8,13 +8,13 @@ from etcd_cluster.operations.review.changes import Changes, removal_note
 from etcd_cluster.operations.stack.recorded import RolloutOutput
 
 WIDTH = 80  # Pulumi indents its messages
-LONGEST = 3 * WIDTH  # of the keys, and of the steps
+LONGEST = 3 * WIDTH  # characters in the list of keys, and in the list of steps
 
 
 def result_lines(cluster: str, changes: Changes, run: RolloutOutput, status: str) -> list[str]:
-    """Always the same four lines: Pulumi prints each beside that of the run before.
+    """Return the summary lines: always four, because Pulumi diffs them against the last run's.
 
-    `run` has no state if the cluster was not checked. `status` is the command that checks it.
+    `run.state` is None if the cluster was not checked. `status` is the command that checks it.
     """
     if changes.is_first_run:
         changed = "all keys are new"
@@ -30,7 +30,7 @@ def result_lines(cluster: str, changes: Changes, run: RolloutOutput, status: str
 
 
 def result_text(cluster: str, lines: Sequence[str]) -> str:
-    """The same as a message, which is also printed with --suppress-outputs."""
+    """Format the summary lines as a log message, which is shown even with --suppress-outputs."""
     wrapper = textwrap.TextWrapper(WIDTH, subsequent_indent="  ", break_on_hyphens=False)
     return "\n".join([f"the result for {cluster}:", *map(wrapper.fill, lines)])
 
@@ -42,7 +42,7 @@ def _attention_notes(changes: Changes, run: RolloutOutput, status: str) -> Itera
         yield "Read the warnings under Diagnostics"
     if run.state is None or run.problems:
         yield f"Run '{status}'"
-    if note := removal_note(changes):  # the last one: Pulumi cuts a long output
+    if note := removal_note(changes):  # the last one: Pulumi truncates long output
         yield note.removesuffix(".")
 
 

@@ -1,4 +1,4 @@
-"""The preview of one cluster: as text, as JSON and as Markdown."""
+"""Renders the preview of one cluster as text, JSON or Markdown."""
 
 import json
 import re
@@ -27,7 +27,7 @@ MARKDOWN_SIGNS = re.compile(r"[\\`*_\[\]<>|&~#@]")
 
 @dataclass(frozen=True, kw_only=True)
 class Review:
-    """All that a reviewer signs."""
+    """The preview of one cluster: everything that a reviewer approves."""
 
     cluster: str
     state: str  # it begins with the name of the cluster
@@ -36,10 +36,10 @@ class Review:
     plan: PlanText | None = None
     refusal: str = ""
     cautions: Sequence[str] = ()
-    is_warning: bool = False  # the plan is not sure
+    is_warning: bool = False  # the plan is uncertain
 
     def with_changes(self, changes: Changes, cautions: Sequence[str]) -> Self:
-        """The review with these changes."""
+        """Return a copy with these changes, their remarks and the cautions."""
         gap = "" if changes.is_whole else NOT_COMPARED
         notes = filter(None, (gap, removal_note(changes), *unused_notes(changes)))
         remarks = (*(textwrap.fill(note, WIDTH) for note in notes), *self.remarks)
@@ -47,7 +47,7 @@ class Review:
 
     @property
     def text(self) -> str:
-        """All but the cautions. The plan comes last, where people look for it."""
+        """The review as text, without the cautions. The plan comes last, where people look."""
         lines = [self.state, *_change_lines(self.changes), *self.remarks]
         if self.refusal:
             lines.append(f"refused: {self.refusal}")
@@ -57,7 +57,7 @@ class Review:
 
     @property
     def caution_text(self) -> str:
-        """Empty if there are no cautions."""
+        """The cautions as text, or "" if there are none."""
         if not self.cautions:
             return ""
         indents: dict[str, Any] = {"initial_indent": "! ", "subsequent_indent": "  "}
@@ -66,7 +66,7 @@ class Review:
 
     @property
     def as_json(self) -> dict[str, Any]:
-        """For programs."""
+        """The review as a JSON-serializable dictionary."""
         return {
             "cluster": self.cluster,
             "state": self.state,
@@ -78,10 +78,10 @@ class Review:
         }
 
     def stored(self) -> str:
-        """The text that `parse` reads.
+        """Serialize the review for `parse`.
 
-        The command can be of another version than the program. That of 0.5.0 accepts no further
-        key, and prints `steps` as text.
+        The CLI that reads it can be of a different version than the Pulumi program. Version 0.5.0
+        accepts no additional keys, and prints `steps` as text.
         """
         fields = asdict(self)
         del fields["plan"]
@@ -93,7 +93,7 @@ class Review:
 
     @classmethod
     def parse(cls, stored: str) -> Self:
-        """The review that was stored."""
+        """Deserialize a review that `stored` produced."""
         fields = json.loads(stored)
         changes = [ChangeRow(**row) for row in fields.pop("changes")]
         steps, _, effect = fields.pop("steps").partition("\n\n")
@@ -102,7 +102,7 @@ class Review:
 
     @property
     def markdown(self) -> str:
-        """For a pull request."""
+        """The review as Markdown, for a pull request."""
         parts = [markdown_text(self.state)]
         if self.changes:
             rows = [f"| {_code_cell(row.key)} | {_code_cell(row.text)} |" for row in self.changes]
@@ -134,12 +134,12 @@ def _change_lines(rows: Sequence[ChangeRow]) -> Iterator[str]:
 
 
 def markdown_text(text: str) -> str:
-    """The text in one line, in which no sign has a meaning."""
+    """Return the text on one line, with Markdown special characters escaped."""
     return MARKDOWN_SIGNS.sub(r"\\\g<0>", " ".join(text.split()))
 
 
 def markdown_block(text: str) -> str:
-    """The text as it is."""
+    """Return the text as a fenced Markdown code block."""
     fence = _fence(text, 3)
     return f"{fence}\n{text}\n{fence}"
 

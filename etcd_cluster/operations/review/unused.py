@@ -1,4 +1,4 @@
-"""Names the keys that were written, but that this cluster does not use."""
+"""Reports configuration keys that are set but have no effect on this cluster."""
 
 from collections import defaultdict
 
@@ -22,7 +22,7 @@ IGNORED_BY_ETCD: dict[Place, str] = {
 
 
 def unused_notes(changes: Changes) -> list[str]:
-    """A sentence for each reason, about the keys that are new or edited in this run."""
+    """Return notes on the new or edited keys that have no effect, one sentence per reason."""
     written = {edit.place: edit.after for edit in changes.edits}
     if changes.is_first_run:
         written = dict(changes.values)
@@ -36,7 +36,7 @@ def unused_notes(changes: Changes) -> list[str]:
 
 
 def _reasons(changes: Changes) -> dict[Place, str]:
-    """Why each place is not used."""
+    """Return the configuration paths that have no effect, each with the reason."""
     members = changes.names("members")
     kinds = {changes.text("members", name, "kind") for name in members}
     hypervisors = {changes.text("members", name, "hypervisor") for name in members}
