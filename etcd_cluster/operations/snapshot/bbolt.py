@@ -1,12 +1,12 @@
 """The layout of a bbolt database, which is the same from etcd 3.5 to 3.7.
 
-contents.py and pages.py read it, and say why they do not ask etcdutl.
+contents.py and pages.py use it, and explain why they do not use etcdutl.
 """
 
 import struct
 from typing import NamedTuple
 
-PAGE = struct.Struct("<QHHI")  # number, kind, elements, further pages
+PAGE = struct.Struct("<QHHI")  # page number, kind, element count, overflow pages
 META = struct.Struct("<IIIIQQQQQ")  # the fields of Meta; follows PAGE on the first two pages
 META_HASH = struct.Struct("<Q")  # follows META: its FNV-1a
 BRANCH = struct.Struct("<IIQ")  # distance and size of the key, page
@@ -19,7 +19,7 @@ IS_BUCKET = 1  # a flag of an element of a leaf
 
 
 class Meta(NamedTuple):
-    """One of the two heads of a database."""
+    """The contents of one of the two meta pages of a database."""
 
     magic: int
     version: int
@@ -33,10 +33,10 @@ class Meta(NamedTuple):
 
 
 def current_meta(first: Meta, second: Meta) -> Meta:
-    """The head of the later transaction."""
+    """Return the meta page with the later transaction."""
     return max(first, second, key=lambda meta: meta.transaction)
 
 
 def element_offsets(count: int, element: struct.Struct) -> range:
-    """Where the elements of a page begin. `element` is BRANCH or LEAF."""
+    """Return the offsets of the elements in a page. `element` is BRANCH or LEAF."""
     return range(PAGE.size, PAGE.size + count * element.size, element.size)

@@ -1,9 +1,9 @@
-"""Finds the clients that have keys in a snapshot on a host, and the keys with leases.
+"""Finds which clients have keys in a snapshot on a host, and which keys have leases.
 
-etcdutl lists no keys. A second etcd would need twice the space, and a working installation, which
-a restore cannot count on. So the host searches the bytes of the file. That also finds keys that
-were deleted, until etcd uses their pages again, and it misses names with the bytes 0x00 or 0x10.
-Which leases end is decided later, by asking the restored etcd.
+etcdutl cannot list keys. A second etcd would need twice the space and a working installation, which
+a restore cannot rely on. So the host searches the bytes of the file. That also finds deleted keys
+until etcd reuses their pages, and it misses key names that contain the bytes 0x00 or 0x10. Which
+leases to revoke is decided later, by querying the restored etcd.
 """
 
 import base64
@@ -30,7 +30,7 @@ MOST_PREFIXES = 10
 async def read_snapshot_clients(
     name: str, file: str, hosts: Hosts, seconds: float
 ) -> SnapshotClients:
-    """What clients have in this file on the host of the member. A failed search is no error."""
+    """Search a snapshot on the member's host for client keys. A failed search sets `unread`."""
     try:
         printed = await hosts.run(
             name, Script("find_keys", {"FILE": file, "MARKS": MARKS}), seconds
@@ -75,15 +75,15 @@ def _snapshot_clients(
 
 
 def _prefixes_by_lease(records: list[bytes]) -> dict[int, set[str]]:
-    """The prefixes of the keys of each lease.
+    """Return the key prefixes attached to each lease, by lease ID.
 
-    A zero byte between name and lease is part of a binary value, or the lease is a remnant in a
-    free page. So such a name counts only if the lease has no other one.
+    A zero byte between a key name and a lease is either part of a binary value, or means that the
+    lease is a remnant in a free page. Such a name counts only if the lease has no other.
     """
     certain: dict[int, set[str]] = defaultdict(set)
     likely: dict[int, set[str]] = defaultdict(set)
     for record in records:
-        lease, name_field = parse_varint(record, 2)  # after the sign and the tag
+        lease, name_field = parse_varint(record, 2)  # after the marker byte and the tag
         if name_field < len(record):
             _, name = parse_varint(record, name_field + 1)
             prefixes = certain if record.startswith(b"=") else likely

@@ -43,7 +43,7 @@ from etcd_cluster.operations.state.fixes import ByHand, way
 AsyncRead = Callable[[int, int], Awaitable[bytes]]  # the bytes at this offset, with this length
 
 LARGEST_PAGE = 1 << 16
-MOST_BYTES = 16 << 20  # of one page with those that continue it
+MOST_BYTES = 16 << 20  # of one page including its overflow pages
 CORRUPT = 2  # the number of this alarm
 DAMAGED = "the snapshot is damaged: it has no database of etcd."
 
@@ -59,9 +59,9 @@ PERMISSION_KEY = 2
 
 @dataclass(frozen=True, kw_only=True)
 class SnapshotContents:
-    """What a restore has to know of a snapshot."""
+    """What a restore needs to know about a snapshot."""
 
-    minor: str = ""  # the version of etcd that the data need; empty for 3.5
+    minor: str = ""  # the etcd minor version that the data needs; empty for 3.5
     accounts: Accounts | None = None  # None: authentication is off
     auth_switch: int = 0  # the offset of the byte that is 1 if authentication is on; otherwise 0
     corrupt: bool = False  # the cluster had the alarm CORRUPT
@@ -74,12 +74,12 @@ class _StoredValue(NamedTuple):
 
 
 async def read_on_host(name: str, file: str, hosts: Hosts) -> SnapshotContents:
-    """The contents of this file on the host of the member; OperationError if it is no snapshot."""
+    """Read the contents of a snapshot on the member's host. Raise OperationError if invalid."""
     return await read_contents(file_reader(name, file, hosts))
 
 
 def file_reader(name: str, file: str, hosts: Hosts) -> AsyncRead:
-    """Reads parts of this file on the host of the member."""
+    """Return a function that reads byte ranges of a file on the member's host."""
 
     async def read(offset: int, length: int) -> bytes:
         script = Script("read_bytes", {"FILE": file, "OFFSET": str(offset), "LENGTH": str(length)})
@@ -89,13 +89,13 @@ def file_reader(name: str, file: str, hosts: Hosts) -> AsyncRead:
 
 
 async def read_contents(read: AsyncRead) -> SnapshotContents:
-    """The contents of the snapshot; OperationError if it is none."""
+    """Return the snapshot's contents, or raise OperationError if it is not a valid snapshot."""
     with _damage_as_error():
         return await _Database(read).read_contents()
 
 
 async def read_leases(read: AsyncRead) -> dict[int, int]:
-    """The seconds for which each lease of the snapshot was granted, by its ID."""
+    """Return the granted TTL in seconds of each lease in the snapshot, by lease ID."""
     with _damage_as_error():
         return await _Database(read).read_leases()
 
@@ -175,7 +175,7 @@ class _Database:
         return values
 
     async def _read_page(self, number: int) -> bytes:
-        if number in self._visited:  # a damaged tree can have a circle
+        if number in self._visited:  # a damaged tree can contain a cycle
             raise ValueError(number)
         self._visited.add(number)
         offset = number * self._page_size
@@ -190,7 +190,7 @@ class _Database:
 
 
 def _leaf_values(page: bytes, offset: int) -> dict[bytes, _StoredValue]:
-    """The keys and values of a leaf page, which is at this offset of the file."""
+    """Return the keys and values of a leaf page that starts at `offset` in the file."""
     _, kind, count, _ = PAGE.unpack_from(page)
     if kind != LEAF_KIND:
         raise ValueError(kind)
@@ -224,14 +224,14 @@ def _text(data: bytes) -> str:
 
 
 class _Message(NamedTuple):
-    """A message of protobuf, by the numbers of its fields."""
+    """A decoded protobuf message, keyed by field number."""
 
     numbers: defaultdict[int, int]
     parts: defaultdict[int, list[bytes]]
 
 
 def _parse_message(data: bytes) -> _Message:
-    """The messages that are read here have only numbers, and parts with a length."""
+    """Decode a protobuf message that has only varint and length-delimited fields."""
     message = _Message(defaultdict(int), defaultdict(list))
     position = 0
     while position < len(data):
@@ -247,7 +247,7 @@ def _parse_message(data: bytes) -> _Message:
 
 
 def parse_varint(data: bytes, position: int) -> tuple[int, int]:
-    """The number at this position, with 7 bits in each byte, and the position after it."""
+    """Decode the protobuf varint at `position`, and return it with the position after it."""
     number = 0
     shift = 0
     while True:

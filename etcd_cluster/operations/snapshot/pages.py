@@ -1,12 +1,12 @@
-"""Checks all pages of a database of etcd that has no checksum. Pure.
+"""Checks the page structure of an etcd database file that has no checksum. Pure.
 
-A page has no checksum either. So this finds a file that was cut, overwritten in part, or copied
-while etcd changed its tree, but not a changed byte inside a value.
+Pages have no checksums either. So this detects a file that was truncated, partly overwritten, or
+copied while etcd was changing its tree, but not a changed byte inside a value.
 
-`etcdutl snapshot status` checks the pages too (3.5 to 3.7), and scripts on hosts use it for that.
-But this file is on the operator's machine. It is refused there, or cut to its used length and
-given a checksum, before anything is sent to a host. That machine need not have an etcdutl that
-it can run: the release is built for the hosts, and they may download it themselves.
+`etcdutl snapshot status` also checks the pages (3.5 to 3.7), and scripts on hosts use it for that.
+But this file is on the operator's machine. It is rejected there, or truncated to its used length
+and given a checksum, before anything is sent to a host. That machine may have no etcdutl that it
+can run: the release is built for the hosts, and they may download it themselves.
 """
 
 import struct
@@ -38,25 +38,25 @@ BUCKETS_OF_ETCD = {b"key", b"meta"}
 
 
 class DamagedError(ValueError):
-    """The text names the first damage."""
+    """The database is damaged. The message describes the first problem found."""
 
 
 class _PageLink(NamedTuple):
-    """A page that its parent names, and the keys that it may have."""
+    """A reference from a parent to a page, with the range of keys that the page may contain."""
 
     number: int
     lowest: bytes = b""
     below: bytes | None = None
-    has_buckets: bool = False  # it belongs to the top of the database
+    has_buckets: bool = False  # the page is part of the root bucket
 
 
 def is_database(start: bytes) -> bool:
-    """Whether a file that begins with these bytes is a bbolt database."""
+    """Return whether a file that starts with these bytes is a bbolt database."""
     return start[PAGE.size : PAGE.size + 4] == MAGIC.to_bytes(4, "little")
 
 
 def check_pages(read: Read, length: int) -> int:
-    """How many bytes of the file the database uses; DamagedError if a page is missing or wrong."""
+    """Check all pages and return how many bytes the database uses, or raise DamagedError."""
     first = _read_meta(read, 0)
     page_size = first.page_size
     meta = current_meta(first, _read_meta(read, page_size))
@@ -88,7 +88,7 @@ def _fnv_hash(data: bytes) -> int:
 
 
 class _TreeCheck:
-    """Visits each page once. Its private methods raise ValueError or struct.error at a damage."""
+    """Visits each page once. Its private methods raise ValueError or struct.error on damage."""
 
     def __init__(self, read: Read, page_size: int, page_count: int) -> None:
         self._read = read
@@ -98,7 +98,7 @@ class _TreeCheck:
         self._buckets: set[bytes] = set()
 
     def check_tree(self, top_page: int) -> set[bytes]:
-        """Checks all pages, and returns the names of the buckets."""
+        """Check all pages, and return the names of the buckets."""
         self._waiting.append(_PageLink(top_page, has_buckets=True))
         while self._waiting:
             link = self._waiting.pop()
@@ -166,7 +166,7 @@ class _TreeCheck:
 
 
 def _has_ordered_keys(link: _PageLink, keys: list[bytes]) -> bool:
-    """Whether the keys of a page ascend, within the bounds that its parent sets."""
+    """Return whether a page's keys are ascending and within the bounds that its parent sets."""
     if keys and keys[0] < link.lowest:
         return False
     if link.below is not None:
