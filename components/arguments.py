@@ -54,7 +54,7 @@ class JumpHopArgs(TypedDict, total=False):
 
 
 class JumpArgs(TypedDict, total=False):
-    """The jump host that connects to a host."""
+    """The last jump host before the target host."""
 
     address: Required[Input[str]]
     port: int
@@ -67,7 +67,7 @@ class JumpArgs(TypedDict, total=False):
 
 
 class SshMemberArgs(TypedDict, total=False):
-    """A member on an existing host, with access over SSH."""
+    """A member on an existing host that is reached over SSH."""
 
     kind: Required[Literal["ssh"]]
     rebuild: int
@@ -102,7 +102,7 @@ class HypervisorArgs(TypedDict, total=False):
 
 
 class ImageArgs(TypedDict, total=False):
-    """The image of the VMs: any Linux with systemd, cloud-init and sshd."""
+    """The VM image: any Linux with systemd, cloud-init and sshd."""
 
     source: Required[str]
     sha256: str
@@ -125,7 +125,7 @@ class MachineArgs(TypedDict, total=False):
 
 
 class SshArgs(TypedDict, total=False):
-    """The SSH login to members of kind ssh."""
+    """The SSH settings for members of kind ssh and for client hosts."""
 
     private_key: Input[str]
     private_keys: Mapping[str, Input[str]]
@@ -138,7 +138,7 @@ class SshArgs(TypedDict, total=False):
 
 
 class TimeArgs(TypedDict, total=False):
-    """Time servers of the hosts."""
+    """The time servers of the hosts."""
 
     servers: Sequence[str]
 
@@ -152,21 +152,21 @@ class PortsArgs(TypedDict, total=False):
 
 
 class PeriodicCompactionArgs(TypedDict, total=False):
-    """etcd removes old revisions by age."""
+    """Auto-compaction that removes revisions by age."""
 
     mode: Required[Literal["periodic"]]
     retention: Required[Duration]
 
 
 class RevisionCompactionArgs(TypedDict, total=False):
-    """etcd keeps only a number of the newest revisions."""
+    """Auto-compaction that keeps a fixed number of recent revisions."""
 
     mode: Required[Literal["revision"]]
     retention: Required[int]
 
 
 class SettingsArgs(TypedDict, total=False):
-    """The settings of etcd itself, under etcd's own names where it has one."""
+    """The settings of etcd itself, named after etcd's options where possible."""
 
     heartbeat_interval: Duration
     election_timeout: Duration
@@ -203,7 +203,7 @@ class AuthorityArgs(TypedDict, total=False):
 
 
 class LeafArgs(TypedDict, total=False):
-    """Certificates of members and clients."""
+    """The lifetime of member and client certificates."""
 
     validity: Duration
     renew: Duration
@@ -220,7 +220,7 @@ class CertificatesArgs(TypedDict, total=False):
 
 
 class ClientAccessArgs(TypedDict, total=False):
-    """What a client may do."""
+    """The permissions of a client."""
 
     all: bool
     read: Sequence[str]
@@ -228,7 +228,7 @@ class ClientAccessArgs(TypedDict, total=False):
 
 
 class ClientHostArgs(TypedDict, total=False):
-    """The SSH login to a host of a client. It uses `ssh.private_key`, or the SSH agent."""
+    """The SSH connection to a client host. It uses `ssh.private_key` or the SSH agent."""
 
     address: Input[str]
     port: int
@@ -258,7 +258,7 @@ class ClientArgs(TypedDict, total=False):
 
 
 class LimitsArgs(TypedDict, total=False):
-    """Time limits of an operation."""
+    """The timeouts of an operation."""
 
     connect: Duration
     observe: Duration
@@ -270,7 +270,7 @@ class LimitsArgs(TypedDict, total=False):
 
 
 class PreflightArgs(TypedDict, total=False):
-    """The checks of hosts before anything is installed on them."""
+    """The checks that run on hosts before anything is installed."""
 
     skip: Sequence[Literal["ssh", "system", "programs", "sandbox", "architecture", "name", "address", "ports", "firewall", "reach", "clock", "release", "disk", "memory", "data", "fdatasync", "leftovers", "pool", "network", "nat", "kvm", "image", "plugin", "domain"]]
 
@@ -284,7 +284,7 @@ PromotionArgs = TypedDict("PromotionArgs", {
 
 
 class ResticArgs(TypedDict, total=False):
-    """The source of restic."""
+    """Where the restic binary comes from."""
 
     archive: str
     url: str
@@ -293,7 +293,7 @@ class ResticArgs(TypedDict, total=False):
 
 
 class KeepArgs(TypedDict, total=False):
-    """Which backups stay in the store. A backup is removed only if no key keeps it."""
+    """The retention policy. A backup is removed only if none of these rules keeps it."""
 
     last: int
     within: Duration
@@ -303,7 +303,7 @@ class KeepArgs(TypedDict, total=False):
 
 
 class BackupArgs(TypedDict, total=False):
-    """Regular backups of the cluster."""
+    """Scheduled backups of the cluster."""
 
     store: Required[str]
     credentials: Input[str]

@@ -1,4 +1,4 @@
-"""The rights of a client in etcd, and its password."""
+"""Schema for a client's permissions in etcd and its password."""
 
 import re
 from typing import Annotated, ClassVar
@@ -12,7 +12,10 @@ LONGEST_PASSWORD = 72  # etcd hashes it with bcrypt
 
 
 def parse_client_password(written: SecretStr) -> SecretStr:
-    """The password without blanks around it; else Malformed. etcdctl reads only one word."""
+    """Return the password without surrounding whitespace, or raise Malformed.
+
+    It must not contain spaces, because etcdctl reads only one word.
+    """
     password = written.get_secret_value().strip()
     if not re.fullmatch(f"[!-~]{{1,{LONGEST_PASSWORD}}}", password):
         raise Malformed(
@@ -41,14 +44,14 @@ KeyPrefix = Annotated[
 
 
 class ClientAccess(Strict):
-    """What a client may do."""
+    """The permissions of a client."""
 
     shorthand: ClassVar[str] = "all"
 
     all: bool = Field(
         default=False,
-        description="All keys, and the administration of the cluster: etcd's role `root`. "
-        "`access: all` means the same.",
+        description="Access to all keys and to cluster administration (etcd's `root` role). "
+        "`access: all` is a shorthand for this.",
     )
     read: tuple[KeyPrefix, ...] = Field(
         default=(),
@@ -63,5 +66,5 @@ class ClientAccess(Strict):
 
     @property
     def prefixes(self) -> list[str]:
-        """The prefixes of both lists."""
+        """The key prefixes of `read` and `write` together, sorted."""
         return sorted({*self.read, *self.write})

@@ -1,4 +1,4 @@
-"""Reads IP addresses, subnets and MAC addresses."""
+"""Parsers for IP addresses, subnets and MAC addresses."""
 
 import hashlib
 import ipaddress
@@ -10,12 +10,15 @@ from etcd_cluster.etcd.model import Malformed
 Address = IPv4Address | IPv6Address
 Subnet = IPv4Network | IPv6Network
 
-# As Linux, Windows, Cisco and the labels of devices write it.
+# The notations of Linux, Windows, Cisco and device labels.
 MAC_FORMS = r"(..)(:..){5}|(..)(-..){5}|(....)(\.....){2}|[^.:-]{12}"
 
 
 def parse_address(text: object) -> Address:
-    """An IP address that other hosts can reach, without its prefix length; else Malformed."""
+    """Parse an IP address that other hosts can reach, or raise Malformed.
+
+    A prefix length is accepted and dropped.
+    """
     address = _parse_any_address(text)
     if address.is_loopback or not _is_of_one_host(address):
         raise Malformed(
@@ -26,7 +29,10 @@ def parse_address(text: object) -> Address:
 
 
 def parse_login_address(text: object) -> Address:
-    """An IP address for SSH; else Malformed. A tunnel or a published port is on loopback."""
+    """Parse an IP address for SSH, or raise Malformed.
+
+    Loopback addresses are allowed, for tunnels and forwarded ports.
+    """
     address = _parse_any_address(text)
     if not _is_of_one_host(address):
         raise Malformed(
@@ -55,7 +61,7 @@ def _parse_any_address(text: object) -> Address:
 
 
 def parse_subnet(text: object) -> Subnet:
-    """A subnet, without host bits; Malformed for anything else."""
+    """Parse a subnet in CIDR notation without host bits, or raise Malformed."""
     written = text if isinstance(text, str) else ""
     try:
         interface = ipaddress.ip_interface(written)
@@ -76,7 +82,7 @@ def parse_subnet(text: object) -> Subnet:
 
 
 def parse_mac(text: str) -> str:
-    """A unicast MAC address in lower case, with colons; Malformed for anything else."""
+    """Return a unicast MAC address in lower case with colons, or raise Malformed."""
     digits = re.sub("[.:-]", "", text.lower())
     if re.fullmatch(MAC_FORMS, text) is None or re.fullmatch("[0-9a-f]{12}", digits) is None:
         raise Malformed(
@@ -91,7 +97,10 @@ def parse_mac(text: str) -> str:
 
 
 def default_mac(address: Address) -> str:
-    """The MAC address of a VM that has no `mac`. CRITICAL: another result replaces the VM."""
+    """Derive a MAC address from the IP address, for a VM that has no `mac` configured.
+
+    CRITICAL: changing the result replaces existing VMs.
+    """
     is_short = isinstance(address, IPv4Address)
     own = address.packed if is_short else hashlib.sha256(address.packed).digest()[:4]
     return f"52:54:{own.hex(':')}"

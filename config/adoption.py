@@ -1,4 +1,4 @@
-"""The ID of the cluster that a stack adopts."""
+"""Parser for the ID of the etcd cluster that a stack adopts."""
 
 import re
 from typing import Annotated
@@ -9,7 +9,7 @@ from etcd_cluster.etcd.model import Malformed
 
 
 def parse_cluster_id(text: str) -> str:
-    """The ID as etcdctl prints it in tables; Malformed for anything else."""
+    """Return the ID in the hexadecimal form of etcdctl's tables, or raise Malformed."""
     match = re.fullmatch("(?:0x)?0*([0-9a-f]{1,16})", text.lower())
     if match is None:
         raise Malformed(

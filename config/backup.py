@@ -1,4 +1,4 @@
-"""The configuration of backups: the store, its login, and restic, which writes into it."""
+"""Schema for backups: the backup store, its credentials, retention and restic."""
 
 import re
 from datetime import timedelta
@@ -35,11 +35,11 @@ MEMBER_DIRECTORY = "/opt/etcd"
 MINUTE = timedelta(minutes=1)
 HOUR = timedelta(hours=1)
 SHORTEST_PASSWORD = 16
-THINNING = "For so many {} that have backups, the newest backup of each stays. Needs `within`."
+THINNING = "The number of {} with backups whose newest backup is kept. Requires `within`."
 
 
 def parse_store(text: str) -> str:
-    """The place of the repository, without a slash at its end; Malformed for anything else."""
+    """Return the repository location without a trailing slash, or raise Malformed."""
     store = text.rstrip("/")
     if not any(form.fullmatch(store) for form in (S3, SFTP, DIRECTORY)):
         raise Malformed("is not a store for backups", f"write {STORE_FORMS}")
@@ -52,32 +52,32 @@ def parse_store(text: str) -> str:
 
 
 def s3_login(credentials: str) -> str:
-    """The file with the login to an S3 server."""
+    """Convert `ACCESS_KEY_ID:SECRET_ACCESS_KEY` to the text of an AWS credentials file."""
     key, secret = map(_quote_value, credentials.strip().split(":", 1))
     return f"[default]\naws_access_key_id = {key}\naws_secret_access_key = {secret}\n"
 
 
 def _quote_value(value: str) -> str:
-    """A value in the file of the login. Without quotes, a comment begins at each # and ;."""
+    """Quote a value for the credentials file if needed: an unquoted # or ; starts a comment."""
     return value if re.fullmatch(r"[\w/+=.:-]*", value) else f"`{value}`"
 
 
 def parse_whole_minutes(every: timedelta) -> timedelta:
-    """An interval for a timer; Malformed for anything else."""
+    """Return the timer interval, or raise Malformed if it is not in whole minutes."""
     if every % MINUTE:
         raise Malformed("is not a whole number of minutes", 'write for example "6h" or "30m"')
     return every
 
 
 def parse_whole_hours(within: timedelta) -> timedelta:
-    """A time that restic can read; Malformed for anything else."""
+    """Return the duration, or raise Malformed if it is not in whole hours, as restic needs."""
     if within % HOUR:
         raise Malformed("is not a whole number of hours", 'write for example "30d" or "12h"')
     return within
 
 
 def parse_password(written: SecretStr) -> SecretStr:
-    """The password without the blanks or backticks of a copy from a page; else Malformed."""
+    """Return the password without pasted whitespace or backticks, or raise Malformed."""
     password = written.get_secret_value().lstrip("\ufeff").strip()
     if copied := re.fullmatch("`([0-9a-f]{64})`", password):
         return SecretStr(copied[1])
@@ -90,7 +90,7 @@ def parse_password(written: SecretStr) -> SecretStr:
 
 
 def parse_proxy(url: str) -> str:
-    """The URL of a proxy without a login; Malformed for anything else."""
+    """Return the proxy URL, or raise Malformed if it is invalid or contains credentials."""
     if "@" in url:
         raise Malformed(
             "has a login, but restic takes a proxy only from its environment, "
@@ -119,17 +119,17 @@ Password = Annotated[SecretStr, AfterValidator(parse_password), Kind("secret tex
 
 
 class Restic(Strict):
-    """The source of restic."""
+    """Where the restic binary comes from."""
 
     archive: Text | None = Field(
         default=None,
-        description="A local file: the program, its `.bz2` file from the restic project, "
+        description="A local file: the restic binary, its `.bz2` archive from the restic project, "
         "or a Debian package. Set only one of `archive` and `url`.",
         examples=["restic_0.18.0_linux_amd64.bz2"],
     )
     url: WebUrl | None = Field(
         default=None,
-        description="The URL of such a file.",
+        description="The URL of the restic binary, its `.bz2` archive or a Debian package.",
         examples=["https://example.org/restic_0.18.0_linux_amd64.bz2"],
     )
     sha256: Sha256 | None = Field(
@@ -137,22 +137,22 @@ class Restic(Strict):
     )
     delivery: Literal["pull", "push"] | None = Field(
         default=None,
-        description="As `release.delivery`: "
-        "with `push`, this machine downloads `url` for the hosts.",
+        description="Like `release.delivery`: with `push`, this machine downloads `url` and "
+        "uploads the file to the hosts.",
     )
 
     @property
     def sources(self) -> tuple[str, ...]:
-        """Which of `archive` and `url` are set."""
+        """The names of the source keys (`archive`, `url`) that are set."""
         return tuple(key for key in ("archive", "url") if getattr(self, key) is not None)
 
 
 class Keep(Strict):
-    """Which backups stay in the store. A backup is removed only if no key keeps it."""
+    """The retention policy. A backup is removed only if none of these rules keeps it."""
 
-    last: int = Field(default=12, ge=3, description="The number of newest backups that stay.")
+    last: int = Field(default=12, ge=3, description="The number of most recent backups to keep.")
     within: Annotated[Duration, AfterValidator(parse_whole_hours)] = Field(
-        default=timedelta(days=30), description="The age up to which all backups stay."
+        default=timedelta(days=30), description="The age up to which all backups are kept."
     )
     hourly: int = Field(default=0, ge=0, description=THINNING.format("hours"), examples=[48])
     daily: int = Field(default=0, ge=0, description=THINNING.format("days"), examples=[14])
@@ -160,31 +160,31 @@ class Keep(Strict):
 
     @property
     def thinning(self) -> dict[str, int]:
-        """Those of `hourly`, `daily` and `weekly` that are set."""
+        """The nonzero counts among `hourly`, `daily` and `weekly`, by name."""
         counts = {"hourly": self.hourly, "daily": self.daily, "weekly": self.weekly}
         return {key: count for key, count in counts.items() if count}
 
 
 class BackupConfig(Strict):
-    """Regular backups of the cluster."""
+    """Scheduled backups of the cluster."""
 
     store: Annotated[str, AfterValidator(parse_store), Kind("store")] = Field(
-        description=f"The place of the backups: {STORE_FORMS}. "
-        "No rule of the store may delete old files: that destroys all backups.",
+        description=f"The place of the backups: {STORE_FORMS}. Do not let a lifecycle rule of the "
+        "store delete old files: that destroys all backups.",
         examples=["s3:https://s3.example.org:9000/etcd-backups"],
     )
     credentials: SecretLogin | None = Field(
         default=None,
-        description="The login to the store. S3: `ACCESS_KEY_ID:SECRET_ACCESS_KEY`. "
-        "SFTP: a private key in OpenSSH format, without a passphrase. "
-        "A directory needs none. Set it as a secret: "
+        description="The credentials for the backup store. S3: `ACCESS_KEY_ID:SECRET_ACCESS_KEY`. "
+        "SFTP: a private key in OpenSSH format, without a passphrase. A directory needs none. Set "
+        "it as a secret: "
         "`pulumi config set --secret --path 'etcd-cluster:backup.credentials' < FILE`.",
     )
     password: Password | None = Field(
         default=None,
-        description="The password of the backups. If not set, the stack creates one. "
-        "Set it to go on with the backups of a lost stack that had the same `name`. "
-        "Set it as a secret: `pulumi config set --secret --path 'etcd-cluster:backup.password'`.",
+        description="The password that encrypts the backups. If not set, the stack generates one. "
+        "Set it to keep using the backups of a lost stack that had the same `name`. Set it as a "
+        "secret: `pulumi config set --secret --path 'etcd-cluster:backup.password'`.",
     )
     host_key: HostKey | None = Field(
         default=None,
@@ -193,9 +193,9 @@ class BackupConfig(Strict):
     )
     ca: str | None = Field(
         default=None,
-        description="S3 only: the certificate of the certificate authority (CA) "
-        "that signed the certificate of the store, in PEM format, or a local file with it. "
-        "Only needed if the hosts do not trust this authority.",
+        description="S3 only: the certificate authority (CA) that signed the store's certificate, "
+        "as a PEM certificate or the path of a local PEM file. Only needed if the hosts do not "
+        "already trust this CA.",
         examples=["store-ca.crt"],
     )
     region: Region | None = Field(
@@ -205,28 +205,28 @@ class BackupConfig(Strict):
     )
     bucket_lookup: Literal["auto", "dns", "path"] | None = Field(
         default=None,
-        description="S3 only: where requests have the name of the bucket. "
-        "`dns`: before the name of the server. `path`: after it. "
-        "If not set, or with `auto`, restic chooses.",
+        description="S3 only: how requests address the bucket. `dns`: as a subdomain of the "
+        "server. `path`: in the URL path. If not set, or with `auto`, restic chooses.",
     )
     proxy: Annotated[str, AfterValidator(parse_proxy), Kind("URL")] | None = Field(
         default=None,
-        description="S3 only: the proxy through which the hosts reach the store, without a login.",
+        description="S3 only: the proxy through which the hosts reach the store. The URL must not "
+        "contain credentials.",
         examples=["http://proxy.example.org:3128"],
     )
     restic: Restic = Field(description="The program that writes the backups, for all hosts.")
     every: Annotated[Duration, AfterValidator(parse_whole_minutes)] = Field(
-        default=timedelta(hours=6), description="The time from one backup to the next."
+        default=timedelta(hours=6), description="The interval between backups."
     )
-    keep: Keep = Field(default=Keep(), description="Which backups stay in the store.")
+    keep: Keep = Field(default=Keep(), description="The retention policy for backups.")
     read_only: bool = Field(
         default=False,
-        description="`true`: the cluster lists and restores the backups in the store, "
-        "but makes none and writes nothing there. For a stack that "
-        "[rehearses a recovery](recovery.md#rehearse-a-recovery) with the backups of another one.",
+        description="If `true`, the cluster can list and restore the backups in the store, but "
+        "takes no backups and writes nothing there. Use it for a stack that [rehearses a "
+        "recovery](recovery.md#rehearse-a-recovery) with another stack's backups.",
     )
     before_destroy: Literal["optional", "required"] = Field(
         default="optional",
-        description="`pulumi destroy` makes a last backup before it deletes anything. "
-        "If no member answers, it prints a warning and continues. With `required`, it stops.",
+        description="`pulumi destroy` takes a final backup before it deletes anything. If no "
+        "member responds, it prints a warning and continues. With `required`, it stops instead.",
     )

@@ -1,4 +1,4 @@
-"""The configuration of certificates and their certificate authorities (CAs)."""
+"""Schema for certificates and their certificate authorities (CAs)."""
 
 import re
 from collections.abc import Iterable
@@ -19,9 +19,10 @@ MONTHS = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", 
 
 
 def parse_day(text: str) -> str:
-    """A date, also as `openssl x509 -enddate` prints it; Malformed for anything else.
+    """Return the date as YYYY-MM-DD, or raise Malformed.
 
-    Pulumi adds a time to a date without quotes.
+    The output of `openssl x509 -enddate` is accepted too. So is a date with a time, because Pulumi
+    appends a time to an unquoted date.
     """
     text = text.removeprefix("notAfter=")
     if printed := re.fullmatch(rf"({'|'.join(MONTHS)}) +(\d\d?) [\d:]+ (\d{{4}})( GMT)?", text):
@@ -49,21 +50,21 @@ class Lifetime(Strict):
 
     @property
     def renew_days(self) -> int:
-        """Days before expiry from which renewal is due."""
+        """The number of days before expiry at which renewal becomes due."""
         return self.renew.days
 
 
 class LeafLifetime(Lifetime):
-    """Certificates of members and clients."""
+    """The lifetime of member and client certificates."""
 
     validity: Days = Field(
         default=timedelta(days=365),
-        description="How long a new certificate is valid: "
-        "at most as long as an authority. `init` writes 3650d.",
+        description="How long a new certificate is valid. It cannot exceed the validity of the "
+        "CA. `init` writes 3650d.",
     )
     renew: Days = Field(
         default=timedelta(days=60),
-        description="The time before expiry in which any `pulumi up` renews the certificate.",
+        description="The period before expiry during which any `pulumi up` renews the certificate.",
     )
 
 
@@ -80,8 +81,8 @@ class AuthorityLifetime(Lifetime):
     )
     renew: Annotated[Days, Effect.RUNS] = Field(
         default=timedelta(days=365),
-        description="The time before expiry in which every `pulumi up` prints a warning. "
-        "Authorities are not rotated automatically.",
+        description="The period before expiry during which every `pulumi up` prints a warning. "
+        "CAs are not rotated automatically.",
     )
     generation: Annotated[
         int,
@@ -90,8 +91,8 @@ class AuthorityLifetime(Lifetime):
     ] = Field(
         default=1,
         ge=1,
-        description="To rotate both authorities while the cluster runs, "
-        "raise this number by one, and run `pulumi up` until it prints no further phase "
+        description="The generation number of the CAs. To rotate both CAs while the cluster runs, "
+        "increment it by one and repeat `pulumi up` until it announces no further phase "
         "([certificates.md](certificates.md)).",
     )
     revoke_former: Annotated[
@@ -102,16 +103,16 @@ class AuthorityLifetime(Lifetime):
         ),
     ] = Field(
         default=None,
-        description="`now`: "
-        "the rotation does not wait for clients, for example because a key was stolen. Clients "
-        "with a certificate of the previous authority are refused from the first `pulumi up` on.",
+        description="`now` makes the rotation proceed without waiting for clients, for example "
+        "after a private key was stolen. Clients with a certificate from the previous CA are "
+        "rejected starting with the first `pulumi up`.",
     )
     company_folder: Annotated[str | None, Effect.RUNS] = Field(
         default=None,
-        description="If your company's certificate authority (CA) has to sign the authorities "
-        "of a new cluster, or of the next generation: a local folder, "
-        "into which `pulumi up` writes the requests, and you write the signed certificates "
-        "with their chains ([certificates.md](certificates.md#a-company-authority)).",
+        description="A local directory for having your company's certificate authority (CA) sign "
+        "the CAs of a new cluster or of the next generation. `pulumi up` writes the signing "
+        "requests there, and you add the signed certificates with their chains "
+        "([certificates.md](certificates.md#a-company-authority)).",
         examples=["company-ca"],
     )
 
@@ -131,24 +132,25 @@ class Certificates(Strict):
     )
     names: Annotated[tuple[ServedName, ...], Effect.LIVE] = Field(
         default=(),
-        description="Further DNS names and IP addresses in the server certificates of all members, "
-        "for example of a load balancer ([names.md](names.md)).",
+        description="Additional DNS names and IP addresses for the server certificates of all "
+        "members, for example those of a load balancer ([names.md](names.md)).",
         examples=[["etcd.example.org", "192.0.2.100"]],
     )
     copied: Annotated[dict[ClientName, Day], Kind("mapping of dates"), Effect.LIVE] = Field(
         default={},
-        description="For each client, the last day of its current certificate. "
-        "This confirms that you have replaced all copies of the previous one. It ends the warning "
-        "and the alert ([certificates.md](certificates.md#copies-of-client-certificates)).",
+        description="The expiry date of the current certificate, for each client. Setting it "
+        "confirms that you have replaced all copies of the previous certificate, which clears the "
+        "warning and the alert "
+        "([certificates.md](certificates.md#copies-of-client-certificates)).",
         examples=[{"apiserver": "2027-12-23"}],
     )
 
     def with_clients(self, names: Iterable[str]) -> "Certificates":
-        """The same, with a certificate for each of these clients too."""
+        """Return a copy whose `clients` also contains these names."""
         clients = tuple(dict.fromkeys((*self.clients, *names)))
         return copy_with(self, clients=clients)
 
     @property
     def client_names(self) -> tuple[str, ...]:
-        """All clients, admin first."""
+        """The names of all clients, with admin first."""
         return (ADMIN, *(name for name in self.clients if name != ADMIN))

@@ -1,4 +1,4 @@
-"""The configuration of the hosts on which `pulumi up` keeps the files of a client."""
+"""Schema for client hosts, on which `pulumi up` installs and updates a client's files."""
 
 from pathlib import PurePosixPath
 from typing import Annotated
@@ -27,7 +27,7 @@ from etcd_cluster.etcd.model import Kind, Malformed, Strict, file_validator
 
 
 def parse_client_directory(text: str) -> str:
-    """An absolute path in its shortest spelling; Malformed for anything else."""
+    """Return the normalized absolute path, or raise Malformed."""
     path = PurePosixPath(f"/{text.lstrip('/')}")
     if not text.startswith("/") or not text.isprintable() or not path.name or ".." in path.parts:
         raise Malformed(
@@ -38,7 +38,7 @@ def parse_client_directory(text: str) -> str:
 
 
 def _owner_text(value: object) -> str:
-    """YAML reads the ID of a user as a number."""
+    """Return a user name or ID as a string. YAML reads an ID as a number."""
     if isinstance(value, bool) or not isinstance(value, str | int):
         raise Malformed("is not a Linux user", "write a name such as postgres, or a user ID")
     return str(value)
@@ -75,15 +75,15 @@ ClientHostName = Annotated[
 
 
 class ClientHostConfig(Strict):
-    """The SSH login to a host of a client. It uses `ssh.private_key`, or the SSH agent."""
+    """The SSH connection to a client host. It uses `ssh.private_key` or the SSH agent."""
 
     address: LoginAddress | None = Field(
         default=None,
-        description="The address of the host for SSH. A host with the name of a member needs no "
-        "keys: it is the host of that member.",
+        description="The SSH address of the host. A host that is named after a member is that "
+        "member's host, and needs no settings.",
         examples=["192.0.2.5"],
     )
-    port: int = Field(default=22, ge=1, le=65535, description="The port of sshd.")
+    port: int = Field(default=22, ge=1, le=65535, description="The SSH port.")
     user: LoginUser = Field(default="root", description=USER_HELP)
     host_key: HostKey | None = Field(
         default=None,
@@ -95,6 +95,6 @@ class ClientHostConfig(Strict):
     proxy_command: ProxyCommand | None = Field(default=None, description=PROXY_HELP)
     jump: Jump | None = Field(
         default=None,
-        description="The jump host of this host. "
-        "It has the keys of `ssh.jump`, which applies if this key is not set.",
+        description="The jump host for this host. It takes the same keys as `ssh.jump`, which "
+        "applies if this is not set.",
     )

@@ -1,4 +1,4 @@
-"""The configuration of clients: each one gets a certificate, and `pulumi up` can deliver it."""
+"""Schema for clients. Each gets a certificate, which `pulumi up` can install on its hosts."""
 
 from typing import Annotated, Any, Literal
 
@@ -27,79 +27,80 @@ class ClientConfig(Strict):
 
     kind: Annotated[Literal["plain", "kubeadm"], Effect.LIVE] = Field(
         default="plain",
-        description="`kubeadm`: the API servers of control plane nodes that kubeadm has set up, "
-        "or will set up ([kubernetes.md](kubernetes.md)). `plain`: any other program.",
+        description="`kubeadm`: the API servers on control plane nodes that kubeadm has set up or "
+        "will set up ([kubernetes.md](kubernetes.md)). `plain`: any other client.",
     )
     access: Annotated[ClientAccess | None, Effect.LIVE] = Field(
         default=None,
-        description="The rights of the client: `all`, or prefixes to `read` and `write`. "
-        "Required with `authentication: true`, and without effect otherwise "
+        description="The permissions of the client: `all`, or prefixes to `read` and `write`. "
+        "Required with `authentication: true`, and has no effect otherwise "
         "([access.md](access.md)).",
     )
     gateway: Annotated[bool, Effect.RESTART] = Field(
         default=False,
-        description="`true` for a client that speaks JSON over HTTP, such as Patroni. "
-        "It gets a password, and a certificate without a common name. "
-        "The first such client turns etcd's gRPC gateway on, "
-        "which restarts the members, one at a time.",
+        description="`true` for a client that uses JSON over HTTP, such as Patroni. It gets a "
+        "password and a certificate without a common name. Adding the first such client enables "
+        "etcd's gRPC gateway, which restarts the members one at a time.",
     )
     password: Annotated[ClientPassword | None, Effect.LIVE] = Field(
         default=None,
-        description="The password of a client of the gateway. If not set, the stack creates one. "
-        "Set it as a secret: "
+        description="The password of a gateway client. If not set, the stack generates one. Set "
+        "it as a secret: "
         "`pulumi config set --secret --path 'etcd-cluster:clients.NAME.password'`.",
     )
     hosts: Annotated[dict[ClientHostName, ClientHostConfig], Effect.LIVE] = Field(
         default={},
-        description="The hosts of the client, by name. `pulumi up` keeps its certificate, key, "
-        "authorities and endpoints current there, on one host at a time "
-        "([clients.md](clients.md)).",
+        description="The hosts of the client, by name. `pulumi up` keeps the client's "
+        "certificate, private key, CA certificates and endpoints up to date there, one host at a "
+        "time ([clients.md](clients.md)).",
     )
     update_kubeadm_config: Annotated[bool, Effect.LIVE] = Field(
         default=False,
-        description="For the kind `kubeadm`: `true` lets `pulumi up` and `restore` keep the part "
-        "`etcd` of the ConfigMap `kubeadm-config` current. Otherwise, they print the lines to "
-        "write ([kubernetes.md](kubernetes.md#the-configmap-kubeadm-config)).",
+        description="For the kind `kubeadm`: if `true`, `pulumi up` and `restore` keep the `etcd` "
+        "section of the ConfigMap `kubeadm-config` up to date. Otherwise, they print the lines "
+        "for you to write ([kubernetes.md](kubernetes.md#the-configmap-kubeadm-config)).",
     )
     directory: Annotated[ClientDirectory | None, Effect.LIVE] = Field(
         default=None,
-        description="The directory on each host that gets ca.crt, client.crt, client.key and "
-        "endpoints. Required for the kind `plain` with `hosts`.",
+        description="The directory on each host in which ca.crt, client.crt, client.key and "
+        "endpoints are installed. Required for a `plain` client with `hosts`.",
         examples=["/etc/patroni/etcd"],
     )
     owner: Annotated[Owner | None, Effect.LIVE] = Field(
         default=None,
-        description="The owner of these files. Only this user can read the key. "
-        "If not set, root is the owner.",
+        description="The owner of the files in `directory`. Only this user can read the private "
+        "key. If not set, root is the owner.",
         examples=["postgres"],
     )
     reload: Annotated[ShellCommand | None, Effect.RUNS] = Field(
         default=None,
-        description="A command that root runs in `directory` after a file has changed.",
+        description="A command that runs as root in `directory` after a file has changed.",
         examples=["systemctl reload-or-restart patroni"],
     )
     check: Annotated[ShellCommand | None, Effect.RUNS] = Field(
         default=None,
-        description="A command that root repeats after `reload`, until it succeeds. "
-        "If it does not, the previous files come back, and no other host is changed.",
+        description="A command that runs as root after `reload`, and is retried until it "
+        "succeeds. If it never succeeds, the previous files are restored and no other host is "
+        "changed.",
         examples=["patronictl -c /etc/patroni list"],
     )
     timeout: Annotated[Seconds | None, Effect.RUNS] = Field(
         default=None,
-        description="Time for `reload`, and again for `check`; or until a restarted API server is "
-        "ready. If not set, it is 1m, and 6m for the kind `kubeadm`.",
+        description="The timeout for `reload` and, separately, for `check`, or for a restarted "
+        "API server to become ready. If not set, it is 1m, or 6m for the kind `kubeadm`.",
         examples=["5m"],
     )
     switch_to: Annotated[ClusterId | None, Effect.LIVE] = Field(
         default=None,
-        description="The ID of this cluster, to switch hosts that use another etcd now. "
-        "Without it, they are not changed, and `pulumi up` prints the line.",
+        description="The ID of this cluster, to confirm switching hosts that currently use a "
+        "different etcd. Without it, those hosts are not changed, and `pulumi up` prints the line "
+        "to add.",
         examples=["cdf818194e3a8c32"],
     )
 
     @property
     def on_hosts(self) -> dict[str, Any]:
-        """The values that are the same on all hosts, with their defaults."""
+        """The settings that all hosts of this client share, with defaults filled in."""
         return {
             "kind": self.kind,
             "directory": self.directory or kubeadm.PKI,

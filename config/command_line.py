@@ -1,4 +1,4 @@
-"""Explains keys that a wrong `pulumi config` command has written, and prints the right commands."""
+"""Detects keys written by a mistyped `pulumi config` command, and suggests the right command."""
 
 import re
 import shlex
@@ -23,7 +23,7 @@ def is_flat_path(key: str) -> bool:
 def flat_path_violations(
     raw: Mapping[str, object], secrets: Collection[str]
 ) -> Iterator[Violation]:
-    """Yield an error for each such key. It never shows a value that may be a secret."""
+    """Yield an error for each path that was set without --path, hiding possible secrets."""
     for key in filter(is_flat_path, raw):
         full_key = shlex.quote(f"{NAMESPACE}:{key}")
         value = raw[key]
@@ -40,7 +40,7 @@ def flat_path_violations(
 
 
 def unknown_key_hint(place: tuple[str | int, ...]) -> str:
-    """Return the fix if another usual mistake explains this unknown key, or an empty string."""
+    """Return the fix if a common typing mistake explains this unknown key, or an empty string."""
     match place:
         case [str(key)] if key == NAMESPACE:
             return f"write a colon after the namespace, not a dot: {NAMESPACE}:KEY"
@@ -69,8 +69,8 @@ def split_name_violations(raw: Mapping[str, object]) -> Iterator[Violation]:
 def misplaced_key_warnings(full_keys: Collection[str], project: str) -> Iterator[str]:
     """Yield a warning for each of our keys in another namespace, where it has no effect.
 
-    Without a namespace, Pulumi uses the name of the project. A program can have its own `name` or
-    `image` there, so only the keys that no other program is likely to have count.
+    A key without a namespace gets the project name from Pulumi. A program may have its own `name`
+    or `image` there, so in that namespace only keys that are specific to etcd-cluster are reported.
     """
     distinct = {"settings", "members", "hypervisors", "pause_after", "client_networks", "backup"}
     for full_key in sorted(full_keys):

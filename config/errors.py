@@ -1,4 +1,4 @@
-"""The errors of a configuration, and how they are printed."""
+"""Configuration errors and their formatting."""
 
 import json
 from collections.abc import Sequence
@@ -13,13 +13,13 @@ LONGEST_VALUE = 80
 
 @dataclass(frozen=True, kw_only=True)
 class Violation:
-    """One error: the key, its value, the problem and the fix."""
+    """One configuration error: the key, its value, the problem and the fix."""
 
     key: str
     value: str | None
     problem: str
     fix: str
-    commands: tuple[str, ...] = ()  # that the fix refers to
+    commands: tuple[str, ...] = ()  # the commands that the fix refers to
 
     def __str__(self) -> str:
         """Return the key and its value, the problem and the fix, then each command on a line."""
@@ -29,7 +29,7 @@ class Violation:
 
 
 class InvalidConfigError(Exception):
-    """A configuration that is not valid, with all its errors. `source` is a file or a call."""
+    """All errors of an invalid configuration. `source` names the stack file or the call."""
 
     def __init__(self, source: str, violations: Sequence[Violation]) -> None:
         self.violations = tuple(sorted(set(violations), key=lambda one: (one.key, str(one))))
@@ -40,7 +40,7 @@ class InvalidConfigError(Exception):
 
 
 def format_value(value: object) -> str | None:
-    """The value as an error prints it: short, on one line, as JSON. None if there is no value."""
+    """Format a value as one short line of JSON for an error message. None stays None."""
     if value is None:
         return None
     if isinstance(value, str):

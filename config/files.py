@@ -1,4 +1,4 @@
-"""Files that a configuration names: whether they exist, and their published checksums."""
+"""Reads the local files that a configuration refers to, and their published checksums."""
 
 import hashlib
 import json
@@ -17,7 +17,7 @@ CHECKSUM_FILE = re.compile(r"(.+[.-])?(sha(256|512)(sums?)?|checksums?)(\.txt)?"
 DIGITS = r"(?P<digits>[0-9A-Fa-f]{64}|[0-9A-Fa-f]{128})"
 GNU_LINE = rf"{DIGITS}[ \t]+\*?(\./)?(?P<name>.+)"
 BSD_LINE = rf"SHA(2-)?(256|512) ?\((\./)?(?P<name>.+)\) ?= ?{DIGITS}"
-DAMAGED = ""  # instead of the SHA-256 of a file that has another SHA-512 than the published one
+DAMAGED = ""  # replaces the SHA-256 of a file that does not match its published SHA-512
 ANOTHER_SHA512 = (
     "does not match the SHA-512 checksum in the same directory",
     "download the file and its checksum again",
@@ -25,38 +25,38 @@ ANOTHER_SHA512 = (
 
 
 class Files(Protocol):
-    """What the configuration reads from the file system. Paths are relative to the project."""
+    """The file system access that validation needs. Paths are relative to the project."""
 
     def exists(self, path: str) -> bool:
-        """Whether this file or directory exists."""
+        """Return whether this file or directory exists."""
         ...
 
     def text(self, path: str) -> str:
-        """The text of a file; empty if it cannot be read."""
+        """Return the content of a file, or an empty string if it cannot be read."""
         ...
 
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:
-        """Name to SHA-256, or DAMAGED, of published files; None if there is no checksum file."""
+        """Return the SHA-256 (or DAMAGED) by file name, or None without a checksum file."""
         ...
 
 
 class LocalFiles:
-    """The files of this machine."""
+    """The implementation of `Files` for the local file system."""
 
     def exists(self, path: str) -> bool:
-        """Whether this file or directory exists."""
+        """Return whether this file or directory exists."""
         # Path.exists raises if the name is too long, or if its folder cannot be entered.
         return os.path.exists(path)
 
     def text(self, path: str) -> str:
-        """The text of a file; empty if it cannot be read."""
+        """Return the content of a file, or an empty string if it cannot be read."""
         try:
             return Path(path).read_text()
         except (OSError, ValueError):
             return ""
 
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:
-        """Name to SHA-256, or DAMAGED, of published files; None if there is no checksum file."""
+        """Return the SHA-256 (or DAMAGED) by file name, or None without a checksum file."""
         texts = list(_checksum_texts(Path(directory)))
         if not texts:
             return None
@@ -72,7 +72,7 @@ class LocalFiles:
 
 
 def parse_checksums(text: str) -> dict[str, str]:
-    """File name to SHA-256 or SHA-512 in lower case, from `sha256sum`, `shasum` or `openssl`."""
+    """Parse output of `sha256sum`, `shasum` or `openssl` into lower-case checksums by name."""
     checksums = {}
     for line in text.splitlines():
         for form in (GNU_LINE, BSD_LINE):
@@ -82,14 +82,14 @@ def parse_checksums(text: str) -> dict[str, str]:
 
 
 def checksum_beside(source: str, files: Files) -> str | None:
-    """The SHA-256 of a file, or DAMAGED, from the checksum files beside it; None without one."""
+    """Look up a file's SHA-256 in the checksum files next to it. May return DAMAGED or None."""
     file = PurePosixPath(source)
     checksums = files.checksums(str(file.parent), [file.name]) or {}
     return checksums.get(file.name)
 
 
 def _checksum_texts(directory: Path) -> Iterator[str]:
-    """The checksum files of a directory. A later one overrides an earlier one."""
+    """Yield the contents of a directory's checksum files, from lowest to highest precedence."""
     try:
         paths = [path for path in directory.iterdir() if CHECKSUM_FILE.fullmatch(path.name)]
     except OSError:
@@ -102,12 +102,15 @@ def _checksum_texts(directory: Path) -> Iterator[str]:
 
 
 def _precedence(path: Path) -> tuple[bool, bool, str]:
-    """Sorts the files for SHA-512 first, and SHA256SUMS last."""
+    """Return a sort key that puts SHA-512 files first and SHA256SUMS last."""
     return path.name == CHECKSUMS, "512" not in path.name, path.name
 
 
 def _sha256(path: Path, published: str) -> str | None:
-    """The published SHA-256, or that of the file if the file has the published SHA-512."""
+    """Return a published SHA-256 as it is. For a SHA-512, verify the file and hash it.
+
+    The result is DAMAGED if the SHA-512 does not match, and None if the file cannot be read.
+    """
     if len(published) == SHA256_DIGITS:
         return published
     try:

@@ -1,10 +1,10 @@
-"""Reads public host keys of SSH."""
+"""Parser for public SSH host keys."""
 
 import base64
 
 from etcd_cluster.etcd.model import Malformed
 
-LENGTHS = {  # of the key itself
+LENGTHS = {  # the length of the raw public key in bytes
     "ssh-ed25519": 32,
     "ecdsa-sha2-nistp256": 65,
     "ecdsa-sha2-nistp384": 97,
@@ -14,7 +14,7 @@ ANY_TYPE = ("ssh-", "ecdsa-")
 
 
 def parse_host_key(text: str) -> str:
-    """A public host key without its host and its comment; Malformed if no connection can use it."""
+    """Return `TYPE KEY` without host and comment, or raise Malformed if the key is unusable."""
     fields = text.split()
     if len(fields) > 1 and fields[1].startswith(ANY_TYPE):  # `ssh-keyscan` prints the address first
         del fields[0]
@@ -34,7 +34,7 @@ def parse_host_key(text: str) -> str:
 
 
 def _is_whole(key: str, kind: str) -> bool:
-    """Whether the key has all its parts: its type, the curve of an ecdsa key, and its bytes."""
+    """Return whether the base64 key has the right type, curve (for ECDSA) and length."""
     try:
         blob = base64.b64decode(key, validate=True)
     except ValueError:

@@ -1,4 +1,4 @@
-"""The configuration of hosts: hypervisors, the image and the settings of VMs, and members."""
+"""Schema for hypervisors, the VM image, VM settings and members."""
 
 from typing import Annotated, Literal
 
@@ -67,11 +67,12 @@ class HypervisorSpec(Strict):
     )
     bridge: Annotated[Text | None, Effect.NEW_VM, OTHER_NETWORK] = Field(
         default=None,
-        description="The bridge of the hypervisor for the VMs. Set either `network` or `bridge`.",
+        description="The bridge on the hypervisor that the VMs attach to. Set either `network` or "
+        "`bridge`.",
         examples=["br0"],
     )
     subnet: Annotated[HostSubnet, Effect.NEW_VM] = Field(
-        description="The subnet of the addresses of the VMs.", examples=["192.0.2.0/24"]
+        description="The subnet that contains the addresses of the VMs.", examples=["192.0.2.0/24"]
     )
     gateway: Annotated[HostAddress | None, Effect.NEW_VM] = Field(
         default=None,
@@ -81,28 +82,27 @@ class HypervisorSpec(Strict):
     )
     nameservers: Annotated[tuple[HostAddress, ...], Effect.NEW_VM] = Field(
         default=(),
-        description="The name servers of the VMs. "
-        "etcd needs none, but downloads by the VMs, such as that of nftables, "
-        "and time servers with a host name do.",
+        description="The name servers of the VMs. etcd needs none, but the VMs need them for "
+        "downloads, such as the nftables package, and for time servers given by host name.",
     )
     jump: Annotated[Jump | None, Effect.RUNS] = Field(
         default=None,
-        description="The jump host for the logins to its VMs, for example the hypervisor itself. "
-        "It has the keys of `ssh.jump`, which does not apply to VMs.",
+        description="The jump host for SSH connections to this hypervisor's VMs, for example the "
+        "hypervisor itself. It takes the same keys as `ssh.jump`, which does not apply to VMs.",
     )
     proxy_command: Annotated[ProxyCommand | None, Effect.RUNS] = Field(
         default=None,
-        description="Like `ssh.proxy_command`, but for the logins to its VMs.",
+        description="Like `ssh.proxy_command`, but for SSH connections to this hypervisor's VMs.",
     )
 
     @property
     def domain_type(self) -> str:
-        """The accelerator as a domain type of libvirt."""
+        """The libvirt domain type for the accelerator."""
         return self.accelerator
 
 
 class Image(Strict):
-    """The image of the VMs: any Linux with systemd, cloud-init and sshd."""
+    """The VM image: any Linux with systemd, cloud-init and sshd."""
 
     source: Annotated[Text, Effect.REBUILD] = Field(
         description="A qcow2 file or its https URL.",
@@ -147,7 +147,8 @@ class MachineSpec(Strict):
         description="The size of the root volume, which is replaced together with the VM.",
     )
     data_disk: Annotated[Gibibytes, Effect.REBUILD, RefusedIf("the volumes are protected")] = Field(
-        default=10, description="The size of the data volume, which stays when the VM is replaced."
+        default=10,
+        description="The size of the data volume, which is kept when the VM is replaced.",
     )
     protect_data: Annotated[bool, Effect.RUNS] = Field(
         default=True,
@@ -155,8 +156,8 @@ class MachineSpec(Strict):
     )
     user: Annotated[User, Effect.NEW_VM] = Field(
         default="etcd-admin",
-        description="The user that cloud-init creates for SSH logins. "
-        "Pulumi creates the key for these logins.",
+        description="The user that cloud-init creates for SSH. Pulumi generates the SSH key for "
+        "this user.",
     )
 
 
@@ -173,16 +174,16 @@ class LibvirtMember(Strict):
     )
     mac: Annotated[Mac | None, Effect.NEW_VM] = Field(
         default=None,
-        description="The MAC address of the VM. If not set, it is made from `address`. "
-        "Another MAC address replaces the VM.",
+        description="The MAC address of the VM. If not set, it is derived from `address`. "
+        "Changing the MAC address replaces the VM.",
         examples=["52:54:00:77:00:11"],
     )
     rebuild: Annotated[int, Effect.REBUILD] = Field(
         default=0,
         ge=0,
-        description="Raise this number to rebuild the VM: "
-        "the member leaves the cluster, Pulumi replaces the VM, and the member joins again. "
-        "It gets its data from the other members.",
+        description="A counter that you increment to rebuild the VM: the member leaves the "
+        "cluster, Pulumi replaces the VM, and the member rejoins and copies its data from the "
+        "other members.",
     )
     vcpus: Annotated[int | None, Effect.NEW_VM] = Field(
         default=None,
@@ -203,12 +204,12 @@ class LibvirtMember(Strict):
 
     @property
     def mac_address(self) -> str:
-        """The written MAC address, or else the default."""
+        """The configured MAC address, or the one derived from the IP address."""
         return self.mac or default_mac(self.address)
 
 
 class SshMember(Strict):
-    """A member on an existing host, with access over SSH."""
+    """A member on an existing host that is reached over SSH."""
 
     kind: Annotated[Literal["ssh"], Effect.REBUILD] = Field(
         description="The member runs on an existing host."
@@ -216,9 +217,9 @@ class SshMember(Strict):
     rebuild: Annotated[int, Effect.REBUILD] = Field(
         default=0,
         ge=0,
-        description="Raise this number to make the member leave the cluster "
-        "and join again with an empty data directory. "
-        "The old data stay on the host, in a directory with the date in its name.",
+        description="A counter that you increment to make the member leave the cluster and rejoin "
+        "with an empty data directory. The old data is kept on the host, in a directory with the "
+        "date in its name.",
     )
     address: Annotated[HostAddress, Effect.REBUILD, RefusedIf("the host stays the same")] = Field(
         description="The address of the host for clients and for the other members, "
@@ -227,14 +228,13 @@ class SshMember(Strict):
     )
     ssh_address: Annotated[LoginAddress | None, Effect.RUNS] = Field(
         default=None,
-        description="The address of the host for SSH, if SSH uses a management network. "
-        "For a [forwarded port](logins.md#forwarded-ports), it is 127.0.0.1. "
-        "Only this machine, or the jump host, connects to this address. "
-        "If not set, `address` applies.",
+        description="The SSH address of the host, if SSH uses a management network. For a "
+        "[forwarded port](logins.md#forwarded-ports), use 127.0.0.1. Only this machine or the "
+        "jump host connects to this address. If not set, `address` applies.",
         examples=["198.51.100.22"],
     )
     port: Annotated[int, Effect.RUNS] = Field(
-        default=22, ge=1, le=65535, description="The port of sshd."
+        default=22, ge=1, le=65535, description="The SSH port."
     )
     user: Annotated[LoginUser, Effect.RUNS] = Field(default="root", description=USER_HELP)
     host_key: Annotated[HostKey, Effect.REBUILD] = Field(
@@ -242,9 +242,9 @@ class SshMember(Strict):
     )
     former_host_key: Annotated[HostKey | None, Effect.REBUILD] = Field(
         default=None,
-        description="The first `host_key` of this machine, "
-        "if only the key was replaced and not the machine. If not set, "
-        "another `host_key` means another machine, and the member joins again there without data.",
+        description="The original `host_key` of this machine, if only the key was replaced and "
+        "not the machine. If not set, a changed `host_key` is treated as a new machine, on which "
+        "the member rejoins without data.",
         examples=[EXAMPLE_KEY],
     )
     names: Annotated[tuple[ServedName, ...], Effect.LIVE] = Field(
@@ -256,8 +256,8 @@ class SshMember(Strict):
     machine_id: Annotated[Text | None, Effect.REBUILD] = Field(
         default=None,
         description="The ID of the machine, for example of a VM that another resource creates "
-        "([component.md](component.md)). If it is set, another ID means another machine, "
-        "and another `host_key` does not. To add or remove this key rebuilds the member.",
+        "([component.md](component.md)). If it is set, a changed ID is treated as a new machine, "
+        "and a changed `host_key` is not. Adding or removing this key rebuilds the member.",
         examples=["vm-104"],
     )
     key: Annotated[Label | None, Effect.RUNS] = Field(default=None, description=KEY_HELP)
@@ -269,13 +269,13 @@ class SshMember(Strict):
     )
     jump: Annotated[Jump | None, Effect.RUNS] = Field(
         default=None,
-        description="The jump host of this member. "
-        "It has the keys of `ssh.jump`, which applies if this key is not set.",
+        description="The jump host for this member. It takes the same keys as `ssh.jump`, which "
+        "applies if this is not set.",
     )
 
     @property
     def login_address(self) -> str:
-        """The address for SSH."""
+        """The address that SSH connects to."""
         return str(self.ssh_address or self.address)
 
     @property

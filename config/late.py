@@ -1,4 +1,4 @@
-"""Arguments whose values other resources produce, so that a first preview does not know them."""
+"""Late values: arguments that are Outputs of other resources, and unknown in a first preview."""
 
 import base64
 from collections.abc import Collection, Mapping
@@ -13,9 +13,9 @@ from etcd_cluster.config.schema_walk import Place
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
 from etcd_cluster.etcd.copies import copy_with
 
-# None of these decides which resources exist.
+# These keys may be Outputs, because none of them determines which resources exist.
 MEMBER_KEYS = ("address", "ssh_address", "host_key", "machine_id")
-LOGIN_KEYS = ("address", "host_key")  # of a jump host, and of the host of a client
+LOGIN_KEYS = ("address", "host_key")  # the same for jump hosts and client hosts
 SECRET_PLACES = (
     ("ssh", "private_key"),
     ("ssh", "sudo_password"),
@@ -32,22 +32,22 @@ ED25519_HEADER = b"\0\0\0\x0bssh-ed25519\0\0\0\x20"
 
 
 class LateValue:
-    """In a ClusterSpec, the place of a value that is not known yet. It cannot become text."""
+    """A marker in a ClusterSpec for a value that is not known yet."""
 
     def __str__(self) -> str:
-        """TypeError, so that no host and no resource gets a wrong value."""
+        """Raise TypeError, so that the marker never reaches a host or a resource as a value."""
         raise TypeError("this value is an Output: read it with LateSpec.value")
 
 
 def is_new_machine(member: LibvirtMember | SshMember) -> bool:
-    """Whether the machine can be created in this run, so that it still has to boot."""
+    """Return whether this run may create the member's machine, which then still has to boot."""
     if isinstance(member, LibvirtMember):
         return True
     return any(isinstance(getattr(member, key), LateValue) for key in MEMBER_KEYS)
 
 
 def may_be_late(place: Place, arguments: Mapping[str, Any]) -> bool:
-    """Whether the value at this place can be an Output."""
+    """Return whether the argument at this key path may be an Output."""
     match place:
         case ("members", name, key):
             return key in MEMBER_KEYS and not _is_vm(arguments["members"][name])
@@ -60,7 +60,7 @@ def may_be_late(place: Place, arguments: Mapping[str, Any]) -> bool:
 
 
 def is_secret_place(place: Place) -> bool:
-    """Whether the value at this place is always a secret."""
+    """Return whether the value at this key path is always a secret."""
     match place:
         case ("clients", _, "password") | ("ssh", "private_keys" | "sudo_passwords", _):
             return True
@@ -80,9 +80,10 @@ def parse_arguments(
     unknown: Collection[Place],
     secrets: Collection[str] = (),
 ) -> ClusterSpec:
-    """The cluster with the `known` late values; InvalidConfigError with all errors.
+    """Parse a component's arguments into a ClusterSpec, or raise InvalidConfigError.
 
-    A stand-in takes each `unknown` value through the rules. The result has a LateValue there.
+    `known` contains the late values that are already resolved. Each `unknown` value is replaced
+    with a dummy value during validation, and with a LateValue in the result.
     """
     for place, value in known.items():
         arguments = _with_value(arguments, place, value)
@@ -106,12 +107,12 @@ def _has_client_password(clients: object) -> bool:
 
 
 def _without_command(violation: Violation) -> Violation:
-    """A fix can end with the command that sets its key. That would not change an argument."""
+    """Remove a trailing `pulumi config set` from the fix, since it cannot change an argument."""
     return replace(violation, fix=violation.fix.partition(": `pulumi config set ")[0])
 
 
 def _stand_in(place: Place, number: int, arguments: Mapping[str, Any]) -> str:
-    """A valid value that no other place has."""
+    """Return a valid, unique dummy value for an argument that is not known yet."""
     match place[-1]:
         case "address" | "ssh_address":
             return f"100::{number:x}"  # RFC 6666: no host has such an address
@@ -126,8 +127,8 @@ def _stand_in(place: Place, number: int, arguments: Mapping[str, Any]) -> str:
             return f"-----BEGIN STAND-IN {number}-----"
 
 
-def _with_value(whole: Any, place: Place, value: object) -> Any:  # noqa: ANN401  any part
-    """A copy of a mapping, a model or a dataclass, with this value at the place."""
+def _with_value(whole: Any, place: Place, value: object) -> Any:  # noqa: ANN401  any type
+    """Return a copy of a mapping, model or dataclass with `value` set at this key path."""
     if not place:
         return value
     key = str(place[0])

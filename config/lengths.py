@@ -1,4 +1,4 @@
-"""Limits on the length of keys, texts and lists. They come first, so no check reads a huge one."""
+"""Length limits for keys, strings and lists. They are checked first, to protect later checks."""
 
 from collections.abc import Iterator, Mapping
 
@@ -7,8 +7,8 @@ from etcd_cluster.config.schema_walk import Place, key_path
 
 LONGEST_KEY = 253  # a member can have the name of its host
 LONGEST_TEXT = 65_536  # enough for every private key, and for a URL with a token
-LONGEST_PATH = 4096  # Linux opens no longer one
-LONGEST_BUNDLE = 1_048_576  # enough for all authorities that a distribution trusts
+LONGEST_PATH = 4096  # PATH_MAX on Linux
+LONGEST_BUNDLE = 1_048_576  # enough for all CAs that a distribution trusts
 MOST_ENTRIES = 1000  # of a list or a mapping
 MOST_CLIENTS = 500  # each one has four resources, which every run registers
 CLIENTS = {("clients",), ("certificates", "clients")}
@@ -27,7 +27,7 @@ LONGEST = {  # by the last part of the key
 
 
 def length_violations(value: object, place: Place = ()) -> Iterator[Violation]:
-    """An error for each value or key that is too long. It hides the text, which can be a secret."""
+    """Yield an error for each overlong value or key. Values may be secret and are not shown."""
     most = MOST_CLIENTS if place in CLIENTS else MOST_ENTRIES
     if isinstance(value, str):
         limit = LONGEST.get(str(place[-1]), LONGEST_TEXT)

@@ -1,4 +1,4 @@
-"""The configuration of time limits."""
+"""Schema for timeouts."""
 
 from pydantic import Field
 
@@ -7,26 +7,32 @@ from etcd_cluster.etcd.quantities import Seconds
 
 
 class Limits(Strict):
-    """Time limits of an operation."""
+    """The timeouts of an operation."""
 
-    connect: Seconds = Field(default=15.0, description="Time until a host answers over SSH.")
+    connect: Seconds = Field(
+        default=15.0, description="How long to wait for a host to respond over SSH."
+    )
     observe: Seconds = Field(
         default=20.0,
-        description="Time until a host reports the state of its member. "
-        "After that, the host counts as unreachable. A preview waits half as long, at least 10 s.",
+        description="How long to wait for a host to report the state of its member. After that, "
+        "the host is considered unreachable. A preview waits half as long, but at least 10 s.",
     )
-    boot: Seconds = Field(default=300.0, description="Time until a new VM answers over SSH.")
-    bootstrap: Seconds = Field(default=600.0, description="Time until a new cluster is healthy.")
+    boot: Seconds = Field(
+        default=300.0, description="How long to wait for a new VM to respond over SSH."
+    )
+    bootstrap: Seconds = Field(
+        default=600.0, description="How long to wait for a new cluster to become healthy."
+    )
     step: Seconds = Field(
         default=300.0,
-        description="Time until one step of a change is complete, with its health check.",
+        description="How long one step of a change may take, including its health check.",
     )
     whole: Seconds = Field(
-        default=3600.0, description="Time after which a change starts no further step."
+        default=3600.0, description="How long a change may run before it stops starting new steps."
     )
     quiet: Seconds = Field(
         default=600.0,
-        description="Time for which the first member must refuse no client "
-        "before all members drop the previous certificate authorities (CAs). "
-        "For each further member it is at most 150 s.",
+        description="How long the first member must run without rejecting a client before all "
+        "members stop trusting the previous certificate authorities (CAs). For each additional "
+        "member, the wait is at most 150 s.",
     )

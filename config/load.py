@@ -1,4 +1,4 @@
-"""The only reader of Pulumi's configuration."""
+"""Loads the stack configuration. No other module reads Pulumi's configuration."""
 
 from collections.abc import Mapping
 
@@ -17,7 +17,7 @@ READ_PLAIN = "read it with pulumi.Config().require(KEY), also if it is a secret"
 
 
 def load_spec() -> ClusterSpec:
-    """The cluster of the stack's configuration; RunError with all errors."""
+    """Parse the stack configuration into a ClusterSpec, or raise RunError with all errors."""
     raw, secrets = _read_stack_config()
     for warning in misplaced_key_warnings(_all_texts(), pulumi.get_project()):
         pulumi.log.warn(warning)
@@ -29,7 +29,7 @@ def load_spec() -> ClusterSpec:
 
 
 def hidden_keys(arguments: Mapping[str, object]) -> list[str]:
-    """The keys of the stack's configuration whose values these arguments do not have."""
+    """Return the stack configuration keys that these arguments omit or set differently."""
     raw, _ = _read_stack_config()
     configured = normalize_mapping(raw, Configuration)
     passed = normalize_mapping(arguments, Configuration)
@@ -37,7 +37,7 @@ def hidden_keys(arguments: Mapping[str, object]) -> list[str]:
 
 
 def encrypted_values() -> list[object]:
-    """The values of all keys that have a secret in them, also of those of other programs."""
+    """Return the values of all configuration keys that contain a secret, in any namespace."""
     texts = _all_texts().items()
     return [decode_value(text) for key, text in texts if source.is_config_secret(key)]
 
@@ -48,7 +48,7 @@ def _all_texts() -> Mapping[str, str]:
 
 
 def _read_stack_config() -> tuple[Mapping[str, object], list[str]]:
-    """The keys of the stack's configuration, and which of them are secrets."""
+    """Return the values in our namespace by key, and the keys that are secrets."""
     all_texts = _all_texts()
     prefix = pulumi.Config(NAMESPACE).full_key("")
     texts = {

@@ -1,4 +1,4 @@
-"""The configuration of logins to existing hosts: keys, sudo, jump hosts and proxy commands."""
+"""Schema for SSH access to existing hosts: private keys, sudo, jump hosts and proxy commands."""
 
 import re
 from typing import Annotated, Protocol
@@ -10,14 +10,14 @@ from etcd_cluster.config.types import HOST_KEY_HELP, HostKey, Label, PrivateKey,
 from etcd_cluster.etcd.model import Kind, Malformed, Strict, file_validator
 
 EXAMPLE_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBG4dkYYbxd8TkYYBXb8RRW8yYZ+XkUhpGVBzxvBlpV9"
-USER_HELP = "The user for the login: root, or a user that can use sudo."
-KEY_HELP = "The name of its key in `ssh.private_keys`. If not set, `ssh.private_key` applies."
+USER_HELP = "The SSH user: root, or a user that can use sudo."
+KEY_HELP = "The name of a key in `ssh.private_keys`. If not set, `ssh.private_key` applies."
 IDENTITY_HELP = "Like `ssh.identity_file`, which applies if this key is not set."
 PROXY_HELP = "Like `ssh.proxy_command`, but only for this host."
 
 
 def parse_jump_address(text: object) -> Address | str:
-    """An IP address or a host name; Malformed for anything else."""
+    """Parse an IP address or a host name, or raise Malformed."""
     if isinstance(text, str) and re.fullmatch(r"(\w[\w-]*\.)*[A-Za-z][\w-]*\.?", text, re.ASCII):
         return text
     try:
@@ -28,7 +28,10 @@ def parse_jump_address(text: object) -> Address | str:
 
 
 def parse_sudo_password(secret: SecretStr) -> SecretStr:
-    """One line. sudo takes each further line as another attempt, and a shell as a command."""
+    """Return the password as a single line, or raise Malformed.
+
+    sudo would treat an additional line as another attempt, and a shell would run it as a command.
+    """
     text = secret.get_secret_value().rstrip("\r\n")
     if not re.fullmatch(r"[^\0\r\n]{1,255}", text):
         raise Malformed(
@@ -69,9 +72,9 @@ class JumpHop(Strict):
     address: JumpAddress = Field(
         description="The address of the jump host.", examples=["198.51.100.9"]
     )
-    port: int = Field(default=22, ge=1, le=65535, description="The port of sshd on the jump host.")
+    port: int = Field(default=22, ge=1, le=65535, description="The SSH port of the jump host.")
     user: LoginUser = Field(
-        default="root", description="The user for the login. No program is run on the jump host."
+        default="root", description="The SSH user. No command is run on the jump host."
     )
     host_key: HostKey = Field(
         description=f"The SSH host key of the jump host. {HOST_KEY_HELP}",
@@ -83,34 +86,34 @@ class JumpHop(Strict):
 
 
 class Jump(JumpHop):
-    """The jump host that connects to a host."""
+    """The last jump host before the target host."""
 
     via: tuple[JumpHop, ...] = Field(
         default=(),
-        description="The jump hosts before this one, in the order of `ProxyJump`. "
-        "Each has the keys of a jump host, without `via`.",
+        description="The jump hosts before this one, in `ProxyJump` order. Each takes the same "
+        "keys as a jump host, except `via`.",
     )
 
     @property
     def hops(self) -> tuple[JumpHop, ...]:
-        """All jump hosts. This machine connects to the first one."""
+        """All jump hosts in connection order, starting with the one nearest to this machine."""
         return (*self.via, self)
 
 
 class RoutedHost(Protocol):
-    """A member of kind ssh, or the host of a client."""
+    """A host that can have a jump host or proxy command: an SSH member or a client host."""
 
     @property
     def jump(self) -> Jump | None:
-        """Its own jump host."""
+        """The jump host that is configured for this host itself."""
 
     @property
     def proxy_command(self) -> str | None:
-        """Its own proxy command."""
+        """The proxy command that is configured for this host itself."""
 
 
 class Ssh(Strict):
-    """The SSH login to members of kind ssh."""
+    """The SSH settings for members of kind ssh and for client hosts."""
 
     private_key: PrivateKey | None = Field(
         default=None,
@@ -120,52 +123,52 @@ class Ssh(Strict):
     )
     private_keys: Annotated[dict[Label, PrivateKey], Kind("mapping")] = Field(
         default={},
-        description="Further private keys as secrets, each below a name. "
-        "A host or a jump host chooses one with `key`.",
+        description="Additional private keys by name, stored as secrets. A host or a jump host "
+        "selects one with `key`.",
     )
     identity_file: Text | None = Field(
         default=None,
-        description="An SSH certificate or a public key on the machine that runs a command. "
-        "It is read at each login, and offered first ([logins.md](logins.md#certificates)).",
+        description="An SSH certificate or public key file on the machine that runs the command. "
+        "It is read for each connection and offered first ([logins.md](logins.md#certificates)).",
         examples=["~/.ssh/id_ed25519-cert.pub"],
     )
     agent: Text | None = Field(
         default=None,
-        description="The socket of the SSH agent. "
-        "If not set, or if a machine does not have this socket, `SSH_AUTH_SOCK` applies.",
+        description="The socket of the SSH agent. If not set, or if the socket does not exist on "
+        "the machine that runs the command, `SSH_AUTH_SOCK` applies.",
         examples=["~/.ssh/agent.sock"],
     )
     sudo_password: SudoPassword | None = Field(
         default=None,
-        description="The password that sudo gets if it asks for one. Set it as a secret: "
+        description="The password for sudo, used if sudo asks for one. Set it as a secret: "
         "`pulumi config set --secret --path 'etcd-cluster:ssh.sudo_password'`.",
     )
     sudo_passwords: Annotated[dict[str, SudoPassword], Kind("mapping")] = Field(
         default={},
-        description="Other passwords for sudo as secrets, "
-        "each below the name of a member or of the host of a client.",
+        description="The sudo passwords of individual hosts, stored as secrets, by the name of "
+        "the member or client host.",
     )
     proxy_command: ProxyCommand | None = Field(
         default=None,
-        description="A command on this machine that connects to sshd, like `ProxyCommand` of ssh. "
-        "`%h` is the address, `%p` the port, and `%r` the user. "
-        "It applies to all existing hosts without their own `jump` or `proxy_command`.",
+        description="A local command that connects to sshd, like OpenSSH's `ProxyCommand`. `%h` "
+        "is the address, `%p` the port, and `%r` the user. It applies to all existing hosts "
+        "without their own `jump` or `proxy_command`.",
         examples=["nc -X connect -x proxy.example.org:3128 %h %p"],
     )
     jump: Jump | None = Field(
         default=None,
-        description="The jump host for all members of kind ssh, and all hosts of clients. "
-        "VMs take theirs from `hypervisors`.",
+        description="The jump host for all members of kind ssh and all client hosts. The jump "
+        "host for VMs is set in `hypervisors`.",
     )
 
     def route_of(self, host: RoutedHost) -> RoutedHost:
-        """The host, if it has its own jump host or proxy command. Otherwise these keys."""
+        """Return `host` if it has its own jump host or proxy command, otherwise `self`."""
         return host if host.jump or host.proxy_command else self
 
     def key_of(self, name: str | None) -> SecretStr | None:
-        """The private key of a host with this `key`."""
+        """Return the private key with this name, or the default key if there is no name."""
         return self.private_keys.get(name) if name else self.private_key
 
     def password_of(self, host: str, user: str) -> SecretStr | None:
-        """The password for sudo on the host with this name."""
+        """Return the sudo password for the named host, or None if the user is root."""
         return None if user == "root" else self.sudo_passwords.get(host, self.sudo_password)

@@ -1,4 +1,4 @@
-"""Turns the configuration of a stack into a ClusterSpec, or reports all errors at once."""
+"""Parses a stack configuration into a ClusterSpec, or reports all its errors at once."""
 
 import json
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -54,7 +54,7 @@ RULES: tuple[Rule, ...] = (
     *backup.RULES,
     *client_hosts.RULES,
 )
-ALWAYS_HIDDEN = ("ssh", "backup")  # a misspelt key below them can have a secret as its value
+ALWAYS_HIDDEN = ("ssh", "backup")  # a misspelled key below these may hold a secret
 
 
 def parse(
@@ -65,11 +65,11 @@ def parse(
     secrets: Iterable[str] = (),
     files: Files | None = None,
 ) -> ClusterSpec:
-    """The configured cluster; InvalidConfigError with all errors if the configuration has any.
+    """Validate a configuration and return its ClusterSpec, or raise InvalidConfigError.
 
-    `raw` has the keys without their namespace.
-    `arguments_of` names the call, if the keys are its arguments and not in the stack's file.
-    `secrets` has the names of the keys that the stack's file encrypts.
+    `raw` contains the keys without their namespace. `arguments_of` names the call if the keys are
+    its arguments and do not come from the stack file. `secrets` lists the keys that are encrypted
+    in the stack file.
     """
     raw = normalize_mapping(raw, Configuration)
     files = files or LocalFiles()
@@ -99,7 +99,7 @@ def _config_error(stack: str, call: str, violations: list[Violation]) -> Invalid
 
 
 def decode_config(texts: Mapping[str, str]) -> dict[str, object]:
-    """The values of the keys, without their namespace, from the texts that Pulumi passes on."""
+    """Decode the strings that Pulumi passes for each key. The keys have no namespace."""
     values: dict[str, object] = {}
     for key, text in texts.items():
         values[key] = text if key in TEXT_KEYS else decode_value(text)
@@ -107,7 +107,7 @@ def decode_config(texts: Mapping[str, str]) -> dict[str, object]:
 
 
 def decode_value(text: str) -> object:
-    """The value of a key, from the JSON that Pulumi passes on. Text that is not JSON stays text."""
+    """Decode a configuration value as JSON, or return it unchanged if it is not JSON."""
     try:
         return json.loads(text)
     except (ValueError, RecursionError):
@@ -165,7 +165,7 @@ def _cluster_spec(configuration: Configuration, files: Files) -> ClusterSpec:
 
 
 def release_spec(source: ReleaseSource, files: Files) -> ReleaseSpec:
-    """The release, with the checksums from its SHA256SUMS file."""
+    """Build the ReleaseSpec, reading checksums from local checksum files where needed."""
     checksums = files.checksums(source.directory, releases.BINARIES) if source.directory else None
     return ReleaseSpec(
         version=source.version,
@@ -180,7 +180,7 @@ def release_spec(source: ReleaseSource, files: Files) -> ReleaseSpec:
 
 
 def backup_spec(source: BackupConfig, files: Files) -> BackupSpec:
-    """The backups, with the certificate and the checksum from their files."""
+    """Build the BackupSpec, reading the CA certificate and restic's checksum from files."""
     restic = source.restic
     return BackupSpec(
         store=source.store,
@@ -205,7 +205,7 @@ def backup_spec(source: BackupConfig, files: Files) -> BackupSpec:
 
 
 def image_spec(image: Image, files: Files) -> ImageSpec:
-    """The image, with the checksums from its SHA256SUMS file."""
+    """Build the ImageSpec, reading checksums from local checksum files where needed."""
     checksums = {}
     for name, (source, sha256) in images.image_files(image).items():
         if source is not None:

@@ -1,4 +1,4 @@
-"""The valid parts of a configuration. Rules about several keys check these parts."""
+"""Extracts the valid parts of a configuration, so that cross-key rules run despite errors."""
 
 import json
 from collections.abc import Callable, Iterable, Mapping
@@ -23,15 +23,16 @@ M = TypeVar("M", bound=BaseModel)
 
 @dataclass(frozen=True, kw_only=True)
 class Draft:
-    """The parts of a configuration that may have errors.
+    """The sections of a configuration that may contain errors.
 
-    A value with an error is no attribute of its part. A part that is not a mapping is None.
+    An invalid value is missing from its section, so reading it raises AttributeError. A section
+    that is not a mapping is None.
     """
 
     files: Files
     secrets: frozenset[str]  # top-level keys that are secrets
     has_members: bool  # `members` is a mapping, empty or not
-    member_names: tuple[str, ...]  # all of them, valid or not
+    member_names: tuple[str, ...]  # including members with errors
     hypervisor_names: tuple[str, ...]
     members: Mapping[str, LibvirtMember | SshMember] = field(default_factory=dict)
     hypervisors: Mapping[str, HypervisorSpec] = field(default_factory=dict)
@@ -62,15 +63,15 @@ class Draft:
         return {name: one for name, one in self.members.items() if isinstance(one, SshMember)}
 
     def without(self, part: object) -> "Draft":
-        """The draft without this part."""
+        """Return a copy of the draft with this section, member or other entry removed."""
         rest: dict[str, Any] = {name: _without(value, part) for name, value in vars(self).items()}
         return Draft(**rest)
 
 
 def apply_rule(rule: Callable[[Draft], Iterable[Violation]], draft: Draft) -> list[Violation]:
-    """The errors that a rule finds.
+    """Run a validation rule on the draft and return the errors that it finds.
 
-    If the rule reads a value with an error, it runs again without the part that has this value.
+    If the rule reads an invalid value, it is run again without the part that contains the value.
     """
     try:
         return list(rule(draft))
@@ -88,7 +89,7 @@ def _without(value: object, part: object) -> object:
 
 
 def parse_draft(raw: Mapping[str, object], *, files: Files, secrets: frozenset[str]) -> Draft:
-    """The valid values of each part, of each member and of each hypervisor."""
+    """Build a Draft from the valid values of each section, member, hypervisor and client."""
     members = _entries(raw.get("members"))
     hypervisors = _entries(raw.get("hypervisors"))
     pause_after = raw.get("pause_after")
@@ -167,7 +168,7 @@ def _parse_part(raw: Mapping[str, object], key: str, model: type[M]) -> M | None
 
 
 def _partial_model(raw: object, model: type[M]) -> M | None:
-    """The model without the attributes that have errors; None if `raw` is not a mapping."""
+    """Parse a model, omitting its invalid attributes. Return None if `raw` is not a mapping."""
     if not isinstance(raw, Mapping):
         return None
     try:

@@ -1,11 +1,11 @@
-"""Values of the template and the examples that stand for a value of the user."""
+"""Detects placeholders from the template and the examples that the user has not replaced."""
 
 import re
 
 PROBLEM = "is a placeholder"
-# <text in brackets>, or text that is cut off with three dots. No key that has a form accepts them.
+# Matches <text in brackets>, or text cut off with an ellipsis. No key with a format accepts these.
 PLACEHOLDER = re.compile(r".*(<[^<>]+>|\.\.\.|…)")
-# The template and the examples of 0.3.0 have these. They are the checksums of "x" and "image".
+# Placeholders in the template and examples of 0.3.0: the checksums of "x" and "image".
 PREVIOUS_CHECKSUMS = {
     "2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881",
     "6105d6cc76af400325e94d588ce511be5bfdbb73b437dc51eca43917d7a43e3d",
@@ -18,5 +18,5 @@ FIXES = {  # by the key
 
 
 def is_placeholder(value: object) -> bool:
-    """Whether a value that is not valid was meant to be replaced."""
+    """Return whether an invalid value looks like a placeholder, such as `<address>`."""
     return isinstance(value, str) and PLACEHOLDER.fullmatch(value) is not None

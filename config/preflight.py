@@ -1,4 +1,4 @@
-"""The configuration of the preflight."""
+"""Schema for the preflight checks."""
 
 from typing import Literal
 
@@ -24,7 +24,7 @@ Check = Literal[
     "data",
     "fdatasync",
     "leftovers",
-    # Only of hypervisors
+    # Checks that apply only to hypervisors
     "pool",
     "network",
     "nat",
@@ -36,8 +36,10 @@ Check = Literal[
 
 
 class PreflightConfig(Strict):
-    """The checks of hosts before anything is installed on them."""
+    """The checks that run on hosts before anything is installed."""
 
     skip: tuple[Check, ...] = Field(
-        default=(), description="Checks whose findings are ignored.", examples=[["name", "clock"]]
+        default=(),
+        description="The checks whose findings are ignored.",
+        examples=[["name", "clock"]],
     )

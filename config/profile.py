@@ -1,4 +1,4 @@
-"""Profiles: settings of etcd for one use. What the configuration sets itself stays."""
+"""Profiles: presets of etcd settings for a use case. Explicit settings take precedence."""
 
 from datetime import timedelta
 from typing import Any, Literal
@@ -8,7 +8,7 @@ from etcd_cluster.etcd.settings import Settings
 
 Profile = Literal["kubernetes", "etcd"]
 KUBERNETES: Profile = "kubernetes"
-# docs/kubernetes.md has the reason for each value.
+# docs/kubernetes.md explains each value.
 PROFILE_VALUES: dict[str, dict[str, Any]] = {
     "kubernetes": {"watch_progress_notify_interval": timedelta(seconds=5), "snapshot_count": 10000},
     "etcd": {},
@@ -16,7 +16,7 @@ PROFILE_VALUES: dict[str, dict[str, Any]] = {
 
 
 def with_profile(profile: Profile | None, settings: Settings) -> Settings:
-    """The settings with the values of the profile."""
+    """Return the settings with the profile's values filled in for keys that are not set."""
     values = PROFILE_VALUES[profile] if profile else {}
     unset_keys = values.keys() - settings.model_fields_set
     return copy_with(settings, **{key: values[key] for key in unset_keys})

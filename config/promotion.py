@@ -1,4 +1,4 @@
-"""The configuration of promotion: a change waits until another stack has run it."""
+"""Schema for promotion, which holds a change back until another stack has run it."""
 
 from datetime import timedelta
 from typing import Annotated
@@ -13,12 +13,12 @@ from etcd_cluster.etcd.options.names import option_name
 from etcd_cluster.etcd.quantities import Duration
 from etcd_cluster.etcd.settings import Settings
 
-# What people write to switch a key off.
+# Values of `override` that mean "off" and are not a reason.
 NO_REASONS = {"no", "n", "false", "off", "0", "none", "null"}
 
 
 def parse_exception_key(text: str) -> str:
-    """A key that waits for the other stack; Malformed for anything else."""
+    """Normalize an entry of `promotion.except`, or raise Malformed if it is not promoted."""
     first, *rest = text.removeprefix("etcd-cluster:").split(".")
     if first == "release" and (not rest or rest[0] in ReleaseSource.model_fields):
         return first
@@ -45,14 +45,13 @@ ExceptionKey = Annotated[str, AfterValidator(parse_exception_key), Kind("key")]
 
 
 class Promotion(Strict):
-    """Another stack has to run a change of `release` or `settings` before this stack."""
+    """Requires another stack to run a change of `release` or `settings` first."""
 
     source: Text = Field(
         alias="from",
-        description="The stack that runs changes first: "
-        "a stack of the same organization and project, or `organization/project/stack`. "
-        "If its backend cannot be reached from here: "
-        "a `.json` file with its outputs (`pulumi stack output --json`).",
+        description="The stack that runs changes first: a stack in the same organization and "
+        "project, or `organization/project/stack`. If its backend is unreachable from here, use a "
+        "`.json` file with its outputs (`pulumi stack output --json`).",
         examples=["staging"],
     )
     healthy_for: Duration = Field(
@@ -62,19 +61,19 @@ class Promotion(Strict):
     exceptions: tuple[ExceptionKey, ...] = Field(
         default=(),
         alias="except",
-        description="Keys that differ on purpose. "
-        "They do not wait, and `etcd-cluster promote` does not copy them.",
+        description="The keys that differ between the stacks on purpose. Changes to them are not "
+        "held back, and `etcd-cluster promote` does not copy them.",
         examples=[["settings.quota"]],
     )
     override: Text | None = Field(
         default=None,
-        description="The reason why a change cannot wait. This allows one change. "
-        "The next change needs another reason. `no`, `false` and `off` allow nothing.",
+        description="The reason why a change cannot wait. It lets one change through, and the "
+        "next change needs a different reason. `no`, `false` and `off` do not count as reasons.",
         examples=["CVE-2026-1234: cannot wait"],
     )
 
     @property
     def reason(self) -> str:
-        """Why a change cannot wait; empty if `override` is not set, or is switched off."""
+        """The reason given in `override`, or an empty string if it is unset or switched off."""
         text = self.override or ""
         return "" if text.lower() in NO_REASONS else text

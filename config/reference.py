@@ -1,4 +1,4 @@
-"""Prints docs/configuration.md, from the schema.
+"""Generates docs/configuration.md from the schema.
 
 Usage: `make generate`
 """
@@ -41,10 +41,9 @@ Edit config/, not this file. -->
 
 The configuration of a stack is in `Pulumi.<stack>.yaml`, under the namespace `{NAMESPACE}`.
 A key that is not listed here is an error.
-All errors of a file are reported at once, before Pulumi changes anything.
+All errors in the file are reported at once, before Pulumi changes anything.
 
-Complete examples are [Pulumi.dev.yaml](../Pulumi.dev.yaml)
-and [Pulumi.hosts.yaml](../Pulumi.hosts.yaml).
+For complete examples, see `Pulumi.dev.yaml` and `Pulumi.hosts.yaml` in the repository.
 
 ## Values
 
@@ -52,38 +51,40 @@ and [Pulumi.hosts.yaml](../Pulumi.hosts.yaml).
 - **Host keys:** {HOST_KEY_HELP}
 - **SHA-256 checksums:** {CHECKSUM_HELP}
 
-Other spellings with the same meaning are accepted too, for example `2 Gi`, `1h30m`, `v3.6.18`,
-or one value instead of a list. They change nothing on the hosts.
-A value with two meanings, such as `2G`, is an error that names both.
+Equivalent spellings are accepted too, for example `2 Gi`, `1h30m`, `v3.6.18`,
+or a single value instead of a list. Switching between them changes nothing on the hosts.
+An ambiguous value, such as `2G`, is rejected with an error that shows both meanings.
 """
 LENGTHS = """\
-A text has at most {text:,} characters, and a key at most {key}. These keys have other limits:
+A string can have at most {text:,} characters, and a key name at most {key}.
+The values of these keys have different limits:
 {others}
 
-`clients` and `certificates.clients` have at most {clients:,} entries each.
-`client_networks`, `metrics_networks` and all other lists and mappings have at most {entries:,}.
+`clients` and `certificates.clients` can have at most {clients:,} entries each.
+`client_networks`, `metrics_networks` and all other lists and mappings can have at most {entries:,}.
 
-If one of these limits is exceeded, other errors are reported only after you have corrected that.
+If a limit is exceeded, other errors are reported only after you have fixed it.
 """
 EDITS = """\
 ## Edits
 
-Each key names the most that its edit does to a running cluster.
-[The preview](previews.md) has the steps for your cluster, its cautions, or the refusal.
+For each key, "edit" shows the most disruptive effect that changing it has on a running cluster.
+[The preview](previews.md) shows the actual steps and warnings, or why the change is refused.
 
 | edit | meaning |
 | --- | --- |"""
 EFFECTS = {
-    Effect.RUNS: "Changes how runs log in, check, wait or decide. Members stay as they are.",
-    Effect.LIVE: "Applied while all members run.",
+    Effect.RUNS: "Affects only how this tool connects, checks, waits or decides. "
+    "Members are not touched.",
+    Effect.LIVE: "The change is applied while all members keep running.",
     Effect.RESTART: "The members restart, one at a time.",
     Effect.NEW_VM: "The VMs are replaced, one at a time. They keep their data.",
-    Effect.REBUILD: "The member leaves, joins again, and gets its data from the other members.",
-    Effect.FIXED: "Refused. The preview prints another way.",
+    Effect.REBUILD: "The member leaves, rejoins, and copies its data from the other members.",
+    Effect.FIXED: "The change is refused. The preview suggests an alternative.",
 }
-# Errors print these texts with the description of a key. The page has them once, under "Values".
+# Errors print these texts as part of a key's description. The page shows them once, under "Values".
 SHARED_TEXTS = (HOST_KEY_HELP, CHECKSUM_HELP)
-# The description of such a mapping names the place where the page lists its keys.
+# These mappings are not expanded: their descriptions say where their keys are listed.
 LISTED_ELSEWHERE = {"<name>.jump", "<name>.hosts.<host>.jump"}
 CONSENTS = {
     "even_size": "an even number of members",
@@ -91,14 +92,14 @@ CONSENTS = {
     "large_quota": "a quota above 8GiB",
     "small_memory": "VMs with less memory than the quota",
     "no_backups": "a cluster without `backup`, without a warning",
-    "one_hypervisor": "a quorum that ends with one hypervisor, without a warning",
+    "one_hypervisor": "a cluster that loses quorum if one hypervisor fails, without a warning",
 }
 TABLE_HEAD = "| key | type | default | edit | description |\n| --- | --- | --- | --- | --- |"
 TYPE_NAMES: dict[object, str] = {str: "text", int: "number", bool: "boolean"}
 
 
 def reference() -> str:
-    """The whole page."""
+    """Return the Markdown text of the configuration reference."""
     blocks = [INTRODUCTION, _length_limits(), _effects_table()]
     for name, field in Configuration.model_fields.items():
         blocks += _section(name, field)
@@ -128,14 +129,14 @@ def _effects_table() -> str:
 
 
 def _edit_text(field: FieldInfo, inherited: str = "") -> str:
-    """What an edit does. `inherited` is the text of the mapping that has the key."""
+    """Describe the effect of editing a key. `inherited` is the text of its parent mapping."""
     effects = [effect.value for effect in marks_of(field, Effect)] or [inherited]
     conditions = [f"refused if {one.words}" for one in marks_of(field, RefusedIf)]
     return "; ".join([*effects, *conditions])
 
 
 def _section(name: str, field: FieldInfo) -> Iterator[str]:
-    """The blocks of a top-level key: its description, then its keys or its type."""
+    """Yield the Markdown for a top-level key: its description, then its subkeys or its type."""
     yield f"## `{NAMESPACE}:{name}`\n\n{_description(field)}\n"
     annotation = bare_type(field.annotation)
     if get_origin(annotation) is dict:
@@ -148,7 +149,7 @@ def _section(name: str, field: FieldInfo) -> Iterator[str]:
 
 
 def _entry_tables(entry: object) -> Iterator[str]:
-    """The keys of an entry that has a name: one table, or one for each kind of entry."""
+    """Yield the key table for the entries of a mapping, or one table for each kind of entry."""
     if is_model(entry):
         yield _table("<name>.", entry)
     for tag, variant in variants(entry).items():

@@ -1,4 +1,4 @@
-"""The configuration of the release of etcd."""
+"""Schema for the etcd release."""
 
 from typing import Annotated, Literal
 
@@ -29,7 +29,7 @@ class ReleaseSource(Strict):
     )
     url: Annotated[WebUrl | None, Effect.LIVE] = Field(
         default=None,
-        description="The URL of such an archive or package.",
+        description="The URL of an archive from the etcd project, or of a Debian package.",
         examples=["https://example.org/etcd-v3.6.18-linux-amd64.tar.gz"],
     )
     sha256: Annotated[Sha256 | None, Effect.RESTART] = Field(
@@ -37,22 +37,21 @@ class ReleaseSource(Strict):
     )
     delivery: Annotated[Literal["pull", "push"] | None, Effect.LIVE] = Field(
         default=None,
-        description="`pull`: each host downloads `url`. "
-        "`push`: this machine downloads `url` once and uploads the file to the hosts, "
-        "which need no internet. If not set, `pull` applies. "
-        "A local `directory` or `archive` is always uploaded.",
+        description="`pull`: each host downloads `url`. `push`: this machine downloads `url` once "
+        "and uploads the file to the hosts, which then need no internet access. If not set, "
+        "`pull` applies. A local `directory` or `archive` is always uploaded.",
     )
 
     downgrade: Annotated[Literal["3.5", "3.6"] | None, Effect.RUNS] = Field(
         default=None,
-        description="To go back one minor version after all members were upgraded, "
-        "set this key to the minor version of `version`. "
-        "etcd then downgrades the data of the cluster. If not set, such a change is refused.",
+        description="The minor version of `version`, to confirm going back one minor version "
+        "after all members were upgraded. etcd then downgrades the cluster's data. If not set, "
+        "such a change is refused.",
     )
 
     @property
     def sources(self) -> tuple[str, ...]:
-        """Which of `directory`, `archive` and `url` are set."""
+        """The names of the source keys (`directory`, `archive`, `url`) that are set."""
         return tuple(
             key for key in ("directory", "archive", "url") if getattr(self, key) is not None
         )

@@ -1,6 +1,7 @@
-"""The one rule for the login to a configured host: its hops, their keys, and its password. Pure.
+"""Resolves the SSH route to a configured host: jump hosts, private keys and sudo password. Pure.
 
-Commands use these values as they are. The program takes each one from the Outputs at its place.
+Commands use the resolved values directly. The Pulumi program looks each one up among its Outputs,
+by key path.
 """
 
 from dataclasses import dataclass, replace
@@ -19,7 +20,7 @@ if TYPE_CHECKING:  # slow to import
 
 @dataclass(frozen=True, kw_only=True)
 class Hop:
-    """The login to a host or to a jump host. The fields are those of `SshAccess`."""
+    """The SSH connection to one host or jump host. The fields match those of `SshAccess`."""
 
     address: str
     port: int
@@ -37,19 +38,19 @@ class Hop:
 
     @property
     def key_place(self) -> "Place":
-        """Where the configuration has `private_key`."""
+        """The configuration key path that `private_key` comes from."""
         return ("ssh", "private_keys", self.key_name) if self.key_name else ("ssh", "private_key")
 
     @property
     def password_place(self) -> "Place":
-        """Where the configuration has `sudo_password`."""
+        """The configuration key path that `sudo_password` comes from."""
         if self.password_name:
             return ("ssh", "sudo_passwords", self.password_name)
         return ("ssh", "sudo_password")
 
 
 def host_route(ssh: "Ssh", name: str, host: "SshMember | ClientHostConfig", address: str) -> Hop:
-    """The login to the host with this name."""
+    """Return the SSH connection to the named host, including its jump hosts."""
     route = ssh.route_of(host)
     return replace(
         _hop(ssh, host, address, jump_route(ssh, route.jump)),
@@ -61,10 +62,10 @@ def host_route(ssh: "Ssh", name: str, host: "SshMember | ClientHostConfig", addr
 
 
 def jump_route(ssh: "Ssh", jump: "Jump | None") -> Hop | None:
-    """The login to this jump host, through those before it."""
+    """Return the SSH connection to this jump host, through the jump hosts before it."""
     route = None
     for hop in jump.hops if jump else ():
-        # In a program, it can stand for an Output, which must not become text.
+        # In a Pulumi program, the address may be a LateValue, which must not be passed to str().
         address = str(hop.address) if isinstance(hop.address, Address) else hop.address
         route = _hop(ssh, hop, address, route)
     return route

@@ -1,4 +1,4 @@
-"""The keys of Pulumi.<stack>.yaml, each with its type, default and description."""
+"""The schema of Pulumi.<stack>.yaml: every key with its type, default and description."""
 
 from typing import Annotated, Literal
 
@@ -52,29 +52,28 @@ class PortsConfig(Strict):
 
 
 class Time(Strict):
-    """Time servers of the hosts."""
+    """The time servers of the hosts."""
 
     servers: tuple[ServerName, ...] = Field(
         default=(),
-        description="NTP servers for chrony on every host, "
-        "in addition to those that chrony already uses. "
-        "If chrony is missing, it is installed with apt or dnf. "
-        "If not set, chrony uses only its other servers. chrony is never uninstalled.",
+        description="NTP servers for chrony on every host, in addition to those that chrony "
+        "already uses. If chrony is missing, it is installed with apt or dnf. If not set, chrony "
+        "uses only its existing servers. chrony is never uninstalled.",
         examples=[["ntp.example.org"]],
     )
 
 
 class Configuration(Strict):
-    """All keys of a stack."""
+    """All configuration keys of a stack."""
 
     name: Annotated[Label, Effect.FIXED] = Field(
         description="The name of the cluster.", examples=["production"]
     )
     release: ReleaseSource = Field(description="The release of etcd.")
     members: dict[str, DeclaredMember] = Field(
-        description="The members, by name: one, three or five. "
-        "An existing host can have any host name, such as `DB1` or `db1.example.org`. "
-        f"For a VM, write {LABEL_FORM}.",
+        description="The members, by name: one, three or five in most clusters, or seven. Any "
+        "other number requires an entry in `allow`. An existing host can have any host name, such "
+        f"as `DB1` or `db1.example.org`. For a VM, use {LABEL_FORM}.",
     )
     hypervisors: Hypervisors = Field(default={}, description="The hypervisors, by name.")
     image: Image | None = Field(
@@ -83,19 +82,18 @@ class Configuration(Strict):
     machine: MachineSpec = Field(default=MachineSpec(), description="The settings of the VMs.")
     ssh: Annotated[Ssh, Effect.RUNS] = Field(
         default=Ssh(),
-        description="The SSH login to members of kind ssh, and to the hosts of clients.",
+        description="The SSH settings for members of kind ssh and for client hosts.",
     )
     client_networks: Annotated[tuple[HostSubnet, ...], Effect.LIVE] = Field(
         default=(),
-        description="The networks that can reach the client port, "
-        "in addition to the hosts of the members. "
-        "If not set, every address can reach it, but etcd always requires a client certificate.",
+        description="The networks that may reach the client port, in addition to the members' "
+        "hosts. If not set, any address can reach it. etcd always requires a client certificate.",
         examples=[["10.20.0.0/16"]],
     )
     metrics_networks: Annotated[tuple[HostSubnet, ...], Effect.LIVE] = Field(
         default=(),
-        description="The networks that can reach the metrics port, which requires no certificate. "
-        "If not set, no network can.",
+        description="The networks that may reach the metrics port, which requires no certificate. "
+        "If not set, no network can reach it.",
         examples=[["10.20.9.0/24"]],
     )
     open_firewall: Annotated[
@@ -104,28 +102,28 @@ class Configuration(Strict):
         Caution("firewalld and ufw lose their rules for etcd, and can block it", to="false"),
     ] = Field(
         default=False,
-        description="If `true`, `pulumi up` keeps rules in firewalld and ufw that let members, "
-        "clients and `metrics_networks` reach etcd ([firewall.md](firewall.md)). "
-        "It changes no other rule, and `pulumi destroy` removes these.",
+        description="If `true`, `pulumi up` maintains rules in firewalld and ufw that let "
+        "members, clients and `metrics_networks` reach etcd ([firewall.md](firewall.md)). It "
+        "changes no other rules, and `pulumi destroy` removes the ones that it added.",
     )
     metrics_textfile: Annotated[Directory | None, Effect.LIVE] = Field(
         default=None,
         description="The directory on each host from which node_exporter reads metrics "
-        "(`--collector.textfile.directory`). "
-        "Every minute, the host writes a file there with what etcd itself does not report: "
-        "backups, drills, certificates, alarms and changed files ([alerts.md](alerts.md)). "
-        "A host without this directory writes nothing.",
+        "(`--collector.textfile.directory`). Every minute, the host writes a file there with "
+        "metrics that etcd itself does not report: backups, drills, certificates, alarms and "
+        "changed files ([alerts.md](alerts.md)). If the directory does not exist on a host, "
+        "nothing is written.",
         examples=["/var/lib/prometheus/node-exporter"],
     )
     on_leave: Annotated[Literal["keep_data", "delete_data"], Effect.RUNS] = Field(
         default="keep_data",
-        description="What happens to the data on an existing host "
-        "when its member is removed from the configuration, or when the stack is destroyed. "
-        "`keep_data`: the data stay in /opt/etcd/data, in a directory with the date in its name. "
-        "`delete_data`: the data are deleted. (For VMs, see `machine.protect_data`.)",
+        description="What happens to the data on an existing host when its member is removed from "
+        "the configuration, or when the stack is destroyed. `keep_data`: the data is kept in "
+        "/opt/etcd/data, in a directory with the date in its name. `delete_data`: the data is "
+        "deleted. For VMs, see `machine.protect_data`.",
     )
     time: Annotated[Time, Effect.LIVE] = Field(
-        default=Time(), description="Time servers of the hosts."
+        default=Time(), description="The time servers of the hosts."
     )
     ports: PortsConfig = Field(default=PortsConfig(), description="The ports of every member.")
     settings: Annotated[Settings, Effect.RESTART] = Field(
@@ -133,9 +131,9 @@ class Configuration(Strict):
     )
     profile: Annotated[Profile | None, Effect.RESTART] = Field(
         default=None,
-        description="The values of settings that `settings` does not have. "
-        "`kubernetes`: those that Kubernetes needs ([kubernetes.md](kubernetes.md)). "
-        "`etcd`: the defaults of `settings`. If not set, a new cluster has `kubernetes`.",
+        description="A preset for the etcd settings that are not set in `settings`. `kubernetes`: "
+        "the values that Kubernetes needs ([kubernetes.md](kubernetes.md)). `etcd`: the defaults "
+        "listed under `settings`. If not set, a new cluster uses `kubernetes`.",
     )
     certificates: Certificates = Field(
         default=Certificates(),
@@ -143,8 +141,8 @@ class Configuration(Strict):
     )
     clients: dict[ClientName, ClientConfig] = Field(
         default={},
-        description="Clients by name. Each one gets its own certificate, "
-        "in addition to those of `certificates.clients`.",
+        description="The clients, by name. Each gets its own certificate, in addition to the "
+        "clients in `certificates.clients`.",
     )
     authentication: Annotated[
         bool | None,
@@ -152,68 +150,67 @@ class Configuration(Strict):
         Caution("only the configured clients can use keys from now on", to="true"),
     ] = Field(
         default=None,
-        description="`true`: each client can use only the keys of its `access` "
-        "([access.md](access.md)). `false`: every client can use all keys. "
-        "If not set, `pulumi up` turns etcd's authentication neither on nor off, "
-        "and a new cluster has it off.",
+        description="`true`: each client can use only the etcd keys that its `access` grants "
+        "([access.md](access.md)). `false`: every client can use all keys. If not set, "
+        "`pulumi up` leaves etcd's authentication as it is, which is disabled in a new cluster.",
     )
     limits: Annotated[Limits, Effect.RUNS] = Field(
-        default=Limits(), description="Time limits of an operation."
+        default=Limits(), description="The timeouts of an operation."
     )
     preflight: Annotated[PreflightConfig, Effect.RUNS] = Field(
         default=PreflightConfig(),
-        description="The checks of hosts before anything is installed on them.",
+        description="The checks that run on hosts before anything is installed.",
     )
     pause_after: Annotated[int, Effect.RUNS] = Field(
         default=0,
         ge=0,
-        description="A change that restarts members pauses after this number of members "
-        "(less than half). "
-        "To continue, raise or remove `pause_after` and run `pulumi up`. 0: no pause.",
+        description="The number of members after which a rolling restart pauses. It must be less "
+        "than half of the members, and 0 means no pause. To continue, increase or remove "
+        "`pause_after` and run `pulumi up`.",
     )
     probe: Annotated[bool, Effect.RUNS] = Field(
         default=True,
-        description="If `true`, `pulumi preview` checks the running cluster and prints the plan, "
-        "or why the change is refused. "
-        "`pulumi up` then also repairs the cluster if the configuration did not change.",
+        description="If `true`, `pulumi preview` inspects the running cluster and prints the "
+        "plan, or the reason why the change is refused. `pulumi up` then also repairs the cluster "
+        "even if the configuration has not changed.",
     )
     promotion: Annotated[Promotion | None, Effect.RUNS] = Field(
         default=None,
-        description="Changes of `release` and `settings` wait until another stack has run them, "
-        "for example staging ([environments.md](environments.md)).",
+        description="Holds back changes to `release` and `settings` until another stack, such as "
+        "staging, has run them ([environments.md](environments.md)).",
     )
     backup: Annotated[BackupConfig | None, Effect.LIVE] = Field(
         default=None,
-        description="Regular backups of the cluster into a store. "
-        "If you remove this key, the next `pulumi up` removes its timers and files from the hosts. "
-        "The backups in the store stay.",
+        description="Scheduled backups of the cluster to a backup store. If you remove this key, "
+        "the next `pulumi up` removes the backup timers and files from the hosts. Existing "
+        "backups are kept in the store.",
     )
     defrag: Annotated[bool, Effect.LIVE] = Field(
         default=True,
-        description="If `true`, the hosts defragment their members when that is worth it, "
+        description="If `true`, the hosts defragment their members when it frees enough space, "
         "one member at a time ([maintenance.md](maintenance.md)).",
     )
     restored_cluster: Annotated[str | None, Effect.RUNS] = Field(
         default=None,
         pattern="^[0-9a-f]{1,16}$",
-        description="The ID of the cluster after you restored it from a snapshot. "
-        "`pulumi up` refuses a cluster with another ID than before, "
-        "and prints the line with this key. "
-        "The line accepts only this one cluster, so it can stay.",
+        description="The ID of the cluster after you restored it from a snapshot. `pulumi up` "
+        "refuses a cluster whose ID has changed, and prints the line to add. The line accepts "
+        "only that cluster, so you can leave it in place.",
         examples=["cdf818194e3a8c32"],
     )
     adopt: Annotated[ClusterId | None, Effect.FIXED] = Field(
         default=None,
-        description="The ID of a running cluster that this stack takes over, "
-        "instead of bootstrapping one ([adoption.md](adoption.md)). "
-        "`pulumi preview` prints the line. It adopts only this one cluster, so it can stay.",
+        description="The ID of a running cluster that this stack takes over instead of "
+        "bootstrapping a new one ([adoption.md](adoption.md)). `pulumi preview` prints the line "
+        "to add. It adopts only that cluster, so you can leave it in place.",
         examples=["cdf818194e3a8c32"],
     )
     adopt_without: Annotated[tuple[Text, ...], Effect.RUNS] = Field(
         default=(),
-        description="What the cluster to adopt offers, and no client needs: `gateway`, URLs, "
-        "names in certificates, and options of etcd. The adoption is refused until each of them "
-        "is kept or is in this list ([adoption.md](adoption.md#keep-or-give-up)).",
+        description="The features of the existing cluster that no client needs and that the "
+        "adoption may drop: `gateway`, URLs, names in certificates, and etcd options. The "
+        "adoption is refused until each feature is either kept in the configuration or listed "
+        "here ([adoption.md](adoption.md#keep-or-give-up)).",
         examples=[["gateway", "http://127.0.0.1:2379"]],
     )
     adopted_certificates: Annotated[
@@ -222,12 +219,14 @@ class Configuration(Strict):
         Caution("clients with their former certificates are locked out", to="replace"),
     ] = Field(
         default="keep",
-        description="`keep`: adopted members use the certificates that they had before. "
-        "`replace`: each `pulumi up` does one phase, until they have only those of this stack. "
-        "Give every client its new files first ([adoption.md](adoption.md)).",
+        description="`keep`: adopted members continue to use their existing certificates. "
+        "`replace`: each `pulumi up` runs one phase of the replacement, until the members use "
+        "only this stack's certificates. Give every client its new files first "
+        "([adoption.md](adoption.md)).",
     )
     allow: Annotated[tuple[Consent, ...], Effect.RUNS] = Field(
         default=(),
-        description="Exceptions: each entry accepts what is an error or a warning otherwise.",
+        description="The risks that you accept. Each entry permits something that would otherwise "
+        "be an error or a warning.",
         examples=[["even_size"]],
     )

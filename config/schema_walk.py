@@ -1,4 +1,4 @@
-"""Finds the field of the schema for a place in the configuration."""
+"""Looks up schema fields by key path. A `Place` is a key path in the form of a tuple."""
 
 import json
 import types
@@ -15,7 +15,7 @@ Mark = TypeVar("Mark")
 
 
 class Location(NamedTuple):
-    """A place in the configuration, and what the schema has there."""
+    """A key path in the configuration, with the schema's field and type for it."""
 
     place: Place
     field: FieldInfo | None
@@ -23,12 +23,12 @@ class Location(NamedTuple):
 
 
 def is_model(annotation: object) -> TypeGuard[type[BaseModel]]:
-    """Whether the annotation is a model of pydantic."""
+    """Return whether the annotation is a pydantic model."""
     return isinstance(annotation, type) and issubclass(annotation, BaseModel)
 
 
 def is_container(annotation: object) -> bool:
-    """Whether its values are mappings or lists."""
+    """Return whether values of this type are written as mappings or lists."""
     annotation = bare_type(annotation)
     if get_origin(annotation) in (dict, tuple):
         return True
@@ -36,7 +36,7 @@ def is_container(annotation: object) -> bool:
 
 
 def shorthand_of(annotation: object) -> str:
-    """The key of a model that can stand alone for `KEY: true`; empty if there is none."""
+    """Return the key of a model that may be written alone for `KEY: true`, or an empty string."""
     return getattr(annotation, "shorthand", "") if is_model(annotation) else ""
 
 
@@ -45,7 +45,7 @@ def _is_union(annotation: object) -> bool:
 
 
 def bare_type(annotation: object) -> object:
-    """The annotation without its metadata and without `| None`."""
+    """Return the annotation without its metadata and without `| None`."""
     arguments = get_args(annotation)
     if get_origin(annotation) is Annotated:
         return bare_type(arguments[0])
@@ -58,7 +58,7 @@ def bare_type(annotation: object) -> object:
 
 
 def variants(annotation: object) -> dict[str, type[BaseModel]]:
-    """The models of a tagged union by their tag; empty for anything else."""
+    """Return the models of a tagged union by tag, or an empty dict for any other type."""
     if not _is_union(annotation):
         return {}
     by_tag = {}
@@ -70,18 +70,18 @@ def variants(annotation: object) -> dict[str, type[BaseModel]]:
 
 
 def tag_field(model: type[BaseModel]) -> str:
-    """The field whose value selects the variant of a union: the first literal."""
+    """Return the name of the field that selects the union variant: the first Literal field."""
     fields = model.model_fields
     return next(name for name in fields if get_origin(fields[name].annotation) is Literal)
 
 
 def keys_of(model: type[BaseModel]) -> dict[str, FieldInfo]:
-    """The fields of a model, by their keys in the configuration."""
+    """Return the fields of a model by configuration key."""
     return {field.alias or name: field for name, field in model.model_fields.items()}
 
 
 def kind_of(field: FieldInfo) -> Kind | None:
-    """How values of the field are written; None if they are plain numbers, texts or mappings."""
+    """Return the field's Kind, or None for plain numbers, strings and mappings."""
     return _first_kind(field.metadata) or _annotated_kind(field.annotation)
 
 
@@ -99,7 +99,7 @@ def _annotated_kind(annotation: object) -> Kind | None:
 
 
 def locate(root: type[BaseModel], loc: Sequence[str | int]) -> Location:
-    """The place of pydantic's `loc` in the configuration. `loc` also has the tags of unions."""
+    """Resolve the `loc` of a pydantic error to a Location, skipping the union tags in it."""
     place: list[str | int] = []
     field: FieldInfo | None = None
     annotation: object = root
@@ -115,7 +115,7 @@ def locate(root: type[BaseModel], loc: Sequence[str | int]) -> Location:
 
 
 def field_below(annotation: object, step: str | int) -> tuple[FieldInfo | None, object]:
-    """The field one step below an annotation, and the annotation there; None if there is none."""
+    """Return the field and the type one level below an annotation. Each may be None."""
     if is_model(annotation):
         field = keys_of(annotation).get(str(step))
         if field is None:
@@ -129,12 +129,12 @@ def field_below(annotation: object, step: str | int) -> tuple[FieldInfo | None, 
 
 
 def marks_of(field: FieldInfo, kind: type[Mark]) -> list[Mark]:
-    """The entries of this type in the annotation of a field."""
+    """Return the metadata of this type from a field's annotation."""
     return [entry for entry in field.metadata if isinstance(entry, kind)]
 
 
 def marks_at(annotation: object, place: Place, kind: type[Mark]) -> list[Mark]:
-    """The entries of this type that a key and the mappings above it declare, in any variant."""
+    """Return the metadata of this type on a key and its parent keys, across all variants."""
     if not place:
         return []
     marks: list[Mark] = []
@@ -147,13 +147,13 @@ def marks_at(annotation: object, place: Place, kind: type[Mark]) -> list[Mark]:
 
 
 def keys_at(root: type[BaseModel], loc: Sequence[str | int]) -> list[str]:
-    """The valid keys at `loc`; empty if there are none."""
+    """Return the keys that are valid in the mapping at `loc`, if any."""
     annotation = locate(root, loc).annotation
     return list(keys_of(annotation)) if is_model(annotation) else []
 
 
 def key_path(place: Place) -> str:
-    """The place in the form of `pulumi config set --path`, without the namespace."""
+    """Format a key path as `pulumi config set --path` expects it, without the namespace."""
     text = ""
     for step in place:
         if isinstance(step, int) or "." in step:

@@ -1,4 +1,4 @@
-"""The further names and addresses under which clients reach members."""
+"""Parsers for the additional DNS names and IP addresses in the members' server certificates."""
 
 import re
 from ipaddress import ip_address
@@ -12,17 +12,17 @@ PART = "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 DNS_NAME = rf"(?=.{{1,253}}$){PART}(\.{PART})*"
 WILDCARD = "*."
 NAMES_HELP = (
-    "Further DNS names and IP addresses in the server certificate of this member "
+    "Additional DNS names and IP addresses for the server certificate of this member "
     "([names.md](names.md))."
 )
 ENDPOINT_HELP = (
-    "The DNS name of this member in the endpoints of outputs and clients. "
-    "Its server certificate gets this name too. If not set, the endpoints have `address`."
+    "The DNS name of this member in the endpoints of stack outputs and clients. "
+    "It is also added to the server certificate. If not set, the endpoints use `address`."
 )
 
 
 def is_address(text: str) -> bool:
-    """Whether a certificate has this text as an IP address."""
+    """Return whether `text` is an IP address that can be a subject alternative name."""
     try:
         ip_address(text)
     except ValueError:
@@ -31,7 +31,7 @@ def is_address(text: str) -> bool:
 
 
 def parse_served_name(text: str) -> str:
-    """An IP address, a DNS name or a wildcard, as certificates have it; else Malformed."""
+    """Normalize an IP address, DNS name or wildcard for a certificate, or raise Malformed."""
     if is_address(text):
         address = ip_address(text)
         if address.is_unspecified or address.is_multicast:
@@ -49,7 +49,7 @@ def parse_served_name(text: str) -> str:
 
 
 def parse_endpoint_name(text: str) -> str:
-    """A DNS name that can lead to one member from every host; Malformed for anything else."""
+    """Parse a DNS name that can resolve to one member from any host, or raise Malformed."""
     name = parse_served_name(text)
     if is_address(name) or name.startswith(WILDCARD) or "localhost" in name.split("."):
         raise Malformed(

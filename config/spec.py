@@ -1,4 +1,4 @@
-"""The configured cluster: a valid configuration, and the values that follow from it."""
+"""ClusterSpec: a validated configuration and the values derived from it."""
 
 import hashlib
 from collections.abc import Mapping
@@ -38,7 +38,7 @@ KUBERNETES_CLIENT = "apiserver"
 
 @dataclass(frozen=True, kw_only=True)
 class SoftwareSpec:
-    """A program for the hosts, and its source: one file with a checksum."""
+    """A binary to install on the hosts, and its source: one file with a checksum."""
 
     archive: str | None
     url: str | None
@@ -47,18 +47,18 @@ class SoftwareSpec:
 
     @property
     def title(self) -> str:
-        """What it is, for messages."""
+        """The name of the software in messages."""
         return "restic"
 
     @property
     def store(self) -> str:
-        """The name of its directory on a host, with a digest."""
+        """The name of its directory on a host, which includes a checksum prefix."""
         return f"restic-{str(self.sha256)[:8]}"
 
 
 @dataclass(frozen=True, kw_only=True)
 class ReleaseSpec(SoftwareSpec):
-    """A release and its source: a local directory of binaries, or one archive."""
+    """An etcd release and its source: a local directory of binaries, or one archive."""
 
     version: Version
     directory: str | None
@@ -67,7 +67,7 @@ class ReleaseSpec(SoftwareSpec):
 
     @property
     def title(self) -> str:
-        """What it is, for messages."""
+        """The name of the release in messages."""
         return f"the release {self.version}"
 
     @property
@@ -80,13 +80,13 @@ class ReleaseSpec(SoftwareSpec):
 
     @property
     def etcdctl(self) -> str:
-        """The etcdctl for this machine: from the directory of the release, or else from PATH."""
+        """The etcdctl to run locally: the one in the release directory, or else on PATH."""
         return f"{self.directory}/etcdctl" if self.directory else "etcdctl"
 
 
 @dataclass(frozen=True, kw_only=True)
 class ImageSpec:
-    """The image of VMs: paths or https URLs, each with its SHA-256."""
+    """The files of the VM image: paths or https URLs, each with its SHA-256."""
 
     source: str
     checksum: str
@@ -98,11 +98,11 @@ class ImageSpec:
 
     @property
     def cmdlines(self) -> list[dict[str, str]] | None:
-        """The command line of the kernel, in the form in which the libvirt provider reads it back.
+        """The kernel command line in the form in which the libvirt provider reads it back.
 
-        The provider sorts the arguments, starts a new map if a name is repeated, and keeps
-        arguments without a value in a last map under `_` (terraform-provider-libvirt 0.8,
-        splitKernelCmdLine). Any other form replaces the VM in every run.
+        The provider sorts the arguments, starts a new map when a name repeats, and puts arguments
+        without a value in a final map under `_` (terraform-provider-libvirt 0.8,
+        splitKernelCmdLine). Any other form would replace the VM on every run.
         """
         if self.cmdline is None:
             return None
@@ -123,13 +123,13 @@ class ImageSpec:
 
 @dataclass(frozen=True, kw_only=True)
 class BackupSpec:
-    """Regular backups, their store and restic."""
+    """The backup schedule, the backup store and the restic binary."""
 
     store: str
     credentials: SecretStr | None
     password: SecretStr | None  # None: the stack creates one
     host_key: str | None
-    ca: str  # in PEM format; empty: the hosts know the authority
+    ca: str  # in PEM format; empty if the hosts already trust the CA
     region: str | None
     bucket_lookup: str | None
     proxy: str | None
@@ -141,13 +141,13 @@ class BackupSpec:
 
     @property
     def s3_options(self) -> list[str]:
-        """The values of the option -o of restic."""
+        """The values for restic's -o option."""
         options = {"s3.region": self.region, "s3.bucket-lookup": self.bucket_lookup}
         return [f"{name}={value}" for name, value in options.items() if value]
 
     @property
     def login_file(self) -> str:
-        """The credentials as restic or ssh read them; empty if the store needs none."""
+        """The content of the credentials file for restic or ssh. Empty if none is needed."""
         if self.credentials is None:
             return ""
         text = self.credentials.get_secret_value()
@@ -156,9 +156,9 @@ class BackupSpec:
 
 @dataclass(frozen=True, kw_only=True)
 class ClusterSpec:
-    """A cluster as configured."""
+    """The desired cluster, as the configuration describes it."""
 
-    configuration: Configuration = field(compare=False, repr=False)  # as it was parsed
+    configuration: Configuration = field(compare=False, repr=False)  # the parsed source
     name: str
     release: ReleaseSpec
     members: Mapping[str, LibvirtMember | SshMember]
@@ -171,15 +171,15 @@ class ClusterSpec:
     on_leave: Literal["keep_data", "delete_data"]
     ports: Ports
     settings: Settings
-    certificates: Certificates  # its `clients` have the names of all clients
+    certificates: Certificates  # its `clients` also includes the names in `clients` below
     limits: Limits
-    pause_after: int  # members; 0: none
+    pause_after: int  # a number of members; 0 means no pause
     restored_cluster: str | None  # the ID of the cluster since it was restored from a snapshot
     preflight: PreflightConfig
     promotion: Promotion | None
     probe: bool
     clients: Mapping[str, ClientConfig] = field(default_factory=dict)
-    authentication: bool | None = None  # None: it stays as it is in etcd
+    authentication: bool | None = None  # None: leave etcd's current setting unchanged
     root_tools: bool = False  # the tools certificates of the hosts have the common name root
     backup: BackupSpec | None = None
     metrics_textfile: str | None = None  # a directory on the hosts
@@ -188,8 +188,8 @@ class ClusterSpec:
     adopt_without: tuple[str, ...] = ()
     adopted_certificates: Literal["keep", "replace"] = "keep"
     profile: Profile | None = None
-    from_arguments: bool = False  # a program describes it, not the file of the stack
-    by_name: bool = False  # its stack can have several clusters, so files and commands name it
+    from_arguments: bool = False  # configured by component arguments, not by the stack file
+    by_name: bool = False  # the stack may have several clusters, so files and commands name it
 
     @property
     def version(self) -> Version:
@@ -198,20 +198,20 @@ class ClusterSpec:
 
     @property
     def etcd_settings(self) -> Settings:
-        """The settings with the values of the profile."""
+        """The effective etcd settings, with the profile applied."""
         return with_profile(self.profile, self.settings)
 
     @property
     def etcd_members(self) -> tuple[Member, ...]:
-        """The members of etcd, sorted by name."""
+        """The etcd members, sorted by name."""
         return tuple(map(self.etcd_member, sorted(self.members)))
 
     def member_on_its_host(self, name: str) -> Member:
-        """The member as the programs on its own host reach it."""
+        """Return the member with the loopback address, as tools on its own host reach it."""
         return Member(name=name, address=LOOPBACK, ports=self.ports)
 
     def etcd_member(self, name: str) -> Member:
-        """The member of etcd with this name."""
+        """Return the etcd member with this name."""
         member = self.members[name]
         return Member(
             name=name,
@@ -221,7 +221,7 @@ class ClusterSpec:
         )
 
     def further_names(self, name: str) -> list[str]:
-        """The configured names and addresses for the server certificate of this member, sorted."""
+        """Return the additional names and addresses for the member's server certificate."""
         member = self.members[name]
         names = {*self.certificates.names, *member.names, member.endpoint_name}
         return sorted(filter(None, names))
@@ -234,12 +234,12 @@ class ClusterSpec:
 
     @property
     def vm_image(self) -> ImageSpec:
-        """The image of a cluster that has VMs."""
+        """The VM image. Only valid for a cluster that has VMs."""
         assert self.image is not None  # noqa: S101  VMs without an image are refused
         return self.image
 
     def memory_of(self, member: LibvirtMember) -> int:
-        """The memory of this VM in MiB."""
+        """Return the memory of this member's VM in MiB."""
         return member.memory or self.machine.memory
 
     @property
@@ -259,13 +259,16 @@ class ClusterSpec:
 
     @property
     def clients_by_hand(self) -> list[str]:
-        """The clients whose files a person copies. People use those of admin where they are."""
+        """The clients whose files the user must copy manually.
+
+        admin counts only if there is no other client, because its files are used in place.
+        """
         names = [name for name in self.certificates.clients if name != ADMIN] or [ADMIN]
         return [name for name in names if name not in self.clients_with_hosts]
 
     @property
     def kubernetes_client(self) -> str:
-        """The client whose certificate is for Kubernetes."""
+        """The name of the client whose certificate Kubernetes uses."""
         for name, client in self.clients.items():
             if client.kind == "kubeadm":
                 return name

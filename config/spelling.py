@@ -1,4 +1,4 @@
-"""Other spellings with the same meaning: blanks, a number in quotes, one value for a list."""
+"""Normalizes equivalent spellings: whitespace, quoted numbers, a single value for a list."""
 
 import re
 from collections.abc import Collection, Mapping
@@ -19,10 +19,10 @@ from etcd_cluster.etcd.quantities import BOOLEANS, WHOLE_NUMBER
 
 
 def normalize_mapping(mapping: Mapping[str, object], annotation: object) -> Mapping[str, object]:
-    """The mapping with its values as their types have them.
+    """Return the mapping with each value converted to the form that its type expects.
 
-    Optional mappings and lists are left out if they are empty:
-    Pulumi passes a key that has only comments below it as null, or as empty text.
+    Empty optional mappings and lists are dropped: Pulumi passes a key that has only comments below
+    it as null or as an empty string.
     """
     if models := variants(annotation):
         tag = tag_field(next(iter(models.values())))
@@ -47,7 +47,7 @@ def _has_only_defaults(annotation: object) -> bool:
 
 
 def _normalize_value(value: object, annotation: object) -> object:
-    """The value as its type has it; unchanged unless it has exactly one meaning for this type."""
+    """Convert the value for this type if its meaning is unambiguous, or return it unchanged."""
     annotation = bare_type(annotation)
     if isinstance(value, Mapping):
         return normalize_mapping(value, annotation)
@@ -77,7 +77,7 @@ def _entries(value: object) -> Collection[object]:
 
 
 def _normalize_choice(value: object, choices: Collection[str]) -> object:
-    """The choice that is written like the value, in upper or lower case; else the value."""
+    """Return the choice that matches the value, ignoring case, or else the value itself."""
     text = str(value).strip().lower()  # YAML reads 3.6 as a number
     for choice in choices:
         if choice.lower() == text:

@@ -1,19 +1,19 @@
-"""The names of stacks: `stack`, `organization/stack`, or in full `organization/project/stack`.
+"""Converts between `stack`, `organization/stack` and the full `organization/project/stack`.
 
-In Pulumi Cloud, a name without an organization means the default organization of the user,
-which can be another one.
+In Pulumi Cloud, a name without an organization refers to the user's default organization, which may
+not be the intended one.
 """
 
 SELF_MANAGED = "organization"  # the only organization of a backend in files or in a bucket
 
 
 def is_outputs_file(source: str) -> bool:
-    """Whether this is the name of a file with the outputs of a stack, not the name of a stack."""
+    """Return whether `source` names a JSON file of stack outputs rather than a stack."""
     return source.lower().endswith(".json")
 
 
 def full_name(name: str, own: str) -> str:
-    """The full name of a stack that the stack with the full name `own` refers to."""
+    """Expand a stack name to its full form, taking missing parts from the full name `own`."""
     organization, project, _ = own.split("/")
     match name.split("/"):
         case [stack]:
@@ -25,20 +25,21 @@ def full_name(name: str, own: str) -> str:
 
 
 def backend_name(name: str, own: str) -> str:
-    """The name for the backend of a stack that the stack with the full name `own` refers to.
+    """Return the form of a stack name that the backend of the stack `own` accepts.
 
-    Pulumi Cloud requires the full name. A self-managed backend with the legacy layout refuses it.
+    `own` is a full name. Pulumi Cloud requires full names, but a self-managed backend with the
+    legacy layout rejects them.
     """
     return name if own.startswith(f"{SELF_MANAGED}/") else full_name(name, own)
 
 
 def typed_name(full: str) -> str:
-    """The shortest name that selects this stack for every user in the folder of its project."""
+    """Return the shortest name that selects this stack for any user in the project directory."""
     return _with_organization(full.rpartition("/")[2], full)
 
 
 def in_one_organization(first: str, second: str) -> tuple[str, str]:
-    """Two names on one command line. If only one has an organization, the other gets it too."""
+    """Return both stack names. If only one has an organization, add it to the other."""
     if is_outputs_file(first) or is_outputs_file(second):
         return first, second
     return _with_organization(first, second), _with_organization(second, first)

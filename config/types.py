@@ -1,4 +1,4 @@
-"""The types of single values. Each error has the problem and the fix."""
+"""Types of individual configuration values. Their errors state the problem and the fix."""
 
 import re
 from typing import Annotated
@@ -17,7 +17,7 @@ LABEL = "[a-z]([a-z0-9-]{0,30}[a-z0-9])?"
 LABEL_FORM = (
     "at most 32 lower-case letters, digits and hyphens, with a letter first and no hyphen last"
 )
-# It is a common name, a user of etcd, and the name of a directory.
+# A client name is used as a common name, an etcd user name and a directory name.
 CLIENT_NAME = "[A-Za-z][A-Za-z0-9._-]{0,63}"
 CLIENT_NAME_FORM = "at most 64 letters, digits, hyphens, underscores and dots, with a letter first"
 HOST_KEY_HELP = (
@@ -33,7 +33,7 @@ LAST_PORT = 65535
 
 
 def pattern_check(pattern: str, problem: str, fix: str) -> AfterValidator:
-    """A check that the pattern matches the whole text; Malformed if it does not."""
+    """Return a validator that raises Malformed unless the pattern matches the whole string."""
 
     def check(text: str) -> str:
         if re.fullmatch(pattern, text) is None:
@@ -44,7 +44,7 @@ def pattern_check(pattern: str, problem: str, fix: str) -> AfterValidator:
 
 
 def parse_version(text: object) -> Version:
-    """A version of etcd; Malformed for anything else."""
+    """Parse an etcd version such as `3.6.18` or `v3.6.18`, or raise Malformed."""
     try:
         return Version.parse(text.removeprefix("v") if isinstance(text, str) else "")
     except ValueError:
@@ -54,7 +54,7 @@ def parse_version(text: object) -> Version:
 
 
 def parse_sha256(text: str) -> str:
-    """A SHA-256 checksum in lower case, also from a line of sha256sum; else Malformed."""
+    """Return a lower-case SHA-256 from a checksum or a sha256sum line, or raise Malformed."""
     match = re.fullmatch(r"(?:sha-?256[:=] *)?([0-9a-f]+)(?: .*)?", text.lower())
     digits = match[1] if match else ""
     if len(digits) == SHA512_DIGITS:
@@ -71,12 +71,12 @@ def parse_sha256(text: str) -> str:
 
 
 def with_last_newline(key: SecretStr) -> SecretStr:
-    """The key with its last newline: OpenSSH needs it, but `pulumi config set` removes it."""
+    """Restore the trailing newline, which OpenSSH needs and `pulumi config set` removes."""
     return SecretStr(key.get_secret_value().rstrip("\n") + "\n")
 
 
 def parse_port(port: int) -> int:
-    """A port that etcd can open without root privileges; Malformed for anything else."""
+    """Return the port, or raise Malformed if etcd cannot bind it without root privileges."""
     if not FIRST_UNPRIVILEGED_PORT <= port <= LAST_PORT:
         raise Malformed(
             "is not a port that etcd can open, because etcd does not run as root",

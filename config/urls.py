@@ -30,12 +30,15 @@ def hide_url_secrets(value: str) -> str:
 
 
 def hide_secrets_in_text(text: str) -> str:
-    """Return a message in which each URL has lost its secrets."""
+    """Return the text with the secrets of every URL in it hidden."""
     return URL_IN_TEXT.sub(lambda url: hide_url_secrets(url[0]), text) if "://" in text else text
 
 
 def _is_secret_login(scheme: str, login: str) -> bool:
-    """A token can stand in the place of a user, except with SSH. A path can have an @ too."""
+    """Return whether the part of a URL before the @ may be a secret.
+
+    Except with SSH, a user name can be a token. The @ may also belong to the path.
+    """
     if ":" in login:
         return True
     return bool(login) and "/" not in login and not scheme.endswith(("ssh", "sftp"))

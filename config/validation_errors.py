@@ -1,4 +1,4 @@
-"""Turns pydantic's errors of single values into errors with a problem and a fix."""
+"""Converts pydantic's validation errors to Violations, each with a problem and a fix."""
 
 import difflib
 import re
@@ -59,7 +59,7 @@ PROBLEMS_AND_FIXES = {
 def value_violations(
     error: ValidationError, root: type[BaseModel], hidden_keys: Container[str]
 ) -> Iterator[Violation]:
-    """All errors. Values at or below the top-level keys in `hidden_keys` are not shown."""
+    """Yield a Violation for each error, hiding values under the top-level `hidden_keys`."""
     for detail in error.errors(include_url=False):
         location = locate(root, detail["loc"])
         place = location.place
@@ -79,7 +79,11 @@ def value_violations(
 
 
 def _may_be_secret(detail: ErrorDetails, location: Location) -> bool:
-    """Only a single value of a known key is harmless. A secret can be misspelt or misplaced."""
+    """Return whether the rejected value could be a secret.
+
+    Only a scalar under a known key is safe to show, because a secret's key can be misspelled or
+    misplaced.
+    """
     last = detail["loc"][-1] if detail["loc"] else ""
     if last == "[key]":  # the error is about a name
         return False
@@ -96,7 +100,7 @@ def _can_have_secret(annotation: object) -> bool:
 
 
 def _tag_key(detail: ErrorDetails) -> str:
-    """The key that selects the variant of a union, if the error is about this key; else empty."""
+    """Return the union's discriminator key if the error is about it, or an empty string."""
     context = detail.get("ctx", {})
     return str(context.get("discriminator", "")).strip("'")
 
@@ -137,7 +141,7 @@ def _problem_and_fix(detail: ErrorDetails, root: type[BaseModel]) -> tuple[str, 
 
 
 def _unknown_key(loc: Sequence[str | int], root: type[BaseModel]) -> tuple[str, str]:
-    """The problem and the fix. In `settings`, the key can be an option of etcd."""
+    """Return the problem and the fix for an unknown key, which may be an etcd option."""
     key = str(loc[-1])
     valid_keys = keys_at(root, loc[:-1])
     if loc[:-1] == ("settings",) and key.replace("-", "_") not in valid_keys:
@@ -150,7 +154,7 @@ def _unknown_key(loc: Sequence[str | int], root: type[BaseModel]) -> tuple[str, 
 
 
 def _unknown_key_fix(key: str, valid_keys: Sequence[str]) -> str:
-    """The valid keys, and the one that is most like this key."""
+    """Return a fix that lists the valid keys and suggests the closest match."""
     listing = ", ".join(sorted(valid_keys))
     similar = difflib.get_close_matches(key, valid_keys, n=1)
     if similar:
@@ -159,7 +163,7 @@ def _unknown_key_fix(key: str, valid_keys: Sequence[str]) -> str:
 
 
 def _description(location: Location) -> str:
-    """The description of the key, as a part of a sentence."""
+    """Return the key's description in a form that fits into a sentence."""
     if location.field is None or not location.field.description:
         return "a value"
     text = location.field.description

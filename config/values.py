@@ -1,7 +1,7 @@
-"""The values of a configuration as text, by their places. Pure.
+"""Flattens a configuration into strings by key path. Pure.
 
-All that compares configurations begins with this one walk of the schema. It reads parsed values,
-so another spelling gives the same text.
+Every comparison of configurations starts from this traversal of the schema. It reads parsed values,
+so equivalent spellings produce the same string.
 """
 
 import hashlib
@@ -21,9 +21,9 @@ ORDERED_LISTS = {"cipher_suites", "nameservers", "servers"}
 
 @dataclass(frozen=True, kw_only=True)
 class ConfiguredValue:
-    """One value, or the mark of a mapping that has further keys, such as a member."""
+    """One configuration value, or a marker for a group of keys, such as a member."""
 
-    text: str = ""  # empty: it is not set. A secret of the schema has its digest here
+    text: str = ""  # empty if not set; for a secret field, the digest of the value
     is_default: bool = False
     is_secret: bool = False
     is_group: bool = False
@@ -36,7 +36,7 @@ GROUP = ConfiguredValue(text="set", is_group=True)
 
 
 def configured_values(spec: ClusterSpec) -> dict[Place, ConfiguredValue]:
-    """The effective values: with defaults, the profile, and the checksums of local files."""
+    """Return the effective values, including defaults, the profile and local file checksums."""
     effective = copy_with(
         spec.configuration, settings=spec.etcd_settings, profile=spec.profile or "etcd"
     )
@@ -61,7 +61,7 @@ def _texts_from_files(spec: ClusterSpec) -> dict[Place, str | None]:
 
 
 def model_values(model: BaseModel, place: Place) -> Iterator[tuple[Place, ConfiguredValue]]:
-    """All values below this place. Attributes that a draft does not have are left out."""
+    """Yield all values of a model by key path, skipping attributes that a draft lacks."""
     for name, field in type(model).model_fields.items():
         if hasattr(model, name):
             yield from _values_at((*place, field.alias or name), getattr(model, name), field)
@@ -70,7 +70,7 @@ def model_values(model: BaseModel, place: Place) -> Iterator[tuple[Place, Config
 def _values_at(
     place: Place, value: object, field: FieldInfo | None
 ) -> Iterator[tuple[Place, ConfiguredValue]]:
-    """An entry of a mapping or of a list has no `field`."""
+    """Yield the values at or below a key path. `field` is None for a mapping or list entry."""
     if isinstance(value, BaseModel):
         if field is None or field.get_default() is None:
             yield place, GROUP

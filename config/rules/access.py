@@ -1,4 +1,4 @@
-"""Ports, certificates and SSH."""
+"""Validation rules for ports, certificates and the SSH private key."""
 
 import base64
 import re
@@ -21,7 +21,7 @@ FIDO_ALGORITHM = re.compile(rb"sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com
 
 
 def is_fido_key(text: str) -> bool:
-    """Whether this private key is on a security key. Its file has only a handle for that device."""
+    """Return whether this is a FIDO key, whose file holds only a handle for a security key."""
     body = text.partition(f"{KEY_HEADER} OPENSSH PRIVATE KEY-----")[2].partition("-----")[0]
     try:
         return bool(FIDO_ALGORITHM.search(base64.b64decode(body)))
@@ -30,7 +30,7 @@ def is_fido_key(text: str) -> bool:
 
 
 def check_distinct_ports(draft: Draft) -> Iterator[Violation]:
-    """Each port serves one purpose."""
+    """Check that the client, peer and metrics ports differ."""
     if draft.ports is None:
         return
     port_names: dict[int, str] = {}
@@ -46,7 +46,7 @@ def check_distinct_ports(draft: Draft) -> Iterator[Violation]:
 
 
 def check_renewal_windows(draft: Draft) -> Iterator[Violation]:
-    """A new certificate is not due for renewal at once."""
+    """Check that `renew` is shorter than `validity`, so that renewal is not always due."""
     if draft.certificates is None:
         return
     for name, lifetime in draft.certificates:
@@ -62,7 +62,7 @@ def check_renewal_windows(draft: Draft) -> Iterator[Violation]:
 
 
 def check_leaves_within_authority(draft: Draft) -> Iterator[Violation]:
-    """A certificate ends with its authority, whatever date it has."""
+    """Check that certificates do not outlive their CA: they stop working when it expires."""
     if draft.certificates is None:
         return
     leaf = draft.certificates.leaf
@@ -76,7 +76,7 @@ def check_leaves_within_authority(draft: Draft) -> Iterator[Violation]:
 
 
 def check_distinct_clients(draft: Draft) -> Iterator[Violation]:
-    """Each client has one certificate."""
+    """Check that no client is listed twice in `certificates.clients`."""
     if draft.certificates is None:
         return
     for name, times in Counter(draft.certificates.clients).items():
@@ -90,7 +90,7 @@ def check_distinct_clients(draft: Draft) -> Iterator[Violation]:
 
 
 def check_private_key(draft: Draft) -> Iterator[Violation]:
-    """The private key is stored as a secret, is valid, and has no passphrase."""
+    """Check that `ssh.private_key` is stored as a secret, is valid and has no passphrase."""
     if draft.ssh is None or draft.ssh.private_key is None:
         return
     set_secret = f"{set_secret_command('ssh.private_key')} < KEYFILE"
@@ -108,7 +108,10 @@ def check_private_key(draft: Draft) -> Iterator[Violation]:
 def check_usable_key(
     key: str, secret: SecretStr, set_secret: str, other_fix: str = ""
 ) -> Iterator[Violation]:
-    """The secret is a private key that needs no agent. `other_fix` begins the fix if it does."""
+    """Check that the secret is a private key that works without an SSH agent.
+
+    If the key needs an agent, the suggested fix starts with `other_fix`.
+    """
     text = secret.get_secret_value()
     if not text.lstrip().startswith(KEY_HEADER):
         problem = "is not a private key in OpenSSH format"

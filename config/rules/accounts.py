@@ -1,4 +1,4 @@
-"""The rights of clients: every client has some, and none gets more than is written."""
+"""Validation rules for client permissions: each client has some, and none gets unintended ones."""
 
 from collections.abc import Iterator, Mapping
 from itertools import permutations
@@ -16,7 +16,7 @@ WRITE_ACCESS = "write `access: all`, or prefixes: `access: {write: [/example/]}`
 
 
 def check_every_client_has_access(draft: Draft) -> Iterator[Violation]:
-    """A client without rights would be locked out."""
+    """Check that every client has `access` if authentication is on, so none is locked out."""
     if not draft.authentication:
         return
     problem = "is missing, so with `authentication: true` this client could use no key"
@@ -30,7 +30,7 @@ def check_every_client_has_access(draft: Draft) -> Iterator[Violation]:
 
 
 def check_access(draft: Draft) -> Iterator[Violation]:
-    """`access` has either all keys or some."""
+    """Check that `access` grants either all keys or prefixes, and does not restrict admin."""
     for name, client in draft.clients.items():
         access = client.access
         if access is None:
@@ -45,7 +45,10 @@ def check_access(draft: Draft) -> Iterator[Violation]:
 
 
 def check_client_names(draft: Draft) -> Iterator[Violation]:
-    """etcd knows a client only by the common name of its certificate."""
+    """Check that no client is named root or shares a common name with a member.
+
+    etcd identifies a client only by the common name of its certificate.
+    """
     if not draft.authentication:
         return
     problems = {"root": "is etcd's user with all rights, which the tools on the hosts use"}
@@ -58,7 +61,10 @@ def check_client_names(draft: Draft) -> Iterator[Violation]:
 
 
 def check_distinct_clients(draft: Draft) -> Iterator[Violation]:
-    """On some file systems, such clients would get each other's keys."""
+    """Check that no two client names differ only in case.
+
+    On a case-insensitive file system, such clients would get each other's private keys.
+    """
     listed = draft.certificates.clients if draft.certificates else ()
     first_spellings: dict[str, str] = {}
     for name in dict.fromkeys((ADMIN, *listed, *draft.declared_clients)):
@@ -74,7 +80,10 @@ def _name_violation(name: str, problem: str, draft: Draft) -> Violation:
 
 
 def check_compaction(draft: Draft) -> Iterator[Violation]:
-    """Only the role root may compact. An API server without it works, and only logs the error."""
+    """Check that compaction still happens if Kubernetes is restricted to prefixes.
+
+    Only the root role may compact. An API server without it keeps working and only logs the error.
+    """
     if not draft.authentication or draft.settings is None or draft.settings.auto_compaction:
         return
     accesses = {name: draft.clients[name].access for name in _kubernetes_clients(draft)}
@@ -93,7 +102,10 @@ def check_compaction(draft: Draft) -> Iterator[Violation]:
 
 
 def check_gateway(draft: Draft) -> Iterator[Violation]:
-    """etcdctl and API servers need the common name that a client of the gateway does not get."""
+    """Check that neither admin nor a Kubernetes client sets `gateway`.
+
+    A gateway client's certificate has no common name, but etcdctl and API servers need one.
+    """
     for name in {ADMIN, *_kubernetes_clients(draft)} & draft.clients.keys():
         if draft.clients[name].gateway:
             problem = "removes the common name from a certificate that needs it to log in"
@@ -102,7 +114,7 @@ def check_gateway(draft: Draft) -> Iterator[Violation]:
 
 
 def check_passwords(draft: Draft) -> Iterator[Violation]:
-    """A password is a secret, and only clients of the gateway use one."""
+    """Check that only gateway clients have a password, and that it is stored as a secret."""
     for name, client in draft.clients.items():
         if client.password is None:
             continue
@@ -140,7 +152,7 @@ RULES = (
 
 
 def access_warnings(spec: ClusterSpec) -> list[str]:
-    """What is valid, but may open more keys than the user thinks."""
+    """Return warnings for valid `access` settings that may expose more keys than intended."""
     accesses = {name: one.access for name, one in sorted(spec.clients.items()) if one.access}
     if spec.authentication:
         return [*_open_prefix_warnings(accesses), *_overlap_warnings(accesses, spec)]

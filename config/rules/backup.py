@@ -1,4 +1,4 @@
-"""Backups: the store has what it needs for a login, and restic has one source with a checksum."""
+"""Validation rules for backups: the store's credentials, the restic binary and retention."""
 
 import re
 from collections.abc import Iterator
@@ -30,7 +30,7 @@ CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----.+-----END CERTIFICATE-----
 
 
 def check_login_keys(draft: Draft) -> Iterator[Violation]:
-    """The keys of the login are those that this kind of store needs."""
+    """Check that the store has the settings that its kind requires, and none for other kinds."""
     if draft.backup is None:
         return
     kind = _store_kind(draft.backup)
@@ -53,7 +53,7 @@ def check_login_keys(draft: Draft) -> Iterator[Violation]:
 
 
 def check_credentials(draft: Draft) -> Iterator[Violation]:
-    """The credentials are stored as a secret, and have the form that the store needs."""
+    """Check that the credentials are stored as a secret and have the store's format."""
     if draft.backup is None or draft.backup.credentials is None:
         return
     key = "backup.credentials"
@@ -79,7 +79,7 @@ def check_credentials(draft: Draft) -> Iterator[Violation]:
 
 
 def check_password(draft: Draft) -> Iterator[Violation]:
-    """The password is stored as a secret."""
+    """Check that the backup password is stored as a secret."""
     if draft.backup is None or draft.backup.password is None:
         return
     if "backup" not in draft.secrets:
@@ -93,7 +93,7 @@ def check_password(draft: Draft) -> Iterator[Violation]:
 
 
 def check_authority(draft: Draft) -> Iterator[Violation]:
-    """The certificate of the authority exists."""
+    """Check that `backup.ca` is a PEM certificate or a file that contains one."""
     if draft.backup is None or draft.backup.ca is None:
         return
     if not read_certificates(draft.backup.ca, draft.files):
@@ -107,7 +107,7 @@ def check_authority(draft: Draft) -> Iterator[Violation]:
 
 
 def check_restic(draft: Draft) -> Iterator[Violation]:
-    """restic has exactly one source, with a checksum."""
+    """Check that restic has exactly one source, with a checksum."""
     if draft.backup is None:
         return
     restic = draft.backup.restic
@@ -123,7 +123,10 @@ def check_restic(draft: Draft) -> Iterator[Violation]:
 
 
 def check_thinning(draft: Draft) -> Iterator[Violation]:
-    """The default of `within` would keep all backups of a month beside the thinned ones."""
+    """Check that `keep.within` is set whenever `hourly`, `daily` or `weekly` is.
+
+    Otherwise its default would keep every backup of the last 30 days as well.
+    """
     keep = draft.backup.keep if draft.backup else None
     if keep and keep.thinning and "within" not in keep.model_fields_set:
         yield Violation(
@@ -135,7 +138,7 @@ def check_thinning(draft: Draft) -> Iterator[Violation]:
 
 
 def read_certificates(text_or_path: str, files: Files) -> str:
-    """The certificates in this text, or in the file with this name; empty if there are none."""
+    """Return the PEM certificates in this text or in the file it names, or an empty string."""
     text = text_or_path if "-----BEGIN" in text_or_path else files.text(text_or_path)
     match = CERTIFICATE.search(text)
     return f"{match[0]}\n" if match else ""

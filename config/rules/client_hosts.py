@@ -1,4 +1,4 @@
-"""The hosts of clients, and the keys that go with them."""
+"""Validation rules for client hosts and the related client settings."""
 
 from collections.abc import Iterator
 
@@ -14,7 +14,11 @@ LOGIN_KEYS = ("port", "user", "host_key", "key", "identity_file", "proxy_command
 
 
 def check_keys_of_kind(draft: Draft) -> Iterator[Violation]:
-    """kubeadm has its own paths, restart and check. All other clients name their directory."""
+    """Check that each client sets only the keys that apply to its kind.
+
+    The kind kubeadm has built-in paths, restart and check. Other clients with hosts must set
+    `directory`.
+    """
     for name, client in draft.clients.items():
         written = [key for key in OF_PLAIN if getattr(client, key) is not None]
         if client.update_kubeadm_config and client.kind != "kubeadm":
@@ -36,7 +40,7 @@ def check_keys_of_kind(draft: Draft) -> Iterator[Violation]:
 
 
 def check_logins(draft: Draft) -> Iterator[Violation]:
-    """A host has an address and a host key, or is the host of the member with its name."""
+    """Check that each client host has an address and a host key, or is named after a member."""
     for client_name, client in draft.clients.items():
         for name, host in client.hosts.items():
             place = ("clients", client_name, "hosts", name)
@@ -63,7 +67,7 @@ def _check_login(
 
 
 def check_distinct_places(draft: Draft) -> Iterator[Violation]:
-    """One directory of a host has the files of one client, and is named once."""
+    """Check that no directory on a host is configured twice, by one client or by two."""
     first_by_place: dict[object, str] = {}
     for client_name, client in draft.clients.items():
         directory = kubeadm.PKI if client.kind == "kubeadm" else client.directory
@@ -77,7 +81,10 @@ def check_distinct_places(draft: Draft) -> Iterator[Violation]:
 
 
 def _login(draft: Draft, name: str, host: ClientHostConfig) -> object:
-    """With another port or jump host, the same address can be another host."""
+    """Return a value that identifies the host: its address, port, and jump host or proxy.
+
+    With a different port or jump host, the same address can be a different host.
+    """
     if host.address is not None:
         return str(host.address), host.port, host.jump or host.proxy_command
     member = draft.members.get(name)
@@ -87,7 +94,10 @@ def _login(draft: Draft, name: str, host: ClientHostConfig) -> object:
 
 
 def check_outside_of_member(draft: Draft) -> Iterator[Violation]:
-    """The directory of a member has files with the same names, and leaves with the member."""
+    """Check that no client directory is inside /opt/etcd.
+
+    That directory contains files with the same names, and is removed with the member.
+    """
     for name, client in draft.clients.items():
         if client.directory and f"{client.directory}/".startswith(f"{paths.ROOT}/"):
             yield Violation(

@@ -1,4 +1,4 @@
-"""etcd keeps every old revision, until it or a client compacts."""
+"""Warns if nothing compacts. etcd keeps every revision until it or a client compacts."""
 
 from etcd_cluster.config.spec import KUBERNETES_CLIENT, ClusterSpec
 
@@ -11,7 +11,7 @@ NOTHING_COMPACTS = (
 
 
 def compaction_warnings(spec: ClusterSpec) -> list[str]:
-    """The warning for a cluster that has only other clients than Kubernetes."""
+    """Return a warning if there are clients, but neither Kubernetes nor auto-compaction."""
     if spec.settings.auto_compaction or not spec.clients or _has_kubernetes(spec):
         return []
     return [NOTHING_COMPACTS]
@@ -21,6 +21,6 @@ def _has_kubernetes(spec: ClusterSpec) -> bool:
     clients = spec.clients.values()
     if KUBERNETES_CLIENT in spec.clients or any(client.kind == "kubeadm" for client in clients):
         return True
-    # Every stack has this certificate by default, also one that is only for Patroni.
+    # Every stack has this certificate by default, even one that only serves Patroni.
     has_certificate = spec.kubernetes_client == KUBERNETES_CLIENT
     return has_certificate and not any(client.gateway for client in clients)

@@ -1,4 +1,4 @@
-"""The image of the VMs: its files exist and have checksums."""
+"""Validation rules for the VM image: its files exist and have checksums."""
 
 import re
 from collections.abc import Iterator
@@ -11,7 +11,7 @@ from etcd_cluster.config.types import WEB_URL
 
 
 def check_vms_have_image(draft: Draft) -> Iterator[Violation]:
-    """VMs need an image."""
+    """Check that `image` is set if any member runs on a VM."""
     if draft.vm_members and not draft.has_image:
         yield Violation(
             key="image",
@@ -23,7 +23,7 @@ def check_vms_have_image(draft: Draft) -> Iterator[Violation]:
 
 
 def check_boot_keys(draft: Draft) -> Iterator[Violation]:
-    """Either all of kernel, initrd and cmdline are set, or none."""
+    """Check that `kernel`, `initrd` and `cmdline` are either all set or all unset."""
     image = draft.image
     if image is None:
         return
@@ -42,7 +42,7 @@ def check_boot_keys(draft: Draft) -> Iterator[Violation]:
 
 
 def check_image_files(draft: Draft) -> Iterator[Violation]:
-    """Everything that a VM boots exists and has a checksum."""
+    """Check that the image, kernel and initrd exist and have checksums."""
     if draft.image is None:
         return
     for name, (source, sha256) in image_files(draft.image).items():
@@ -88,7 +88,7 @@ def _checksum_key(name: str) -> str:
 
 
 def image_files(image: Image) -> dict[str, tuple[str | None, str | None]]:
-    """Each file of an image, with its checksum from the configuration."""
+    """Return the source and the configured checksum of each image file, by key."""
     return {
         "source": (image.source, image.sha256),
         "kernel": (image.kernel, image.kernel_sha256),

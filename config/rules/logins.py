@@ -1,4 +1,4 @@
-"""The secrets of logins, and the ways to hosts."""
+"""Validation rules for SSH secrets, jump hosts and proxy commands."""
 
 from collections.abc import Iterator
 
@@ -15,7 +15,7 @@ Routed = Ssh | HypervisorSpec | SshMember | ClientHostConfig
 
 
 def _routes(draft: Draft) -> Iterator[tuple[Place, Routed]]:
-    """All that can have a jump host."""
+    """Yield every configuration section that can have a jump host, with its key path."""
     if draft.ssh:
         yield ("ssh",), draft.ssh
     for name, hypervisor in draft.hypervisors.items():
@@ -29,7 +29,7 @@ def _routes(draft: Draft) -> Iterator[tuple[Place, Routed]]:
 
 
 def _chains(draft: Draft) -> Iterator[list[tuple[Place, Routed | JumpHop]]]:
-    """Each host after its own jump hosts."""
+    """Yield the connection chain of each host: its own jump hosts in order, then the host."""
     for place, host in _routes(draft):
         if jump := host.jump:
             via = [((*place, "jump", "via", index), hop) for index, hop in enumerate(jump.via)]
@@ -39,7 +39,7 @@ def _chains(draft: Draft) -> Iterator[list[tuple[Place, Routed | JumpHop]]]:
 
 
 def check_one_way(draft: Draft) -> Iterator[Violation]:
-    """A proxy command runs on this machine, so it leads only to the first host of a chain."""
+    """Check that only the first host of a chain has a proxy command, which runs locally."""
     for chain in _chains(draft):
         for place, host in chain[1:]:
             if host.proxy_command:
@@ -52,8 +52,8 @@ def check_one_way(draft: Draft) -> Iterator[Violation]:
 
 
 def check_key_names(draft: Draft) -> Iterator[Violation]:
-    """Each `key` names a private key."""
-    # Without a passphrase, Pulumi leaves out all of `ssh`. Then the login reports a missing key.
+    """Check that each `key` refers to an entry of `ssh.private_keys`."""
+    # Without a passphrase, Pulumi omits all of `ssh`. The connection then reports a missing key.
     if draft.ssh is None or not draft.ssh.model_fields_set:
         return
     for chain in _chains(draft):
@@ -71,7 +71,7 @@ def check_key_names(draft: Draft) -> Iterator[Violation]:
 
 
 def check_login_secrets(draft: Draft) -> Iterator[Violation]:
-    """Further keys are usable. They and the passwords are stored as secrets."""
+    """Check that `ssh.private_keys` are usable, and that they and sudo passwords are secrets."""
     if draft.ssh is None:
         return
     commands = {}

@@ -1,4 +1,4 @@
-"""The members: their number, and values that each member needs for itself."""
+"""Validation rules for the number of members, and for values that must be unique to each."""
 
 from collections.abc import Iterator
 
@@ -9,7 +9,7 @@ from etcd_cluster.etcd.members import MOST_MEMBERS
 
 
 def check_has_members(draft: Draft) -> Iterator[Violation]:
-    """A cluster needs a member."""
+    """Check that at least one member is declared."""
     if draft.has_members and not draft.member_names:
         yield Violation(
             key="members",
@@ -20,7 +20,7 @@ def check_has_members(draft: Draft) -> Iterator[Violation]:
 
 
 def check_odd_size(draft: Draft) -> Iterator[Violation]:
-    """An even number of members survives no more failures than one member less."""
+    """Check that the number of members is odd: an even number adds no fault tolerance."""
     size = len(draft.member_names)
     if size and size % 2 == 0 and "even_size" not in draft.allow:
         survived = (size - 1) // 2
@@ -34,7 +34,7 @@ def check_odd_size(draft: Draft) -> Iterator[Violation]:
 
 
 def check_not_too_many(draft: Draft) -> Iterator[Violation]:
-    """Every write waits for a majority."""
+    """Check that there are at most MOST_MEMBERS members: every write waits for a majority."""
     size = len(draft.member_names)
     if size > MOST_MEMBERS and "many_members" not in draft.allow:
         yield Violation(
@@ -47,7 +47,7 @@ def check_not_too_many(draft: Draft) -> Iterator[Violation]:
 
 
 def check_pause_after(draft: Draft) -> Iterator[Violation]:
-    """The pause is for a trial of the change, which only a minority of the members runs."""
+    """Check that `pause_after` is a minority of the members, since the pause is a trial run."""
     size = len(draft.member_names)
     minority = (size - 1) // 2
     if not size or draft.pause_after <= minority:
@@ -62,19 +62,16 @@ def check_pause_after(draft: Draft) -> Iterator[Violation]:
 
 
 def check_distinct_addresses(draft: Draft) -> Iterator[Violation]:
-    """Each address belongs to one member."""
+    """Check that no two members have the same address."""
     addresses = {name: str(member.address) for name, member in draft.members.items()}
     yield from _check_distinct(addresses, "address")
 
 
 def check_distinct_ssh_addresses(draft: Draft) -> Iterator[Violation]:
-    """Each host has its own address for SSH.
-
-    With another port or jump host, the same address can be another host.
-    """
+    """Check that no two members have the same SSH address, port, and jump host or proxy."""
     members = draft.ssh_members
     name_by_login: dict[object, str] = {}
-    # Members with `ssh_address` come last, so that the error is at this key.
+    # Members with `ssh_address` come last, so that the error is reported on that key.
     for name in sorted(members, key=lambda name: members[name].ssh_address is not None):
         member = members[name]
         login = (member.login_address, member.port, member.jump or member.proxy_command)
@@ -89,16 +86,16 @@ def check_distinct_ssh_addresses(draft: Draft) -> Iterator[Violation]:
 
 
 def check_distinct_macs(draft: Draft) -> Iterator[Violation]:
-    """Each MAC address belongs to one member."""
+    """Check that no two VMs have the same MAC address."""
     members = draft.vm_members
-    # Two members have the same default only if they have the same address, which is reported.
+    # Default MACs collide only if the IP addresses do, which another rule reports.
     defaults = {one.mac_address: name for name, one in members.items() if not one.mac}
     written = {name: one.mac for name, one in members.items() if one.mac}
     yield from _check_distinct({name: mac for mac, name in defaults.items()} | written, "mac")
 
 
 def check_distinct_host_keys(draft: Draft) -> Iterator[Violation]:
-    """Two hosts with the same key are one host, or one is a copy of the other."""
+    """Check that no two members share a host key, which would mean the same host or a clone."""
     host_keys = {name: member.host_key for name, member in draft.ssh_members.items()}
     yield from _check_distinct(host_keys, "host_key")
 

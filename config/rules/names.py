@@ -1,4 +1,4 @@
-"""The names of members, which are host names."""
+"""Validation rules for member names, which are also host names."""
 
 import re
 from collections.abc import Iterator
@@ -9,7 +9,7 @@ from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.types import LABEL, LABEL_FORM
 
 PART = "[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?"
-# It has a letter, because only digits and dots would be an address.
+# A name must contain a letter, because digits and dots alone would be an IP address.
 # It has at most 58 characters, because "-tools" is added, and a common name has at most 64.
 HOST_NAME = rf"(?=.{{1,58}}$)(?=.*[A-Za-z]){PART}(\.{PART})*"
 HOST_NAME_FORM = "at most 58 letters, digits, hyphens and dots"
@@ -24,12 +24,15 @@ IN_ETC_HOSTS = {
 
 
 def is_member_name(name: str) -> bool:
-    """Whether the member on an existing host can have this name."""
+    """Return whether this is a valid name for a member on an existing host."""
     return bool(re.fullmatch(HOST_NAME, name)) and name.lower() not in {*IN_ETC_HOSTS, "default"}
 
 
 def check_valid_names(draft: Draft) -> Iterator[Violation]:
-    """An existing host keeps its host name. A VM's name is also in the names of its volumes."""
+    """Check that each member name is a valid host name or, for a VM, a valid label.
+
+    An existing host keeps its host name. A VM's name is also part of its volume names.
+    """
     for name in draft.member_names:
         if name in draft.vm_members:
             yield from _check_name(name, "a VM", LABEL, LABEL_FORM)
@@ -48,7 +51,7 @@ def _check_name(name: str, machine: str, pattern: str, form: str) -> Iterator[Vi
 
 
 def check_reserved_names(draft: Draft) -> Iterator[Violation]:
-    """A name must not have another meaning for etcd or for the hosts."""
+    """Check that no member has a name that etcd or /etc/hosts reserves."""
     for name in draft.member_names:
         if name.lower() == "default":
             yield _name_violation(
@@ -62,7 +65,7 @@ def check_reserved_names(draft: Draft) -> Iterator[Violation]:
 
 
 def check_distinct_names(draft: Draft) -> Iterator[Violation]:
-    """Upper and lower case are the same in host names."""
+    """Check that no two member names differ only in case, which host names ignore."""
     first_spellings: dict[str, str] = {}
     for name in draft.member_names:
         first = first_spellings.setdefault(name.lower(), name)
@@ -72,7 +75,11 @@ def check_distinct_names(draft: Draft) -> Iterator[Violation]:
 
 
 def check_endpoint_names(draft: Draft) -> Iterator[Violation]:
-    """Clients lose the endpoint of one member before it leaves, so each needs its own."""
+    """Check that each `endpoint_name` belongs to only one member.
+
+    A member's endpoint is removed from the clients before the member leaves, so it cannot be
+    shared.
+    """
     owners = {name.lower(): name for name in draft.member_names}
     for name, member in draft.members.items():
         if member.endpoint_name and owners.setdefault(member.endpoint_name, name) != name:

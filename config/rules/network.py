@@ -1,4 +1,4 @@
-"""The hypervisors, and the addresses of their VMs."""
+"""Validation rules for hypervisors and the addresses of their VMs."""
 
 import difflib
 from collections.abc import Iterator
@@ -9,7 +9,7 @@ from etcd_cluster.config.schema_walk import key_path
 
 
 def check_declared_hypervisors(draft: Draft) -> Iterator[Violation]:
-    """Every VM runs on a declared hypervisor."""
+    """Check that every VM refers to a declared hypervisor."""
     for name, member in draft.vm_members.items():
         if member.hypervisor in draft.hypervisor_names:
             continue
@@ -27,7 +27,7 @@ def check_declared_hypervisors(draft: Draft) -> Iterator[Violation]:
 
 
 def check_network_or_bridge(draft: Draft) -> Iterator[Violation]:
-    """VMs use either a libvirt network or a bridge."""
+    """Check that each hypervisor sets exactly one of `network` and `bridge`."""
     for name, hypervisor in draft.hypervisors.items():
         network, bridge = hypervisor.network, hypervisor.bridge
         if network is None and bridge is None:
@@ -43,7 +43,7 @@ def check_network_or_bridge(draft: Draft) -> Iterator[Violation]:
 
 
 def check_gateway_in_subnet(draft: Draft) -> Iterator[Violation]:
-    """The gateway is in the subnet of the VMs."""
+    """Check that each hypervisor's gateway is in the subnet of its VMs."""
     for name, hypervisor in draft.hypervisors.items():
         if hypervisor.gateway is not None and hypervisor.gateway not in hypervisor.subnet:
             yield Violation(
@@ -55,7 +55,7 @@ def check_gateway_in_subnet(draft: Draft) -> Iterator[Violation]:
 
 
 def check_usable_addresses(draft: Draft) -> Iterator[Violation]:
-    """The address of a VM is in the subnet of its hypervisor, and is not reserved."""
+    """Check that each VM's address is in its hypervisor's subnet and is not reserved."""
     for name, member in draft.vm_members.items():
         hypervisor = draft.hypervisors.get(member.hypervisor)
         if hypervisor is None:

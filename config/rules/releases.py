@@ -1,4 +1,4 @@
-"""The release: it is supported, and its files exist and have checksums."""
+"""Validation rules for the etcd release: it is supported, and its files exist with checksums."""
 
 from collections.abc import Iterator
 
@@ -11,11 +11,11 @@ from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.versions import FLOORS, MINORS, is_below_floor, is_end_of_life, is_known
 
 BINARIES = ("etcd", "etcdctl", "etcdutl")
-LAB_RELEASE = ".cache/release/3.6.18"  # of the stacks that a checkout of this program has
+LAB_RELEASE = ".cache/release/3.6.18"  # used by the example stacks in the repository
 
 
 def check_supported_release(draft: Draft) -> Iterator[Violation]:
-    """The release is supported, and has the security fixes of its minor version."""
+    """Check that the release is supported and has the security fixes of its minor version."""
     if draft.release is None:
         return
     version = draft.release.version
@@ -41,7 +41,7 @@ def check_supported_release(draft: Draft) -> Iterator[Violation]:
 
 
 def check_release_source(draft: Draft) -> Iterator[Violation]:
-    """The release has exactly one source."""
+    """Check that the release has exactly one source, and that this source is usable."""
     release = draft.release
     if release is None:
         return
@@ -58,7 +58,7 @@ def check_release_source(draft: Draft) -> Iterator[Violation]:
 
 
 def check_archive(key: str, source: ReleaseSource | Restic, files: Files) -> Iterator[Violation]:
-    """The file exists if it is local, and has a checksum."""
+    """Check that the archive has a checksum and, if it is a local file, that it exists."""
     archive = source.archive
     if archive is not None and not files.exists(archive):
         yield Violation(
@@ -81,13 +81,13 @@ def check_archive(key: str, source: ReleaseSource | Restic, files: Files) -> Ite
 
 
 def check_delivery(draft: Draft) -> Iterator[Violation]:
-    """Hosts cannot download files from this machine."""
+    """Check that the release has a URL if the hosts are to download it."""
     if draft.release is not None:
         yield from check_download("release", draft.release)
 
 
 def check_download(key: str, source: ReleaseSource | Restic) -> Iterator[Violation]:
-    """A file that the hosts download has a URL."""
+    """Check that `delivery: pull` comes with a URL: hosts cannot download local files."""
     if source.delivery == "pull" and "url" not in source.sources:
         yield Violation(
             key=f"{key}.delivery",
@@ -99,7 +99,10 @@ def check_download(key: str, source: ReleaseSource | Restic) -> Iterator[Violati
 
 
 def check_downgrade(draft: Draft) -> Iterator[Violation]:
-    """A downgrade names its minor version, so that an old entry allows no later downgrade."""
+    """Check that `release.downgrade` is the minor version of `release.version`.
+
+    This keeps a forgotten entry from permitting a later downgrade.
+    """
     release = draft.release
     if release is not None and release.downgrade not in {None, release.version.minor}:
         yield Violation(
@@ -111,7 +114,7 @@ def check_downgrade(draft: Draft) -> Iterator[Violation]:
 
 
 def archive_checksum(source: ReleaseSource | Restic, files: Files) -> str | None:
-    """The checksum of the archive, from the configuration or a checksum file; None without one."""
+    """Return the archive's checksum from the configuration or a checksum file, or None."""
     if source.sha256:
         return source.sha256
     if source.archive:

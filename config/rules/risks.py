@@ -1,4 +1,4 @@
-"""Risks of a valid configuration. `pulumi up` prints them, and records them for `status`."""
+"""Warnings about valid but risky configurations. `pulumi up` prints and `status` repeats them."""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -10,7 +10,7 @@ from etcd_cluster.etcd.versions import authentication_fault, known_fault
 
 
 def risk_warnings(spec: ClusterSpec) -> list[str]:
-    """Known faults of the release, a missing compaction, and what `allow` does not accept."""
+    """Return warnings for known bugs of the release, missing compaction and unaccepted risks."""
     return [*_release_faults(spec), *compaction_warnings(spec), *unaccepted_risks(spec)]
 
 
@@ -22,7 +22,7 @@ def _release_faults(spec: ClusterSpec) -> Iterator[str]:
 
 
 def unaccepted_risks(spec: ClusterSpec) -> list[str]:
-    """The risks that need an entry of `allow`, and have none."""
+    """Return a warning for each risk that is not accepted by an entry in `allow`."""
     risks = dict(_risks(spec))
     return [
         f"{words}. To accept this risk, add {consent} to the list `allow`"

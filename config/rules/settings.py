@@ -1,4 +1,4 @@
-"""The settings of etcd: they fit each other, and the hosts."""
+"""Validation rules for etcd settings: they must be consistent and fit the hosts."""
 
 from collections.abc import Iterator
 from datetime import timedelta
@@ -14,13 +14,13 @@ from etcd_cluster.etcd.versions import MINORS, is_known
 HEARTBEATS = 5  # per election timeout; etcd does not start with fewer
 LONGEST_ELECTION = timedelta(seconds=50)  # etcd does not start with more
 SMALLEST_QUOTA = SIZES["MiB"]
-SEGMENT = 64 * SIZES["MiB"]  # of the write-ahead log
-SNAPSHOTS = 128 * SIZES["MiB"]  # of Raft, in addition to the log
+SEGMENT = 64 * SIZES["MiB"]  # the size of one write-ahead log file
+SNAPSHOTS = 128 * SIZES["MiB"]  # space for Raft snapshots, in addition to the log
 HTTP2_SUITE = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
 
 
 def check_election_timeout(draft: Draft) -> Iterator[Violation]:
-    """The election timeout is within the limits of etcd."""
+    """Check that the election timeout is within the limits that etcd accepts."""
     if draft.settings is None:
         return
     heartbeat = draft.settings.heartbeat_interval
@@ -45,7 +45,7 @@ def check_election_timeout(draft: Draft) -> Iterator[Violation]:
 
 
 def check_small_quota(draft: Draft) -> Iterator[Violation]:
-    """A cluster with a tiny quota is healthy, but accepts no writes."""
+    """Check that the quota is not tiny: the cluster would be healthy but reject writes."""
     if draft.settings and draft.settings.quota < SMALLEST_QUOTA:
         yield Violation(
             key="settings.quota",
@@ -56,7 +56,10 @@ def check_small_quota(draft: Draft) -> Iterator[Violation]:
 
 
 def check_large_quota(draft: Draft) -> Iterator[Violation]:
-    """A large database takes long to send to a new member and to start from."""
+    """Check that a quota above LARGE_QUOTA is accepted in `allow`.
+
+    A large database takes a long time to send to a new member and to load at startup.
+    """
     if draft.settings is None:
         return
     if draft.settings.quota > LARGE_QUOTA and "large_quota" not in draft.allow:
@@ -70,12 +73,15 @@ def check_large_quota(draft: Draft) -> Iterator[Violation]:
 
 
 def check_quota_on_disk(draft: Draft) -> Iterator[Violation]:
-    """Defragmentation writes a second copy of the database, in addition to the write-ahead log."""
+    """Check that the VMs' data disk holds twice the quota plus the write-ahead log.
+
+    Defragmentation writes a second copy of the database.
+    """
     if draft.settings is None or draft.machine is None or not draft.vm_members:
         return
     quota = draft.settings.quota
     disk = draft.machine.data_disk * SIZES["GiB"]
-    log = (draft.settings.max_wals + 1) * SEGMENT  # etcd creates one more in advance
+    log = (draft.settings.max_wals + 1) * SEGMENT  # etcd preallocates one more file
     needed = 2 * quota + log + SNAPSHOTS
     if disk < needed:
         needed_gibibytes = -(-needed // SIZES["GiB"])  # rounded up
@@ -90,7 +96,7 @@ def check_quota_on_disk(draft: Draft) -> Iterator[Violation]:
 
 
 def check_quota_in_memory(draft: Draft) -> Iterator[Violation]:
-    """etcd maps the whole database into memory."""
+    """Check that each VM's memory is at least the quota: etcd memory-maps the whole database."""
     if draft.settings is None or draft.machine is None or "small_memory" in draft.allow:
         return
     for name, member in sorted(draft.vm_members.items()):
@@ -107,7 +113,7 @@ def check_quota_in_memory(draft: Draft) -> Iterator[Violation]:
 
 
 def check_cipher_suites(draft: Draft) -> Iterator[Violation]:
-    """Cipher suites can be set only for TLS 1.2, and HTTP/2 requires one of them."""
+    """Check that cipher suites are set only with TLS 1.2 and include the one HTTP/2 requires."""
     if draft.settings is None or not draft.settings.cipher_suites:
         return
     suites = draft.settings.cipher_suites
@@ -124,7 +130,7 @@ def check_cipher_suites(draft: Draft) -> Iterator[Violation]:
 
 
 def check_reachable_metrics(draft: Draft) -> Iterator[Violation]:
-    """Metrics are served on the address of a member if, and only if, a network can reach them."""
+    """Check that `metrics_listen: member` and `metrics_networks` are only set together."""
     if draft.settings is None:
         return
     on_member = draft.settings.metrics_listen == "member"
@@ -146,7 +152,7 @@ def check_reachable_metrics(draft: Draft) -> Iterator[Violation]:
 
 
 def check_options_of_release(draft: Draft) -> Iterator[Violation]:
-    """The release has each option of `extra`."""
+    """Check that the configured release supports every option in `settings.extra`."""
     if draft.settings is None or draft.release is None or not is_known(draft.release.version):
         return
     version = draft.release.version
@@ -162,7 +168,7 @@ def check_options_of_release(draft: Draft) -> Iterator[Violation]:
 
 
 def check_lease_checkpoints(draft: Draft) -> Iterator[Violation]:
-    """One feature gate needs another."""
+    """Check that LeaseCheckpointPersist is only enabled together with LeaseCheckpoint."""
     extra = draft.settings.extra if draft.settings else {}
     if extra.get("LeaseCheckpointPersist") == "true" and extra.get("LeaseCheckpoint") != "true":
         yield Violation(

@@ -1,13 +1,13 @@
-"""What an edit of a key does to a running cluster. Each key has this in its annotation."""
+"""Annotations that describe how editing a configuration key affects a running cluster."""
 
 from dataclasses import dataclass
 from enum import Enum
 
 
 class Effect(Enum):
-    """The most that an edit does. A mapping declares it if all its keys have the same one."""
+    """The most disruptive effect of an edit. A mapping declares it if all its keys share it."""
 
-    RUNS = "only runs"
+    RUNS = "tool only"
     LIVE = "no restart"
     RESTART = "restart"
     NEW_VM = "new VM"
@@ -17,11 +17,11 @@ class Effect(Enum):
 
 @dataclass(frozen=True)
 class Caution:
-    """A preview prints these words for an edit of the key."""
+    """A warning that the preview prints when the annotated key is edited."""
 
     words: str
-    to: str = ""  # only for this new value
-    if_lower: bool = False  # only for a smaller number or size
+    to: str = ""  # warn only if this is the new value
+    if_lower: bool = False  # warn only if the number or size decreases
 
 
 @dataclass(frozen=True)

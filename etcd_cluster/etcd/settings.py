@@ -1,4 +1,4 @@
-"""The settings of etcd. They are the same for every member and every minor version."""
+"""Schema for etcd's settings, which are the same for every member and every minor version."""
 
 from datetime import timedelta
 from typing import Annotated, Literal
@@ -16,14 +16,14 @@ Count = Annotated[int, Field(ge=1, le=2**32 - 1)]
 
 
 class PeriodicCompaction(Strict):
-    """etcd removes old revisions by age."""
+    """Auto-compaction that removes revisions by age."""
 
     mode: Literal["periodic"] = Field(description="Compact by age.")
     retention: Duration = Field(description="How long old revisions are kept.", examples=["8h"])
 
 
 class RevisionCompaction(Strict):
-    """etcd keeps only a number of the newest revisions."""
+    """Auto-compaction that keeps a fixed number of recent revisions."""
 
     mode: Literal["revision"] = Field(description="Compact by number of revisions.")
     retention: Count = Field(description="How many revisions are kept.", examples=[10000])
@@ -40,20 +40,20 @@ CipherSuite = Literal[
 
 
 class Settings(Strict):
-    """The settings of etcd itself, under etcd's own names where it has one."""
+    """The settings of etcd itself, named after etcd's options where possible."""
 
     heartbeat_interval: Duration = Field(
         default=timedelta(milliseconds=100),
         description=(
-            "Time between two heartbeats of the leader. "
-            "Set it to about the longest round-trip time between two members."
+            "The interval between the leader's heartbeats. Set it to about the longest round-trip "
+            "time between two members."
         ),
     )
     election_timeout: Duration = Field(
         default=timedelta(seconds=1),
         description=(
-            "Time without a heartbeat after which a follower starts an election: "
-            "at least 5 heartbeat intervals, better 10, and at most 50s."
+            "How long a follower waits without a heartbeat before it starts an election: at least "
+            "5 heartbeat intervals, preferably 10, and at most 50s."
         ),
     )
     quota: Annotated[
@@ -71,8 +71,8 @@ class Settings(Strict):
     snapshot_count: Count | None = Field(
         default=None,
         description=(
-            "The number of entries between two Raft snapshots. "
-            "If not set, the value of the profile applies, or else that of the release."
+            "The number of entries between two Raft snapshots. If not set, the profile's value "
+            "applies, or else the default of the etcd release."
         ),
     )
     max_wals: Count = Field(
@@ -95,54 +95,52 @@ class Settings(Strict):
     max_concurrent_streams: Count | None = Field(
         default=None,
         description=(
-            "The largest number of streams that a client connection has at the same time. "
-            "If not set, only the limit of HTTP/2 applies."
+            "The maximum number of concurrent streams per client connection. If not set, only the "
+            "HTTP/2 limit applies."
         ),
     )
     initial_corrupt_check: bool = Field(
         default=True,
         description=(
-            "Before a member serves clients, "
-            "it compares its data with the data of the other members, "
-            "and does not start if they differ. "
-            "Each of the other members accepts no writes while it reads its data: "
-            "half a second per GB, longer with a slow disk. "
-            "etcd waits for each of them for 5 s and twice `election_timeout`, "
-            "then starts without its answer."
+            "If `true`, a starting member compares its data with that of the other members before "
+            "it serves clients, and does not start if they differ. Each of the other members "
+            "blocks writes while it reads its data, for half a second per GB, or longer on a slow "
+            "disk. etcd waits for each of them for 5 s plus twice `election_timeout`, then starts "
+            "without its answer."
         ),
     )
     compact_hash_check: bool = Field(
         default=True,
         description=(
-            "After compactions, the leader compares the data of the members, "
-            "and raises an alarm if they differ."
+            "If `true`, the leader compares the members' data after compactions, and raises an "
+            "alarm if it differs."
         ),
     )
     compact_hash_check_time: Duration = Field(
         default=timedelta(minutes=1),
-        description="Time between two comparisons of `compact_hash_check`.",
+        description="The interval between the comparisons of `compact_hash_check`.",
     )
     corrupt_check_time: Duration | None = Field(
         default=None,
         description=(
-            "Time between two comparisons of all data, which are a heavy load. "
-            "If not set, there are none."
+            "The interval between full comparisons of the members' data, which cause heavy load. "
+            "If not set, they are disabled."
         ),
         examples=["12h"],
     )
     stop_grpc_service_on_defrag: bool = Field(
         default=False,
         description=(
-            "A member stops serving clients while it defragments its database, "
-            "so that they use another member."
+            "If `true`, a member stops serving clients while it defragments its database, so that "
+            "they use another member."
         ),
     )
     watch_progress_notify_interval: Duration = Field(
         default=timedelta(minutes=10),
         description=(
-            "Time between progress notifications to idle watches. "
-            "The profile `kubernetes` sets 5s: API servers get no bookmark for a resource "
-            "without changes before the next notification."
+            "The interval between progress notifications to idle watches. The `kubernetes` "
+            "profile sets 5s, because an API server gets no bookmark for an unchanged resource "
+            "until the next notification."
         ),
         examples=["5s"],
     )
@@ -171,14 +169,15 @@ class Settings(Strict):
     cipher_suites: tuple[CipherSuite, ...] = Field(
         default=(),
         description=(
-            "Cipher suites for TLS 1.2. If not set, those of the release apply, which is best."
+            "The cipher suites for TLS 1.2. If not set, the defaults of the etcd release apply, "
+            "which is recommended."
         ),
     )
     extra: ExtraOptions = Field(
         default={},
         description=(
-            "Other options of etcd, under etcd's own names. "
-            "Names and values are checked against the configured release."
+            "Additional etcd options, under etcd's own names. Names and values are checked "
+            "against the configured release."
         ),
         examples=[{"max-learners": 2, "auth-token-ttl": "10m"}],
     )
