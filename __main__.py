@@ -1,4 +1,4 @@
-"""The etcd cluster of the stack's configuration. components/program.py has its stages."""
+"""The Pulumi program that deploys the etcd cluster. Its stages are in components/program.py."""
 
 from etcd_cluster import EtcdCluster
 

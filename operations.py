@@ -1,4 +1,4 @@
-"""Stacks have recorded `python -m operations` for a checkout. People run `etcd-cluster`."""
+"""Supports `python -m operations`, which existing stacks record. Users run `etcd-cluster`."""
 
 import sys
 

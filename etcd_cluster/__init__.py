@@ -16,7 +16,7 @@ __all__ = ["VERSION", "Cluster", "ClusterArgs", "EtcdCluster", "LibvirtMemberArg
 
 _MODULES = {"Cluster": "program", "EtcdCluster": "stack_cluster"}
 
-if not TYPE_CHECKING:  # a type checker would accept every misspelt name
+if not TYPE_CHECKING:  # hidden from type checkers, which would accept any misspelled name
 
     def __getattr__(name: str) -> type:
         # Operations import this package too, and must not wait for the import of Pulumi's SDK.

@@ -1,4 +1,4 @@
-"""Changed copies of frozen models. Neither pydantic nor mypy checks the keys of `model_copy`."""
+"""Type-checked copies of frozen models. Neither pydantic nor mypy checks `model_copy`'s keys."""
 
 from typing import TYPE_CHECKING
 
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 else:
 
     def copy_with(model: BaseModel, /, **changes: object) -> BaseModel:
-        """The same model with other values in these fields."""
+        """Return a copy of the model with these fields replaced."""
         if unknown := changes.keys() - model.__pydantic_fields__.keys():
             raise TypeError(f"{type(model).__name__} has no field {min(unknown)}")
         return model.model_copy(update=changes)

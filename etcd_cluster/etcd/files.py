@@ -1,4 +1,4 @@
-"""The files of a member without its secrets, and the digests that identify them."""
+"""The non-secret files of a member, and the digests that identify them."""
 
 import hashlib
 from collections.abc import Mapping
@@ -26,9 +26,9 @@ EFFECTIVE_ON_RESTART = (CONFIG, UNIT)  # scripts are read at each run
 def settings_files(
     settings: Settings, member: Member, version: Version, *, gateway: bool = False
 ) -> dict[str, str]:
-    """The files in the settings directory of a member, by name.
+    """Return the contents of the files in a member's settings directory, by name.
 
-    Files that begin with `#!` are executable.
+    Files that start with `#!` are executable.
     """
     return {
         CONFIG: render_config(settings, member, version, gateway=gateway),
@@ -42,17 +42,17 @@ def settings_files(
 
 
 def settings_digest(plain: Mapping[str, str]) -> str:
-    """The name of the directory with exactly these files: 16 hexadecimal digits."""
+    """Return the digest that names the settings directory: 16 hexadecimal digits."""
     return _digest(plain)
 
 
 def restart_digest(
     release: str, plain: Mapping[str, str], trust: Mapping[str, str], gateway_name: str = ""
 ) -> str:
-    """Changes if a member must restart: for another release, etcd.yml, unit or trust bundle.
+    """Return a digest of what requires a restart: release, etcd.yml, unit and trust bundles.
 
-    `gateway_name` is the common name with which the gateway connects, unless it is the name of the
-    member. The gateway keeps its connection after a renewal.
+    `gateway_name` is the common name with which the gateway connects, if that is not the member's
+    name. It is included because the gateway keeps its connection after a certificate renewal.
     """
     effective = {name: plain[name] for name in EFFECTIVE_ON_RESTART}
     if gateway_name:

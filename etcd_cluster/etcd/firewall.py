@@ -1,7 +1,7 @@
-"""The files on every host that depend on the members: firewall, /etc/hosts, endpoints. Pure.
+"""Renders the host files that depend on the member list: firewall, /etc/hosts, endpoints. Pure.
 
-They are not part of a member's settings: if a member is added or removed, these files change on all
-hosts, but no member restarts.
+They are not part of a member's settings. When a member is added or removed, these files change on
+all hosts, but no member restarts.
 """
 
 import hashlib
@@ -29,21 +29,21 @@ END = "# END etcd-cluster"
 
 @dataclass(frozen=True, kw_only=True)
 class Networks:
-    """The networks that can reach the ports, in addition to the members, as CIDRs."""
+    """The networks (CIDRs) that may reach etcd's ports, in addition to the members."""
 
     client: tuple[str, ...] = ()  # empty: every address, because etcd requires a client certificate
     metrics: tuple[str, ...] = ()  # empty: no address, because this port requires no certificate
-    # Only 127.0.0.1 reaches the client port.
-    # An API server on the host of a member uses the address of the host.
+    # If set, the client port is reachable only at 127.0.0.1. This also blocks an API server
+    # on a member's host, because it connects to the address of the host.
     closed: bool = False
     opens_host: bool = False  # firewalld and ufw get rules for the members and these networks
 
 
 def firewall_table(members: Iterable[Member], networks: Networks) -> str:
-    """The input of `nft -f`. It replaces the previous table in one transaction, and no other table.
+    """Return an `nft -f` script that atomically replaces the etcd table and no other.
 
-    The rules apply to every packet, so an open connection is cut off when its peer is no longer
-    allowed.
+    The rules apply to every packet, so an established connection is cut off when its peer is no
+    longer allowed.
     """
     members = sorted(members)
     return "\n".join(
@@ -63,7 +63,10 @@ def firewall_table(members: Iterable[Member], networks: Networks) -> str:
 
 
 def _openings(members: list[Member], networks: Networks) -> Iterator[str]:
-    """Comments that shell/host_firewall.sh reads. A restore closes only the table."""
+    """Yield the `# open PORT SOURCE` comments that shell/host_firewall.sh reads.
+
+    They ignore `closed`: a restore blocks clients only in the nftables table.
+    """
     ports = members[0].ports
     addresses = [member.address for member in members]
     # etcd listens on no other IP version, and ufw can have IPv6 turned off.
@@ -96,21 +99,21 @@ def _rules(members: list[Member], networks: Networks) -> Iterator[str]:
 
 
 def _accept_rules(sources: Sequence[str], ports: str) -> Iterator[str]:
-    """One rule for IPv4 and one for IPv6, if there are such addresses or CIDRs."""
+    """Yield one accept rule for the IPv4 sources and one for the IPv6 sources, if any."""
     for family, version in (("ip", 4), ("ip6", 6)):
         if addresses := ", ".join(_widest(sources, version)):
             yield f"{family} saddr {{ {addresses} }} tcp dport {ports} accept"
 
 
 def _widest(sources: Iterable[str], version: int) -> list[str]:
-    """Those of this IP version that are not inside another: nft refuses ranges that overlap."""
+    """Return the sources of this IP version that no other contains: nft rejects overlaps."""
     ranges = [one for one in dict.fromkeys(map(ip_network, sources)) if one.version == version]
     widest: list[Network] = []
-    for network in sorted(ranges):  # each one comes before those inside of it
+    for network in sorted(ranges):  # a network sorts before its subnets
         if not widest or network.network_address not in widest[-1]:
             widest.append(network)
     kept = set(widest)
-    # Another order would change the rules on all hosts.
+    # Keep the input order: a different one would change the rules on all hosts.
     return [_format_network(one) for one in ranges if one in kept]
 
 
@@ -120,7 +123,7 @@ def _format_network(network: Network) -> str:
 
 @dataclass(frozen=True, kw_only=True)
 class ClusterFiles:
-    """The texts, which are the same on every host. They do not end in a newline."""
+    """The file contents that are identical on every host, without trailing newlines."""
 
     hosts: str  # the block in /etc/hosts and in /opt/etcd/members
     endpoints: str  # the client URLs, comma separated
@@ -129,12 +132,12 @@ class ClusterFiles:
 
     @cached_property
     def digest(self) -> str:
-        """The result of `files_digest` for a host that has exactly these texts."""
+        """The value that `files_digest` returns for a host with exactly these contents."""
         return files_digest("\n".join([self.hosts, self.endpoints, self.firewall, self.service]))
 
 
 def cluster_files(members: Iterable[Member], networks: Networks) -> ClusterFiles:
-    """The texts for a cluster of these members, with a firewall for them and for the networks."""
+    """Return the shared host files for these members and allowed networks."""
     return _cached_files(tuple(sorted(members)), networks)
 
 
@@ -151,16 +154,16 @@ def _cached_files(members: tuple[Member, ...], networks: Networks) -> ClusterFil
 
 
 def members_in(text: str) -> tuple[str, ...]:
-    """The names of the members in the block that this text has."""
+    """Return the member names from the etcd-cluster block of a hosts file."""
     block = text.partition(f"{BEGIN}\n")[2].partition(END)[0]
     rows = map(str.split, block.splitlines())
     return tuple(row[1] for row in rows if len(row) > 1)
 
 
 def files_digest(text: str) -> str:
-    """The digest of the texts that a host reports.
+    """Return the digest of the file contents that a host reports.
 
-    Empty if the host has none, or if its table is not loaded.
+    It is empty if the host reports nothing, because it has no files or its table is not loaded.
     """
     text = text.strip()
     return hashlib.sha256(text.encode()).hexdigest()[:16] if text else ""

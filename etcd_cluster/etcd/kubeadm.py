@@ -1,4 +1,4 @@
-"""Where kubeadm has the files and the flags with which an API server uses an external etcd."""
+"""The paths and API server flags that kubeadm uses for an external etcd."""
 
 PKI = "/etc/kubernetes/pki"
 CA_FILE = f"{PKI}/etcd/ca.crt"

@@ -18,7 +18,7 @@ class Ports:
 
 
 def url(scheme: str, address: str, port: int) -> str:
-    """A URL from its parts. An IPv6 address gets brackets."""
+    """Build a URL, putting an IPv6 address in brackets."""
     host = f"[{address}]" if ":" in address else address
     return f"{scheme}://{host}:{port}"
 
@@ -34,7 +34,7 @@ class Member:
 
     @property
     def endpoint(self) -> str:
-        """The URL in outputs, and on the hosts of clients."""
+        """The client URL that is published in stack outputs and on client hosts."""
         return url("https", self.endpoint_name or self.address, self.ports.client)
 
     @property
@@ -49,10 +49,10 @@ class Member:
 
     @property
     def loopback_client_url(self) -> str:
-        """The URL for programs on the host of the member."""
+        """The client URL for tools that run on the member's own host."""
         return url("https", LOOPBACK, self.ports.client)
 
 
 def initial_cluster(members: Iterable[Member]) -> str:
-    """The value of `initial-cluster`: NAME=PEER_URL in the order of names, with commas between."""
+    """Return etcd's `initial-cluster` value: comma-separated NAME=PEER_URL, sorted by name."""
     return ",".join(f"{member.name}={member.peer_url}" for member in sorted(members))

@@ -1,4 +1,4 @@
-"""The base of all models, and the form of their errors."""
+"""The base class of all configuration models, and helpers for validating their values."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -8,7 +8,7 @@ from pydantic import BaseModel, ConfigDict, PlainValidator, ValidationInfo
 
 
 class Malformed(ValueError):  # noqa: N818
-    """A value that is not valid: the problem and the fix."""
+    """An invalid value, with the problem and the fix."""
 
     def __init__(self, problem: str, fix: str) -> None:
         super().__init__(f"{problem}: {fix}")
@@ -18,14 +18,14 @@ class Malformed(ValueError):  # noqa: N818
 
 @dataclass(frozen=True)
 class Kind:
-    """The name of a type for users, and how its values are written."""
+    """The user-facing name of a type, and the function that formats its values."""
 
     name: str
     write: Callable[[Any], str] = str
 
 
 def file_validator(parse: Callable[[object], Any]) -> PlainValidator:
-    """Parses a value from a file. A value from Python code already has its type."""
+    """Return a validator that parses JSON input and passes Python values through unchanged."""
 
     def check(value: object, info: ValidationInfo) -> object:
         return parse(value) if info.mode == "json" else value
@@ -34,6 +34,6 @@ def file_validator(parse: Callable[[object], Any]) -> PlainValidator:
 
 
 class Strict(BaseModel):
-    """Frozen; unknown keys and values of another type are errors."""
+    """A frozen model that rejects unknown keys and values of the wrong type."""
 
     model_config = ConfigDict(defer_build=True, frozen=True, extra="forbid", strict=True)

@@ -1,4 +1,4 @@
-"""All paths on a host."""
+"""The paths of files and directories on a member's host."""
 
 from pathlib import PurePosixPath
 
@@ -24,7 +24,7 @@ INITIAL = ROOT / "initial.yml"
 CONFIG_FILE = CFG / "etcd.yml"
 UNIT = PurePosixPath("/etc/systemd/system/etcd.service")
 FIREWALL_UNIT = PurePosixPath("/etc/systemd/system/etcd-firewall.service")
-# Loads the etcd table again.
+# A drop-in that reloads the etcd table after nftables.service has flushed the ruleset.
 AFTER_FLUSH = PurePosixPath("/etc/systemd/system/nftables.service.d/etcd-cluster.conf")
 ETCDCTL = CURRENT / "settings/etcdctl"  # with the endpoints and the certificate of the host
 # -> ETCDCTL, unless the host has its own etcdctl, or a read-only /usr
@@ -32,7 +32,7 @@ WRAPPER = PurePosixPath("/usr/local/bin/etcdctl")
 TIME_SOURCES = PurePosixPath("/etc/chrony/sources.d/etcd-cluster.sources")
 HOSTS = PurePosixPath("/etc/hosts")
 
-# In a credentials directory. A trust bundle has all trusted authorities, also the issuing one.
+# In a credentials directory. A trust bundle contains all trusted CAs, including the issuing one.
 PEER_AUTHORITIES = "peer-ca.crt"
 CLIENT_AUTHORITIES = "client-ca.crt"
 PEER_CERTIFICATE = "peer.crt"

@@ -1,4 +1,4 @@
-"""Values with a unit: sizes such as `2GiB`, durations such as `100ms`."""
+"""Parses and formats values with a unit: sizes such as `2GiB`, durations such as `100ms`."""
 
 import re
 from datetime import timedelta
@@ -20,7 +20,7 @@ LARGEST = 1024 * SIZES["TiB"]
 
 # In YAML 1.2, `yes` is text.
 BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
-WHOLE_NUMBER = "0|-?[1-9][0-9]{0,17}"  # not 010, which can be 8
+WHOLE_NUMBER = "0|-?[1-9][0-9]{0,17}"  # rejects 010, which could be read as octal
 NUMBER = r"\d{1,16}(?:\.\d{1,2})?"  # with three decimals, 1.500 could be 1500
 # The unit in SIZES or DURATIONS for each spelling. Sizes are read in lower case.
 BINARY = {
@@ -47,10 +47,10 @@ TIME = rf"({NUMBER}) *({'|'.join(TIMES)})(?![a-z]) *"
 
 
 def parse_size(value: object, whole: str = "B") -> int:
-    """Bytes, from text such as `1536KiB` or from a number of bytes.
+    """Return the number of bytes for a size such as `1536KiB`, or for a plain byte count.
 
-    Malformed for other text, zero, a size that no disk has, a size that is no multiple of the unit
-    `whole`, and a value with two meanings, such as `2G`.
+    Raise Malformed for other text, zero, a size larger than any disk, a size that is not a multiple
+    of the unit `whole`, or an ambiguous size such as `2G`.
     """
     match = re.fullmatch(rf"({NUMBER}) *([A-Za-z]*)", _text(value))
     if match is None or match[2].lower() not in BINARY | DECIMAL:
@@ -71,7 +71,7 @@ def parse_size(value: object, whole: str = "B") -> int:
 
 
 def _refuse_two_meanings(number: str, spelling: str, whole: str) -> None:
-    """Refuses a decimal unit, which many programs read as binary, and few bytes without a unit."""
+    """Raise Malformed for a decimal unit (often read as binary) or a small unitless number."""
     if spelling in DECIMAL:
         unit = DECIMAL[spelling]
         binary = f"{number}{unit}"
@@ -87,15 +87,15 @@ def _refuse_two_meanings(number: str, spelling: str, whole: str) -> None:
 
 
 def format_size(size: int) -> str:
-    """The shortest text that `parse_size` reads as this number of bytes."""
+    """Format a number of bytes in the largest unit that represents it exactly."""
     unit = next(unit for unit in reversed(SIZES) if size % SIZES[unit] == 0)
     return f"{size // SIZES[unit]}{unit}"
 
 
 def parse_duration(value: object) -> timedelta:
-    """A duration, from text such as `100ms` or `1h30m`.
+    """Parse a duration such as `100ms` or `1h30m`.
 
-    Malformed for other text, zero, or more than a century.
+    Raise Malformed for other text, zero, or more than a century.
     """
     text = _text(value)
     if re.fullmatch(NUMBER, text) and float(text):
@@ -117,43 +117,39 @@ def parse_duration(value: object) -> timedelta:
 
 
 def _text(value: object) -> str:
-    """Text or a number as it is written; empty for anything else."""
+    """Return a string or number as stripped text, and an empty string for anything else."""
     return str(value).strip() if isinstance(value, str | int | float) else ""
 
 
 def format_duration(duration: timedelta) -> str:
-    """The shortest text that `parse_duration` reads as this duration."""
+    """Format a duration in the largest unit that represents it exactly."""
     unit = next(unit for unit in reversed(DURATIONS) if duration % DURATIONS[unit] == timedelta(0))
     return f"{duration // DURATIONS[unit]}{unit}"
 
 
 def milliseconds(duration: timedelta) -> int:
-    """The duration in whole milliseconds."""
+    """Return the duration in whole milliseconds."""
     return duration // timedelta(milliseconds=1)
 
 
 def nanoseconds(duration: timedelta) -> int:
-    """The duration in nanoseconds: etcd.yml accepts most durations only in this form."""
+    """Return the duration in nanoseconds, the only form etcd.yml accepts for most durations."""
     return milliseconds(duration) * 1_000_000
 
 
 def _parse_mebibytes(text: object) -> int:
-    """Whole MiB, from a size; Malformed for anything else."""
     return parse_size(text, "MiB") // SIZES["MiB"]
 
 
 def _parse_gibibytes(text: object) -> int:
-    """Whole GiB, from a size; Malformed for anything else."""
     return parse_size(text, "GiB") // SIZES["GiB"]
 
 
 def _parse_seconds(text: object) -> float:
-    """Seconds, from a duration; Malformed for anything else."""
     return parse_duration(text).total_seconds()
 
 
 def _parse_days(text: object) -> timedelta:
-    """A duration of whole days; Malformed for anything else."""
     duration = parse_duration(text)
     if duration % DURATIONS["d"]:
         raise Malformed(

@@ -24,9 +24,9 @@ class UnknownKeys(ValueError):  # noqa: N818
 def render_config(
     settings: Settings, member: Member, version: Version, *, gateway: bool = False
 ) -> str:
-    """The member's etcd.yml, without the keys of `render_initial`.
+    """Return the member's etcd.yml, without the keys of `render_initial`.
 
-    Raises UnknownKeys if the minor version would ignore a key.
+    Raise UnknownKeys if the minor version would ignore a key.
     """
     keys = {
         **_address_keys(member, settings),
@@ -44,7 +44,7 @@ def render_config(
 def render_initial(
     members: Iterable[Member], member: Member, *, state: Literal["new", "existing"], token: str
 ) -> str:
-    """The `initial-*` keys of etcd.yml, which etcd reads only while its data directory is empty."""
+    """Return the `initial-*` keys of etcd.yml, which apply only to an empty data directory."""
     return _format_yaml(
         {
             "initial-advertise-peer-urls": member.peer_url,
@@ -56,7 +56,7 @@ def render_initial(
 
 
 def require_supported(keys: Mapping[str, Value], minor: str) -> Mapping[str, Value]:
-    """The same keys; UnknownKeys if this minor version does not support all of them."""
+    """Return `keys` unchanged, or raise UnknownKeys if the minor version lacks any of them."""
     unknown = [key for key in _key_paths(keys) if key not in supported_keys(minor)]
     if unknown:
         raise UnknownKeys(
@@ -66,7 +66,7 @@ def require_supported(keys: Mapping[str, Value], minor: str) -> Mapping[str, Val
 
 
 def _key_paths(keys: Mapping[str, Value]) -> list[str]:
-    """The keys as config_keys/ lists them: inner keys and feature gates follow a dot."""
+    """Flatten the keys as in config_keys/: nested keys and feature gates are `outer.inner`."""
     key_paths = list(keys)
     for key, value in keys.items():
         if isinstance(value, Mapping):
@@ -165,7 +165,7 @@ def _feature_gates(settings: Settings) -> dict[str, bool]:
 
 
 def _translate_keys(keys: Mapping[str, Value], minor: str) -> dict[str, Value]:
-    """The options and feature gates under the names that this minor version has for them."""
+    """Rename options and feature gates to the names that this minor version uses."""
     translated: dict[str, Value] = {}
     switches = []
     for name, value in keys.items():

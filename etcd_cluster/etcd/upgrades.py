@@ -1,4 +1,4 @@
-"""Which other releases a running cluster can change to, one member at a time. Pure."""
+"""Decides whether a running cluster can do a rolling upgrade or downgrade to a release. Pure."""
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
@@ -12,13 +12,13 @@ REQUIRED_BEFORE = {"3.6": Version(3, 5, 32), "3.7": Version(3, 6, 11)}
 
 @dataclass(frozen=True)
 class Obstacle:
-    """Why the members cannot change to a release.
+    """The reason why the members cannot change to a release.
 
-    With neither `first` nor `downgrade`, members are unhealthy.
+    If neither `first` nor `downgrade` is set, the reason is that members are unhealthy.
     """
 
     words: str
-    first: str = ""  # the minor version whose latest release has to come first
+    first: str = ""  # the minor version whose latest release must be installed first
     downgrade: bool = False  # the user has to ask for the downgrade
 
 
@@ -30,9 +30,9 @@ def upgrade_obstacle(
     asked: str = "",
     ordered: str = "",
 ) -> Obstacle | None:
-    """Why the members cannot change to the release `wanted` now; None if they can.
+    """Return what prevents a change to the release `wanted` now, or None if nothing does.
 
-    `asked` is the minor version of release.downgrade in the configuration. `ordered` is the minor
+    `asked` is the minor version configured in release.downgrade. `ordered` is the target minor
     version of a downgrade that is already enabled in etcd.
     """
     behind: dict[str, Version] = {}
@@ -52,7 +52,7 @@ def upgrade_obstacle(
             f"etcd can change only one minor version at a time, but {_list_releases(too_far)}.",
             first=min(_next_minor(version, wanted) for version in too_far.values()),
         )
-    # Unhealthy members only prevent the beginning of a change, not its completion.
+    # Unhealthy members prevent a change from starting, but not from being completed.
     if behind:
         has_begun = len(behind) < len(running)
         return _obstacle_to_later_minor(behind, wanted, () if has_begun else unhealthy)
@@ -87,7 +87,10 @@ def _obstacle_to_later_minor(
 def _obstacle_to_earlier_minor(
     ahead: Mapping[str, Version], wanted: Version, unhealthy: Collection[str], asked: str
 ) -> Obstacle | None:
-    """If all members run the later minor version, only etcd itself can downgrade their data."""
+    """Return what prevents a downgrade after all members were upgraded, or None.
+
+    At that point, etcd itself has to downgrade the data.
+    """
     if asked != wanted.minor:
         return Obstacle(
             f"all members run a later minor version ({_list_releases(ahead)}), "
@@ -103,12 +106,12 @@ def _obstacle_to_earlier_minor(
 
 
 def _minor_index(version: Version) -> int:
-    """The place of its minor version in MINORS. An unsupported one is too far from all of them."""
+    """Return the index in MINORS, or -2, which is adjacent to none, if it is unsupported."""
     return MINORS.index(version.minor) if version.minor in MINORS else -2
 
 
 def _next_minor(version: Version, wanted: Version) -> str:
-    """The next minor version on the way to `wanted`."""
+    """Return the minor version that is one step from `version` toward `wanted`."""
     direction = 1 if version < wanted else -1
     return f"{version.major}.{version.minor_number + direction}"
 

@@ -1,4 +1,4 @@
-"""Releases of etcd: which are supported, and which lack important fixes."""
+"""etcd versions: which are supported, and which lack important fixes."""
 
 import re
 from dataclasses import dataclass
@@ -7,7 +7,7 @@ from typing import Self
 
 @dataclass(frozen=True, order=True)
 class Version:
-    """A release such as 3.6.16, ordered as releases are."""
+    """An etcd version such as 3.6.16. Versions compare numerically."""
 
     major: int
     minor_number: int
@@ -15,7 +15,7 @@ class Version:
 
     @classmethod
     def parse(cls, text: str) -> Self:
-        """The version from text such as `3.6.16`; ValueError for other text."""
+        """Parse a version such as `3.6.16`, or raise ValueError."""
         match = re.fullmatch(r"(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)", text)
         if match is None:
             raise ValueError(f"{text!r} is not a release such as 3.6.16")
@@ -23,11 +23,11 @@ class Version:
 
     @property
     def minor(self) -> str:
-        """The minor version that it belongs to, such as `3.6`."""
+        """The minor version, such as `3.6`."""
         return f"{self.major}.{self.minor_number}"
 
     def __str__(self) -> str:
-        """The version as it is written."""
+        """Return the version in the form `3.6.16`."""
         return f"{self.minor}.{self.patch}"
 
 
@@ -47,7 +47,7 @@ DURABLE_DEFRAGMENTATION = {
     "3.7": Version(3, 7, 5),
 }
 # The first patch of each minor that takes an empty range_end as one key (mkGteRange). Earlier ones
-# check the right for one key, and then read all keys from that one on. 3.7 decodes requests with
+# check the permission for one key, then read all keys from there on. 3.7 decodes requests with
 # another library, which drops the empty field.
 EXACT_RANGES = {
     "3.5": Version(3, 5, 37),
@@ -59,34 +59,34 @@ LAST_END_OF_LIFE = Version(3, 4, 0)
 
 
 def minor_version(version: str) -> str:
-    """The minor version, such as 3.6 for 3.6.16; empty if the version is empty."""
+    """Return the minor version, such as 3.6 for 3.6.16. An empty string stays empty."""
     return ".".join(version.split(".")[:2])
 
 
 def version_numbers(version: str) -> list[int]:
-    """The key by which versions are compared, also minor ones. An empty one comes first."""
+    """Return a sort key for a full or minor version. An empty string sorts first."""
     return [int(number) for number in re.findall(r"\d+", version)]
 
 
 def is_end_of_life(version: Version) -> bool:
-    """Whether its minor version gets no more fixes."""
+    """Return whether the minor version no longer receives fixes."""
     return Version(version.major, version.minor_number, 0) <= LAST_END_OF_LIFE
 
 
 def is_known(version: Version) -> bool:
-    """Whether this program supports its minor version."""
+    """Return whether this program supports the minor version."""
     return version.minor in FLOORS
 
 
 def is_below_floor(version: Version) -> bool:
-    """Whether it lacks a security fix; KeyError for a minor version that is not supported."""
+    """Return whether the version lacks a security fix. Raise KeyError if it is unsupported."""
     return version < FLOORS[version.minor]
 
 
 def known_fault(version: Version) -> str:
-    """A warning if a later patch repairs a loss of data; otherwise empty.
+    """Return a warning if a later patch release fixes a data loss bug, or an empty string.
 
-    Raises KeyError for a minor version that is not supported.
+    Raise KeyError for an unsupported minor version.
     """
     repaired = DURABLE_DEFRAGMENTATION[version.minor]
     if version >= repaired:
@@ -99,7 +99,7 @@ def known_fault(version: Version) -> str:
 
 
 def authentication_fault(version: Version) -> str:
-    """A warning if a later patch closes a way around the rights of users; otherwise empty."""
+    """Return a warning if a later patch fixes a permission bypass, or an empty string."""
     repaired = EXACT_RANGES[version.minor]
     if version >= repaired:
         return ""

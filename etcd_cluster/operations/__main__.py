@@ -1,4 +1,4 @@
-"""The program `etcd-cluster`: runs one command, and prints its result or its error.
+"""The entry point of the `etcd-cluster` CLI: runs one command and prints its result or error.
 
 The commands are listed in commands/shared/catalog.py.
 """
@@ -27,7 +27,7 @@ ENDINGS = {RefusalError.exit_code: "refused", StoppedError.exit_code: "ended"}
 
 
 def main() -> int:
-    """The exit code."""
+    """Run the command given on the command line and return the exit code."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     sys.excepthook = _print_traceback
     TYPED_COMMAND.set(lambda: current_run().typed_command)
@@ -49,7 +49,7 @@ def _read_command_line(arguments: list[str]) -> tuple[Subcommand[Any], CommandOp
     try:
         with without_garbage_collection():
             return parse_arguments(arguments)
-    except BrokenPipeError:  # the reader of --help has enough
+    except BrokenPipeError:  # the reader of --help closed the pipe
         sys.exit(0)
 
 
@@ -67,7 +67,11 @@ def _run_and_print(command: Subcommand[Any], options: CommandOptions) -> int:
 
 
 def _run_command(command: Subcommand[Any], options: CommandOptions) -> Answer:
-    """Without --stack, a person means the selected stack, and a program sends the desired state."""
+    """Run the command on the stack from --stack, the selected stack, or the input on stdin.
+
+    Without --stack, a user at a terminal means the selected stack, while a program sends the
+    desired state on stdin.
+    """
     if command.stack_option is None:
         return command.action(options, "")
     if options.stack:
@@ -107,13 +111,13 @@ def _print_ending(text: str) -> None:
 
 
 def _print_result(text: str) -> None:
-    with suppress(BrokenPipeError):  # the reader has enough, such as `head`
+    with suppress(BrokenPipeError):  # the reader, such as `head`, closed the pipe
         sys.stdout.write(f"{text}\n")
     _flush_output()  # the verdict comes after it, on standard error
 
 
 def _flush_output() -> None:
-    """If the reader has closed the pipe, discards the rest: Python would print an error at exit."""
+    """Flush stdout. If the pipe is closed, discard the rest to avoid an error at exit."""
     try:
         sys.stdout.flush()
     except BrokenPipeError:

@@ -1,4 +1,4 @@
-"""Runs a change in its own process, so that a kill of the command does not interrupt a step."""
+"""Runs a change in a separate process, so that killing the command does not interrupt a step."""
 
 import os
 import signal
@@ -12,10 +12,10 @@ SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
 
 def detach(work: Callable[[], int]) -> NoReturn:
-    """Runs `work` in a child process, and exits with its exit code.
+    """Run `work` in a child process and exit with its exit code.
 
-    If this process dies, the child gets a SIGTERM. Pulumi kills its commands when it is
-    interrupted. The child keeps their output open, so Pulumi still waits for it.
+    If this process dies, the child receives SIGTERM. Pulumi kills its commands when it is
+    interrupted, but the child keeps their output open, so Pulumi still waits for it.
     """
     child_end, parent_end = os.pipe()
     signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)  # until the child can receive them
@@ -32,10 +32,10 @@ def detach(work: Callable[[], int]) -> NoReturn:
 
 
 def _forward_signals(child: int, pipe: int) -> int:
-    """Sends signals on to the child until it ends, and returns its exit code."""
+    """Forward signals to the child until it exits, then return its exit code."""
 
     def forward_signal(number: int, _: object) -> None:
-        with suppress(OSError):  # the child has just ended
+        with suppress(OSError):  # the child has just exited
             # Pulumi kills this process after an interrupt: that must not count as a second one.
             os.write(pipe, b".")
             os.kill(child, number)

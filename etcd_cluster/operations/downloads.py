@@ -1,4 +1,4 @@
-"""Downloads to this machine."""
+"""Downloads files over HTTP or HTTPS to the operator's machine."""
 
 import http.client
 import time
@@ -17,7 +17,7 @@ from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.state.units import size_text
 from etcd_cluster.operations.web_trust import VerifyingHandler
 
-SECONDS = 10  # without data from a server
+SECONDS = 10  # the timeout if a server sends no data
 PART = 1 << 20  # bytes
 QUIET = 3.0  # seconds between two lines of progress
 
@@ -34,9 +34,10 @@ class DownloadError(OperationError):
 def open_url(
     url: str, *, start: int = 0, seconds: float = SECONDS
 ) -> Iterator[http.client.HTTPResponse]:
-    """The content at an http or https URL; DownloadError, also while it is read.
+    """Open an HTTP or HTTPS URL. Raise DownloadError if opening or reading it fails.
 
-    A server can ignore `start`. It has not if the status is 206.
+    `start` requests the content from that byte offset. A server may ignore it: status 206 means
+    that it was honored.
     """
     headers = {"Range": f"bytes={start}-"} if start else {}
     try:
@@ -53,7 +54,7 @@ def open_url(
 
 
 def _connection_failure(url: str, reason: str | BaseException) -> str:
-    """If the URL has a proxy, the connection to that has failed. Its password is not printed."""
+    """Describe a connection failure, naming the proxy, if any, without its password."""
     if not isinstance(reason, OSError):
         return str(reason)
     failure = reason.strerror or str(reason)
@@ -66,7 +67,10 @@ def _connection_failure(url: str, reason: str | BaseException) -> str:
 
 
 def continue_download(url: str, file: Path) -> None:
-    """Adds what the file lacks. The caller checks the result: its start may be of another file."""
+    """Resume a download by appending the missing bytes to `file`.
+
+    The caller must verify the result, because the existing bytes may come from a different file.
+    """
     try:
         _append_rest(url, file)
     except DownloadError as error:
@@ -86,7 +90,7 @@ def _append_rest(url: str, file: Path) -> None:
 def copy_response(
     url: str, response: http.client.HTTPResponse, output: BinaryIO, report: Callable[[str], None]
 ) -> None:
-    """Writes the content, and reports the progress; DownloadError if it is not complete."""
+    """Write the response body and report progress. Raise DownloadError if it is truncated."""
     total = f" of {size_text(output.tell() + response.length)}" if response.length else ""
     reported_at = time.monotonic()
     while part := response.read1(PART):
@@ -94,5 +98,5 @@ def copy_response(
         if time.monotonic() - reported_at > QUIET:
             reported_at = time.monotonic()
             report(f"{size_text(output.tell())}{total}")
-    if response.length:  # what is still missing
+    if response.length:  # the number of bytes still missing
         raise DownloadError(url, f"the server stopped after {size_text(output.tell())}{total}")

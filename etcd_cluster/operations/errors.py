@@ -1,4 +1,4 @@
-"""Errors that end an operation, with the exit code of each."""
+"""The exceptions that abort an operation, each with its exit code."""
 
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
@@ -11,8 +11,8 @@ if TYPE_CHECKING:  # slow to import
     from etcd_cluster.operations.state.fixes import Way
     from etcd_cluster.operations.state.health import HealthIssue
 
-# Parts of errors of etcd and etcdctl: an election, or a member that is busy or has just stopped.
-# etcd may have made the change all the same.
+# Substrings of transient etcd and etcdctl errors: an election, or a busy or just stopped member.
+# etcd may have applied the change despite the error.
 RETRYABLE = (
     "no leader",  # "etcdserver: no leader", "no leader endpoint given at"
     "not leader",
@@ -23,12 +23,12 @@ RETRYABLE = (
 
 
 class OperationError(Exception):
-    """Ends an operation. Its text is the problem, then the fix.
+    """An error that aborts an operation. Its message is the problem followed by the fix.
 
-    `issues` are those of the members that the fix says to repair.
+    `issues` are the health issues of the members that the fix says to repair.
     """
 
-    exit_code = 1  # of the process
+    exit_code = 1
 
     def __init__(self, problem: str, *fix: "Way", issues: Iterable["HealthIssue"] = ()) -> None:
         super().__init__(problem_with_fix(problem, fix))
@@ -37,14 +37,14 @@ class OperationError(Exception):
         self.issues = tuple(issues)
 
     def reword(self, problem: str, *fix: "Way") -> None:
-        """Replaces the problem and the fix. The kind of the error stays."""
+        """Replace the problem and the fix, keeping the type of the exception."""
         self.args = (problem_with_fix(problem, fix),)
         self.problem = problem
         self.fix = fix
 
 
 class RefusalError(OperationError):
-    """The request is unsafe or impossible; the text names the danger and the fix."""
+    """The request is unsafe or impossible. The message explains the danger and the fix."""
 
     exit_code = 3
 
@@ -60,13 +60,13 @@ class RefusalError(OperationError):
 
 
 class InvalidInputError(OperationError):
-    """The desired state is not valid, or has no member of the given name."""
+    """The desired state is invalid, or has no member with the given name."""
 
     exit_code = 2
 
 
 class DeniedError(OperationError):
-    """Authentication is on, and etcd denies a request of the tools on a host."""
+    """Authentication is enabled, and etcd denied a request from the tools on a host."""
 
 
 class UnreachableError(OperationError):
@@ -87,13 +87,13 @@ class UnreachableError(OperationError):
         self.name = name
         self.reason = reason
         self.refused = refused  # the host answers, but rejects the login or sudo
-        self.exists = refused or exists  # so it still has what is installed on it
+        self.exists = refused or exists  # the host still exists, and so does its installation
         self.has_other_host_key = has_other_host_key
         self.presented_key = presented_key  # that other key, if it has the type of the pinned one
 
 
 class NotHealthyError(OperationError):
-    """A step was done, but its result did not come in time; `unhealthy` has names of members."""
+    """A step ran, but the expected state was not reached in time. `unhealthy` names members."""
 
     def __init__(
         self,
@@ -107,7 +107,7 @@ class NotHealthyError(OperationError):
 
 
 class ChangedError(NotHealthyError):
-    """The cluster changed after the step was planned: a new observation leads to another plan."""
+    """The cluster changed after the step was planned, so the plan is out of date."""
 
     def __init__(self, cause: str) -> None:
         super().__init__(f"{cause}; run {typed_command()} again")
@@ -117,8 +117,8 @@ class ChangedError(NotHealthyError):
 class ScriptError(OperationError):
     """A script on a host failed.
 
-    `code` is its exit code, and `stderr` the end of its error output. If the script has reported a
-    `fault`, `stderr` has its sentence.
+    `code` is its exit code, and `stderr` is the end of its error output. If the script reported a
+    `fault`, `stderr` contains the message of that fault.
     """
 
     def __init__(
@@ -131,18 +131,18 @@ class ScriptError(OperationError):
         self.code = code
         self.stderr = stderr
         self.fault = fault
-        if fault and (fix := fault.fix(name)):  # the text keeps the advice of the sentence
+        if fault and (fix := fault.fix(name)):  # str(self) keeps the fault's own advice
             self.problem = self.problem.replace(f". {fault.advice}", "")
             self.fix = fix
 
     @property
     def reason(self) -> str:
-        """Its error output, or else its exit code."""
+        """The script's error output, or its exit code if there was none."""
         return self.stderr or f"exit code {self.code}"
 
     @property
     def retryable(self) -> bool:
-        """Whether etcd reported a problem that ends by itself."""
+        """Whether etcd reported a transient error."""
         return any(part in self.stderr for part in RETRYABLE)
 
 

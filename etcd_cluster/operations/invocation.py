@@ -1,4 +1,4 @@
-"""How a person starts this program. Messages use it to name a command, or a page of the manual."""
+"""Formats `etcd-cluster` command lines and references to the manual for use in messages."""
 
 from collections.abc import Callable, Sequence
 from contextvars import ContextVar
@@ -8,21 +8,21 @@ from etcd_cluster.config.stack_names import typed_name
 PROGRAM = "etcd-cluster"
 CLUSTER_OPTION = "--cluster"
 
-# The value of --cluster in advice, so that no function that words advice has to pass it on.
-# A command sets it when it has read its input, and a Pulumi program for each check of a cluster.
+# The value of --cluster in suggested commands, kept here so that it need not be passed around.
+# A command sets it after reading its input. A Pulumi program sets it for each cluster check.
 SUBJECT = ContextVar("subject", default="")
-# What a person has typed. Nobody has typed a command that Pulumi starts, so nobody can run that one
-# again. It is a function because the answer takes time, and most runs print no advice.
+# The command that the user typed, since a command that Pulumi starts cannot be rerun by hand.
+# It is a function because finding out is slow, and most runs print no advice.
 TYPED_COMMAND: ContextVar[Callable[[], str]] = ContextVar("typed", default=lambda: "the command")
 
 
 def typed_command() -> str:
-    """The words between "run" and "again"."""
+    """Return the name of the user's command, for a message of the form "run ... again"."""
     return TYPED_COMMAND.get()()
 
 
 def with_cluster_option(arguments: Sequence[str]) -> tuple[str, ...]:
-    """The arguments of a command for the current subject."""
+    """Append --cluster with the current cluster (SUBJECT), if one is set and it is missing."""
     cluster = SUBJECT.get()
     if not cluster or CLUSTER_OPTION in arguments:
         return tuple(arguments)
@@ -30,14 +30,14 @@ def with_cluster_option(arguments: Sequence[str]) -> tuple[str, ...]:
 
 
 def command_line(arguments: str, stack: str) -> str:
-    """A command with its options, as a person types it.
+    """Return the `etcd-cluster` command line that a user would type for this stack.
 
-    `stack` may begin with the organisation and the project.
+    `stack` may start with the organization and the project.
     """
     words = with_cluster_option(arguments.strip().split(" "))
     return f"{PROGRAM} {' '.join(words)} --stack {typed_name(stack)}"
 
 
 def manual_page(topic: str) -> str:
-    """The command that prints docs/TOPIC.md, in quotes."""
+    """Return the quoted command that prints docs/TOPIC.md."""
     return f"'{PROGRAM} help {topic}'"

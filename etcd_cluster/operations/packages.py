@@ -1,4 +1,4 @@
-"""Names the packages that provide the programs which this machine needs."""
+"""Maps the tools that the operator's machine needs to the packages that provide them."""
 
 from collections.abc import Sequence
 

@@ -1,8 +1,8 @@
-"""Starts programs so that they cannot use the terminal.
+"""Starts subprocesses without access to the terminal.
 
-Pulumi runs us in a background process group. If a child then reads the terminal or changes its
-settings, as the polkit agent of virsh does, the kernel stops the whole group, and with it our time
-limits. A process in a new session has no controlling terminal.
+Pulumi runs this program in a background process group. If a child then reads the terminal or
+changes its settings, as the polkit agent of virsh does, the kernel stops the whole group, and our
+timeouts never fire. A process in a new session has no controlling terminal.
 """
 
 import asyncio
@@ -17,7 +17,7 @@ from pathlib import Path
 async def detached_process(
     *argv: str, cwd: Path | None = None, variables: Mapping[str, str] | None = None
 ) -> AsyncIterator[asyncio.subprocess.Process]:
-    """Start a program in a new session. If it still runs at the end, kill it and its children."""
+    """Start a process in a new session. On exit, kill its process group if it still runs."""
     process = await asyncio.create_subprocess_exec(
         *argv,
         stdin=asyncio.subprocess.DEVNULL,
@@ -41,7 +41,7 @@ async def run_detached(
     cwd: Path | None = None,
     variables: Mapping[str, str] | None = None,
 ) -> tuple[int, str, str]:
-    """Return the exit code, standard output and standard error, or raise TimeoutError."""
+    """Run a command and return its exit code, stdout and stderr, or raise TimeoutError."""
     async with detached_process(*argv, cwd=cwd, variables=variables) as process:
         output, errors = await asyncio.wait_for(process.communicate(), seconds)
     code = process.returncode or 0

@@ -1,8 +1,8 @@
-"""Progress lines on standard error. They never contain secrets, and have a bounded length.
+"""Prints progress lines to standard error. They never contain secrets, and their size is limited.
 
-Pulumi reads the output of its commands line by line: pulumi-command hangs at a line of 64 KiB.
-And it gives the output to the next run of the command in one variable: Linux does not start a
-command with a variable of 128 KiB.
+Pulumi reads the output of its commands line by line, and pulumi-command hangs on a line of 64 KiB.
+It also passes the output to the next run of the command in one environment variable, and Linux
+cannot start a process with a variable of 128 KiB.
 """
 
 import sys
@@ -21,9 +21,9 @@ STEP_DISPLAYS: set[Callable[[str], None]] = set()  # other places that show each
 
 
 def print_progress(message: str, *, last: bool = False) -> None:
-    """Prints the seconds since the start, then the message.
+    """Print the message, prefixed with the seconds since the process started.
 
-    The last message is also printed after TOTAL bytes, because it has the reason of a failure.
+    A `last` message is printed even beyond the TOTAL limit, because it explains a failure.
     """
     global _printed  # noqa: PLW0603
     line = f"{time.monotonic() - STARTED:5.1f}s  {bounded_text(message)}\n"
@@ -39,19 +39,19 @@ def print_progress(message: str, *, last: bool = False) -> None:
 
 
 def print_step(text: str, action: str) -> None:
-    """Prints that a step begins. `action` is its text without the reason."""
+    """Announce the start of a step. `action` is `text` without the reason for the step."""
     print_progress(text)
     for show in STEP_DISPLAYS:
         show(action)
 
 
 def has_printed_progress() -> bool:
-    """Whether this process has printed a progress line."""
+    """Return whether this process has printed a progress line."""
     return _printed > 0
 
 
 def bounded_text(text: str) -> str:
-    """Return the text without secrets of URLs, the ends of long lines, and a very long middle."""
+    """Hide URL secrets, truncate long lines, and cut the middle out of a very long text."""
     lines = map(_bounded_line, hide_secrets_in_text(text).split("\n"))
     encoded = "\n".join(lines).encode(errors="replace")
     if len(encoded) <= TEXT:

@@ -1,4 +1,4 @@
-"""Builds the sentences of messages: a number with its noun, and a problem with its fix."""
+"""Text helpers for messages: pluralization, and joining a problem with its fix."""
 
 from collections.abc import Iterable
 
@@ -6,14 +6,14 @@ from etcd_cluster.config.urls import hide_secrets_in_text
 
 
 def count_text(count: int, singular: str, plural: str = "") -> str:
-    """The number with the words that fit it. Without `plural`, the singular gets an s."""
+    """Return a count with its noun, such as "2 members". `plural` defaults to adding an s."""
     if count == 1:
         return f"1 {singular}"
     return f"{count} {plural or singular + 's'}"
 
 
 def join_sentences(*texts: str) -> str:
-    """The texts one after the other, with a blank between two, but none after a line break."""
+    """Join the non-empty texts with spaces, adding none after a line break."""
     whole = ""
     for text in filter(None, texts):
         whole += text if text.endswith("\n") else f"{text} "
@@ -21,7 +21,7 @@ def join_sentences(*texts: str) -> str:
 
 
 def problem_with_fix(problem: str, fix: Iterable[object]) -> str:
-    """The problem, and then its fix. If the fix has several ways, each one begins a line."""
+    """Return the problem followed by its fix. Alternative fixes each start a new line."""
     ways = [str(way).rstrip() for way in fix]
     if problem and ways and not problem.endswith((".", "\n")):
         problem += "."

@@ -1,4 +1,4 @@
-"""Runs virsh, for the questions that the libvirt provider cannot ask."""
+"""Runs virsh for the queries that the libvirt provider does not support."""
 
 import shlex
 from collections.abc import Mapping, Sequence
@@ -35,30 +35,33 @@ class HypervisorError(Exception):
 
 
 def is_over_ssh(uri: str) -> bool:
-    """Whether connections to this hypervisor use SSH."""
+    """Return whether this libvirt URI connects over SSH."""
     return uri.startswith("qemu+ssh:")
 
 
 def remote_host(uri: str) -> str:
-    """The host of this hypervisor; empty if it is this machine."""
+    """Return the host in a libvirt URI, or an empty string if it is this machine."""
     host = urlsplit(uri).hostname or ""
     return "" if host in THIS_MACHINE else host
 
 
 def virsh_line(uri: str, command: VirshCommand) -> str:
-    """The command as a person types it."""
+    """Return the virsh command line as a user would type it."""
     return shlex.join(["virsh", "--connect", uri, *command])
 
 
 def _without_questions(uri: str) -> str:
-    """Otherwise ssh asks for a password or about a host key, on the terminal that Pulumi uses."""
+    """Add `no_tty=1` to an SSH URI, so that ssh cannot prompt on Pulumi's terminal."""
     if not is_over_ssh(uri):
         return uri
     return f"{uri}{'&' if '?' in uri else '?'}no_tty=1"
 
 
 async def virsh(uri: str, *arguments: str, seconds: int = SECONDS) -> tuple[int, str, str]:
-    """The exit code, standard output and standard error, which can have warnings on success."""
+    """Run virsh and return its exit code, stdout and stderr.
+
+    stderr can contain warnings on success. Raise HypervisorError if virsh is missing or times out.
+    """
     argv = ["virsh", "--quiet", "--connect", _without_questions(uri), *arguments]
     try:
         # virsh translates its output.
@@ -72,24 +75,27 @@ async def virsh(uri: str, *arguments: str, seconds: int = SECONDS) -> tuple[int,
 
 @dataclass(frozen=True)
 class VirshReplies:
-    """What each command of a batch has printed."""
+    """The output and the errors of each command in a virsh batch."""
 
     outputs: Mapping[VirshCommand, str]
     errors: Mapping[VirshCommand, str]  # empty if the command has succeeded
 
     def output(self, command: VirshCommand) -> str:
-        """The output of this command; HypervisorError if it has failed."""
+        """Return the command's output, or raise HypervisorError if the command failed."""
         if self.errors[command]:
             raise HypervisorError(f"'virsh {shlex.join(command)}' failed: {self.errors[command]}")
         return self.outputs[command]
 
     def lines(self, command: VirshCommand) -> list[str]:
-        """The same as a list, without empty lines."""
+        """Return the non-empty lines of the command's output, raising as `output` does."""
         return list(filter(None, map(str.strip, self.output(command).splitlines())))
 
 
 async def virsh_batch(uri: str, commands: Sequence[VirshCommand]) -> VirshReplies:
-    """Runs all commands with one login, also after one has failed; HypervisorError without it."""
+    """Run all commands over one connection, continuing after a command fails.
+
+    Raise HypervisorError if the connection fails.
+    """
     if not commands:
         return VirshReplies({}, {})
     lines = [f"{shlex.join(command)} ; echo {MARK} ; echo --err {MARK}" for command in commands]
@@ -105,20 +111,20 @@ async def virsh_batch(uri: str, commands: Sequence[VirshCommand]) -> VirshReplie
 
 
 def _error_text(printed: str) -> str:
-    """The errors in one line. Warnings are left out."""
+    """Join virsh's error lines into one line, dropping warnings."""
     lines = [line for line in printed.splitlines() if line.startswith("error: ")]
     return "; ".join(line.removeprefix("error: ") for line in lines)
 
 
 def connection_problem(name: str, uri: str, errors: str) -> str:
-    """The hypervisor and the cause of these errors of virsh; empty if they have no known one."""
+    """Explain virsh's connection errors, or return an empty string if the cause is unknown."""
     cause, host = _connection_cause(uri, errors), urlsplit(uri).hostname
     place = f"{name} ({host})" if host else name
     return f"the hypervisor {place} {cause}." if cause else ""
 
 
 def _connection_cause(uri: str, errors: str) -> str:
-    """The cause of these errors of virsh, with its fix; empty if they may concern only virsh."""
+    """Return the cause and fix for these errors, or "" if they may affect only virsh."""
     place = urlsplit(uri)
     login = f"{place.username}@{place.hostname}" if place.username else place.hostname
     if not is_over_ssh(uri):
@@ -162,7 +168,7 @@ def _cause_without_ssh(errors: str) -> str:
 
 
 async def connection_errors(uri: str) -> str:
-    """Why virsh cannot connect; empty if it can."""
+    """Try to connect with virsh, and return its errors, or an empty string on success."""
     try:
         failed, _, errors = await virsh(uri, "uri")
     except HypervisorError as error:

@@ -1,4 +1,4 @@
-"""Which certificates of web servers and proxies this machine accepts, and why it refuses one."""
+"""Verifies the TLS certificates of web servers and proxies, and explains why one is rejected."""
 
 import http.client
 import os
@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 
 VARIABLE = "SSL_CERT_FILE"
-# Of Debian, Enterprise Linux, SUSE, and others. The Python of conda, for example, reads none.
+# The CA bundles of Debian, Enterprise Linux, SUSE and others. Some Pythons (conda's) read none.
 SYSTEM_STORES = (
     "/etc/ssl/certs/ca-certificates.crt",
     "/etc/pki/tls/certs/ca-bundle.crt",
@@ -20,7 +20,7 @@ UNKNOWN_ISSUER = {2, 18, 19, 20, 21}  # X509_V_ERR_* of OpenSSL
 
 
 def authority_files() -> list[Path]:
-    """The store of the system, and the file of SSL_CERT_FILE, as far as they can be read."""
+    """Return the system CA bundle and the file in SSL_CERT_FILE, if they are readable."""
     system_store = next(filter(_is_readable, SYSTEM_STORES), "")
     names = (system_store, os.environ.get(VARIABLE, ""))
     return [Path(name) for name in dict.fromkeys(names) if _is_readable(name)]
@@ -31,26 +31,28 @@ def _is_readable(name: str) -> bool:
 
 
 def _verifying_context() -> ssl.SSLContext:
-    """It verifies as curl does.
+    """Return an SSL context that verifies certificates as curl does.
 
-    From 3.13 on, Python also checks the form of certificates. It would refuse the CA of many
-    proxies, whose Basic Constraints are not critical (cpython#133564).
+    Since 3.13, Python also checks that certificates are well formed. It would reject the CA of many
+    proxies, whose Basic Constraints are not marked critical (cpython#133564).
     """
     context = ssl.create_default_context()
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     for file in authority_files():
-        with suppress(ssl.SSLError):  # it has no certificate, which only matters after a refusal
+        with suppress(
+            ssl.SSLError
+        ):  # a file without certificates matters only if verification fails
             context.load_verify_locations(file)
     return context
 
 
 class _PresentedCertificateError(Exception):
-    """Ends a connection before its request. Its argument is the certificate, as DER."""
+    """Aborts a connection before the request. Its argument is the server's DER certificate."""
 
 
 class _HandshakeOnly(http.client.HTTPSConnection):
-    """Sends nothing to the server, which was not verified."""
+    """A connection that stops after the handshake, so the unverified server gets no request."""
 
     def connect(self) -> None:
         super().connect()
@@ -58,10 +60,10 @@ class _HandshakeOnly(http.client.HTTPSConnection):
 
 
 class VerifyingHandler(urllib.request.HTTPSHandler):
-    """Opens https URLs. The error for a refused certificate names its issuer."""
+    """An HTTPS handler whose error for a rejected certificate includes the issuer."""
 
     def https_open(self, req: urllib.request.Request) -> http.client.HTTPResponse:
-        """The response; URLError if there is none."""
+        """Send the request and return the response, or raise URLError."""
         try:
             return self.do_open(http.client.HTTPSConnection, req, context=_verifying_context())
         except urllib.error.URLError as error:
@@ -70,7 +72,10 @@ class VerifyingHandler(urllib.request.HTTPSHandler):
             raise urllib.error.URLError(_refusal_text(error.reason, self._issuer(req))) from None
 
     def _issuer(self, request: urllib.request.Request) -> str:
-        """Python keeps no certificate that it has refused. So this needs a second handshake."""
+        """Return the issuer of the server's certificate, using a second handshake.
+
+        Python does not keep a certificate that it has rejected.
+        """
         from cryptography import x509  # noqa: PLC0415  slow to import
 
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

@@ -1,4 +1,4 @@
-"""Packs several files into one plain text, which a shell can unpack and a preview can show."""
+"""Packs several files into one plain-text bundle that a shell can unpack and a preview can show."""
 
 import re
 from collections.abc import Mapping
@@ -10,16 +10,17 @@ _HEADER = re.compile(r"^==> \S+ [0-7]{4}$", re.MULTILINE)
 
 @dataclass(frozen=True, kw_only=True)
 class File:
-    """One file: text that ends in a newline, and its mode in octal digits."""
+    """A file in a bundle: its content, which ends in a newline, and its octal mode."""
 
     content: str
     mode: str = "0644"
 
 
 def pack(files: Mapping[str, File]) -> str:
-    """The files as `==> NAME MODE` headers, each followed by its content.
+    """Concatenate the files, each after a `==> NAME MODE` header.
 
-    A name may include one directory: `check/status`. ValueError if a shell cannot unpack them.
+    A name may include one directory, as in `check/status`. Raise ValueError if a shell could not
+    unpack the result.
     """
     parts = []
     for name, file in sorted(files.items()):
@@ -34,7 +35,7 @@ def pack(files: Mapping[str, File]) -> str:
 
 
 def pack_public(texts: Mapping[str, str]) -> str:
-    """The same for files without secrets. Files that begin with `#!` are executable."""
+    """Pack non-secret files as world-readable. Files that start with `#!` are executable."""
     return pack({name: _public_file(text) for name, text in texts.items()})
 
 

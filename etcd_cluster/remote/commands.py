@@ -1,6 +1,6 @@
-"""Runs scripts on hosts and uploads files to them.
+"""The Pulumi resources that run scripts on hosts and upload files to them.
 
-Only this module opens connections with pulumi-command.
+No other module opens connections with pulumi-command.
 """
 
 import os
@@ -20,12 +20,13 @@ from etcd_cluster.shell.arguments import quote_argument
 
 SCRIPTS = Path(__file__).parent / "scripts"
 DIAL_SECONDS = 15
-# Pulumi prints a command line above its error. So that line has only what root cannot know.
+# Pulumi prints the command line above its error, so keep it short: its only argument is the login
+# user's home directory, which the script cannot know once it runs as root.
 LOGIN_HOME = ("~/",)
 
 
 def connection_args(host: SshTarget) -> command.remote.ConnectionArgs:
-    """The connection of pulumi-command to a host and its jump host, with pinned host keys."""
+    """Return pulumi-command's connection to a host and its jump host, with pinned host keys."""
     return command.remote.ConnectionArgs(
         host=host.address,
         port=float(host.port),
@@ -51,11 +52,11 @@ def _proxy_args(host: SshTarget, jump: SshLogin) -> command.remote.ProxyConnecti
 
 
 def _with_hooks(host: SshTarget, opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
-    """The options of a resource that connects to a host. A hook reports why that cannot work.
+    """Add `delete_before_replace` and the hooks that run before a resource writes to a host.
 
-    pulumi-command connects to the SSH agent of its environment even if the host has a private key,
-    and the environment of a plugin cannot be changed from here. Without uploads, a missing agent
-    does no harm.
+    If the SSH agent is unreachable, the hook fails with an explanation. pulumi-command connects to
+    the agent in its environment even if the host has a private key, and a plugin's environment
+    cannot be changed from here. A missing agent is harmless if nothing is uploaded.
     """
     problem = agent_problem(os.environ.get("SSH_AUTH_SOCK", ""))
 
@@ -70,7 +71,7 @@ def _with_hooks(host: SshTarget, opts: pulumi.ResourceOptions) -> pulumi.Resourc
 
 
 def agent_problem(path: str) -> str:
-    """Why Pulumi cannot connect to hosts, if no SSH agent answers at this path; otherwise empty."""
+    """Return an error message if `path` is set but no SSH agent listens there, or else ""."""
     try:
         with socket.socket(socket.AF_UNIX) as agent:
             agent.settimeout(1)
@@ -87,28 +88,31 @@ def agent_problem(path: str) -> str:
 
 
 def script_text(*names: str, **values: str) -> str:
-    """One script: first the values as shell variables, then the named scripts."""
+    """Return one script that sets `values` as shell variables, then runs the named scripts."""
     assignments = [f"{name}={shlex.quote(value)}" for name, value in values.items()]
     files = [SCRIPTS / name for name in names]
     return "\n".join([*assignments, library.script_text("for_install", *files)])
 
 
 def command_line(user: str, arguments: Sequence[str]) -> str:
-    """The command for the login shell of `user`, which runs a `shell_input` as root."""
+    """Return the command that runs a `shell_input` as root from the login shell of `user`."""
     sudo = "" if user == "root" else "sudo -n "
     return " ".join([f"{sudo}bash -s --", *map(quote_argument, arguments)])
 
 
 @dataclass(frozen=True, kw_only=True)
 class InstallScript:
-    """A script for a host. Its first line sets its arguments, from LOGIN_HOME."""
+    """A script to run on a host, with its arguments and its standard input.
+
+    The arguments are set by a generated first line, which expands `~/` using LOGIN_HOME.
+    """
 
     text: pulumi.Input[str]
     arguments: Sequence[pulumi.Input[str]]
     stdin: pulumi.Input[str]
 
     def shell_input(self, recorded: str) -> pulumi.Output[str]:
-        """The input of its shell. `recorded` is the input that the state has, if any."""
+        """Return the remote shell's stdin. `recorded` is the stdin in the state, if any."""
 
         def with_arguments(values: list[str]) -> str:
             text, stdin, *arguments = values
@@ -129,11 +133,11 @@ def run_script(
     shown: bool = False,
     opts: pulumi.ResourceOptions,
 ) -> command.remote.Command:
-    """Runs a script on a host, and again if its text, arguments, input or trigger change.
+    """Declare a script that runs on a host, and reruns when it or the trigger changes.
 
-    Pulumi prints its standard error if it fails, and with `shown` in any case.
-
-    A delete changes nothing on the host, because uploaded files do not affect the running member.
+    Changed arguments or input also rerun it. Pulumi prints its standard error on failure, or always
+    if `shown` is set. Deleting the resource changes nothing on the host, because uploaded files do
+    not affect the running member.
     """
     return command.remote.Command(
         name,
@@ -156,9 +160,9 @@ def upload_file(
     trigger: pulumi.Input[str],
     opts: pulumi.ResourceOptions,
 ) -> command.remote.CopyToRemote:
-    """Uploads a local file, and again if the trigger changes.
+    """Declare the upload of a local file, which is repeated when the trigger changes.
 
-    `remote_path` is relative to the home of the user.
+    `remote_path` is relative to the user's home directory.
     """
     return command.remote.CopyToRemote(
         name,

@@ -1,4 +1,4 @@
-"""A host: the machine that a member runs on, a VM or an existing host."""
+"""SSH connection details for a member's host, which is either a VM or an existing machine."""
 
 from dataclasses import dataclass, field
 
@@ -10,17 +10,17 @@ SECONDS_PER_DIAL = 5  # each later attempt
 
 @dataclass(frozen=True, kw_only=True)
 class SshLogin:
-    """The login to a host or a jump host.
+    """The SSH connection details of a host or a jump host.
 
-    It becomes an `SshAccess`. Stacks have recorded its fields, by the rules of
-    components/operation_input.py.
+    Operations receive it as an `SshAccess`. Its fields are recorded in existing stacks, following
+    the rules in components/operation_input.py.
     """
 
     address: pulumi.Input[str]  # for SSH
     port: int = 22
     user: str
     host_key: pulumi.Input[str]  # in OpenSSH format; it is pinned, so no other key is accepted
-    private_key: pulumi.Input[str] | None  # None, which is written too: the SSH agent has the key
+    private_key: pulumi.Input[str] | None  # None (also recorded): use the SSH agent
     jump: "SshLogin | None" = None
     key_name: str | None = None
     identity_file: str | None = None
@@ -32,7 +32,7 @@ class SshLogin:
 
     @property
     def needs_relay(self) -> bool:
-        """Whether pulumi-command cannot log in like this, so that our own client has to."""
+        """Whether pulumi-command cannot make this connection, so our SSH client relays it."""
         if self.jump and (self.jump.jump or self.jump.needs_relay):
             return True
         unknown = (self.identity_file, self.agent, self.proxy_command, self.sudo_password)
@@ -41,10 +41,10 @@ class SshLogin:
 
 @dataclass(frozen=True, kw_only=True)
 class SshTarget(SshLogin):
-    """The SSH access to a host, and its identity. Only components/hosts/ knows its kind."""
+    """A host's SSH connection and identity. Only components/hosts/ knows whether it is a VM."""
 
     name: str
-    member_address: pulumi.Input[str] | None = None  # for etcd; None: the same
+    member_address: pulumi.Input[str] | None = None  # for etcd; None means `address`
     identity: pulumi.Input[str]  # changes when the machine was rebuilt
     data_identity: pulumi.Input[str]  # changes when the data directory starts empty
     data_device: str = ""  # the block device of the data directory, if it has its own

@@ -1,7 +1,7 @@
-"""The standard input of the shell that runs `install`: a compressed script, then its own input.
+"""Builds the stdin of the shell that runs `install`: a compressed script, then the script's input.
 
-The state has this text twice for each member, and Pulumi writes the whole state twice for each
-resource that it changes.
+Size matters: the state contains this text twice for each member, and Pulumi writes the whole state
+twice for each resource that it changes.
 """
 
 import base64
@@ -18,22 +18,25 @@ _READER_LINE = re.compile(r"exec bash .*head -c (\d+) \| base64 .*\n")
 
 
 def shell_input(script: str, data: str, recorded: str = "") -> str:
-    """The input that runs this script. `recorded` is the input that the state has, if any."""
+    """Return the stdin that makes a shell run `script` with `data` as its input.
+
+    `recorded` is the stdin in the state, if any. Its encoding is reused if the script is unchanged.
+    """
     encoded, _ = _split(recorded)
-    # The zlib of another machine can compress differently. That must not look like a change.
+    # The zlib of another machine can compress differently, which must not look like a change.
     if not encoded or _decode(encoded) != script:
         encoded = _encode(script)
     return f"{_READER.format(size=len(encoded))}{encoded}{data}"
 
 
 def readable_input(stdin: str) -> str:
-    """The input with its script as text. Releases before 0.3.0 did not compress the script."""
+    """Return the stdin with its script decompressed. Before 0.3.0, it was not compressed."""
     encoded, data = _split(stdin)
     return f"{_decode(encoded)}\n{data}" if encoded else stdin
 
 
 def _split(stdin: str) -> tuple[str, str]:
-    """The encoded script, which may be empty, and the rest."""
+    """Split the stdin into the encoded script, which may be empty, and the rest."""
     reader = _READER_LINE.match(stdin)
     if reader is None:
         return "", stdin

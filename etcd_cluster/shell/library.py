@@ -1,8 +1,8 @@
-"""The library of all shell on hosts: its parts are the files beside this one.
+"""Assembles host scripts from the shell library, whose parts are the *.sh files in this directory.
 
-A script names each part that it uses in a line `source "$LIBRARY/PART.sh"`. No host has such a
-folder: the line is replaced with the part before the script leaves this machine. So an installed
-program needs no file of another file set, and still works after a rollback.
+A script includes a part with the line `source "$LIBRARY/PART.sh"`. That directory does not exist on
+hosts: the line is replaced with the part before the script is sent. An installed script therefore
+depends on no other file set, and still works after a rollback.
 """
 
 import re
@@ -15,12 +15,12 @@ _COMMENT_OR_EMPTY_LINE = re.compile(r"^ *(#.*)?\n", re.MULTILINE)
 
 
 def source_line(part: str) -> str:
-    """The line with which a script names this part."""
+    """Return the `source` line that includes this library part in a script."""
     return f'source "$LIBRARY/{part}.sh"\n'
 
 
 def with_parts(text: str) -> str:
-    """The text with the parts that it names, and with the parts that those name. Each one once."""
+    """Inline the library parts that the script sources, recursively and each only once."""
     included: set[str] = set()
 
     def include(line: re.Match[str]) -> str:
@@ -34,19 +34,19 @@ def with_parts(text: str) -> str:
 
 
 def program_text(file: Path) -> str:
-    """The text of a file that is installed on hosts. It keeps its own comments."""
+    """Return a script to install on hosts, with its parts inlined and its own comments kept."""
     return with_parts(file.read_text())
 
 
 @cache
 def script_text(first_part: str, *files: Path) -> str:
-    """The text of scripts that run once, one after the other. Nobody reads their comments."""
+    """Join `first_part` and the files into a one-off script: parts inlined, comments removed."""
     texts = [source_line(first_part), *(file.read_text() for file in files)]
     return with_parts(without_comments("".join(texts)))
 
 
 def without_comments(text: str) -> str:
-    """The text without empty lines and lines with only a comment, even those between quotes."""
+    """Remove empty lines and comment-only lines, even inside quoted strings."""
     return _COMMENT_OR_EMPTY_LINE.sub("", text)
 
 

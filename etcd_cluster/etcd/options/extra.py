@@ -1,6 +1,6 @@
-"""`settings.extra`: the options of etcd that have no key of their own. Pure.
+"""Parses `settings.extra`, the etcd options that have no configuration key of their own. Pure.
 
-etcd ignores an unknown key in its file, so each name and each value is checked here.
+etcd ignores unknown keys in its configuration file, so every name and value is checked here.
 """
 
 import difflib
@@ -45,7 +45,7 @@ OPTIONS = {
     "grpc-keepalive-timeout": kinds.DURATION_OR_ZERO,
     "initial-election-tick-advance": kinds.SWITCH,
     "max-learners": kinds.number(1),  # each new member joins as a learner
-    "max-snapshots": kinds.number(1),  # with zero, they fill the disk
+    "max-snapshots": kinds.number(1),  # with zero, snapshots fill the disk
     "pre-vote": kinds.SWITCH,
     "snapshot-catchup-entries": kinds.number(1),
     "warning-unary-request-duration": kinds.DURATION,
@@ -53,7 +53,10 @@ OPTIONS = {
 
 
 def parse_option(written: str, value: object) -> list[tuple[str, str]]:
-    """The newest name and the value in one spelling; several for `feature-gates`. Or Malformed."""
+    """Return an option's current name and normalized value, or raise Malformed.
+
+    The list has one pair, except that `feature-gates` produces a pair for each gate.
+    """
     name = option_name(written)
     if name == GATES:
         return _parse_gates(value)
@@ -96,7 +99,7 @@ def _parse_gates(value: object) -> list[tuple[str, str]]:
 
 
 def _parse_options(raw: object) -> dict[str, str]:
-    """The options, sorted, so that another order restarts no member."""
+    """Parse the options and sort them, so that reordering them restarts no member."""
     if not isinstance(raw, Mapping):
         raise Malformed("is not a mapping", "write lines such as `max-learners: 2` below this key")
     options: dict[str, str] = {}
@@ -120,7 +123,7 @@ def _add_options(options: dict[str, str], further: list[tuple[str, str]]) -> Non
 
 
 def file_values(options: Mapping[str, str]) -> dict[str, kinds.Scalar]:
-    """The values with the types that etcd's file needs."""
+    """Convert the option values to the types that etcd.yml requires."""
     return {name: OPTIONS[name].for_file(text) for name, text in options.items()}
 
 

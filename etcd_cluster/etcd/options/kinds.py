@@ -1,4 +1,4 @@
-"""The kinds of values that etcd's options have: how people write them, and how etcd reads them."""
+"""Value types of etcd options: how user input is normalized, and how it is written for etcd."""
 
 import re
 from collections.abc import Callable
@@ -20,14 +20,14 @@ HOST_AND_PORT = r"(?:[A-Za-z0-9._-]+|\[[0-9A-Fa-f:]+\]):[0-9]{1,5}"
 
 
 class OptionKind(NamedTuple):
-    """What an option accepts."""
+    """The functions that validate an option's value and convert it for etcd.yml."""
 
-    normalize: Callable[[str], str]  # gives one text for all spellings, or raises Malformed
+    normalize: Callable[[str], str]  # returns the canonical spelling, or raises Malformed
     for_file: Callable[[str], Scalar] = str
 
 
 def number(least: int, most: int = 2**31 - 1) -> OptionKind:
-    """A whole number within these limits."""
+    """Return the option type for an integer within these inclusive limits."""
 
     def normalize(text: str) -> str:
         fix = f"write a number from {least} to {most}"
@@ -41,7 +41,7 @@ def number(least: int, most: int = 2**31 - 1) -> OptionKind:
 
 
 def matching(pattern: str, wanted: str) -> OptionKind:
-    """A text in which case has no meaning, nor have blanks beside a comma."""
+    """Return the option type for a pattern, ignoring case and spaces around commas."""
 
     def normalize(text: str) -> str:
         text = ",".join(part.strip() for part in text.lower().split(","))
@@ -53,7 +53,7 @@ def matching(pattern: str, wanted: str) -> OptionKind:
 
 
 def _normalize_switch(text: str) -> str:
-    spellings = BOOLEANS | {"1": True, "t": True, "0": False, "f": False}  # also those of Go
+    spellings = BOOLEANS | {"1": True, "t": True, "0": False, "f": False}  # Go accepts these too
     if text.lower() not in spellings:
         raise Malformed("is neither true nor false", "write true or false")
     return str(spellings[text.lower()]).lower()
@@ -90,7 +90,7 @@ DURATION_OR_ZERO = OptionKind(_normalize_duration_or_zero, _as_nanoseconds)
 SECONDS = OptionKind(_normalize_seconds, lambda text: parse_duration(text) // DURATIONS["s"])
 LABEL = OptionKind(_normalize_label)
 ADDRESS = matching(HOST_AND_PORT, "a host and a port, such as localhost:4317")
-# etcd panics at its start if an origin has no port.
+# etcd panics at startup if an origin has no port.
 ORIGINS = matching(
     rf"\*|https?://{HOST_AND_PORT}(,https?://{HOST_AND_PORT})*",
     "URLs with a port and without a path, such as https://example.org:443",

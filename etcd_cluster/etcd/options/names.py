@@ -1,6 +1,6 @@
 """The names of etcd's options and feature gates in each minor version.
 
-This program calls each of them as the newest minor version does.
+Internally, each one goes by its name in the newest minor version.
 """
 
 from functools import cache
@@ -11,7 +11,7 @@ from etcd_cluster.etcd.versions import MINORS
 KEYS = Path(__file__).parent.parent / "config_keys"
 GATES = "feature-gates"
 EXPERIMENTAL = "experimental-"
-# In 3.5, these have the prefix, and another name after it.
+# In 3.5, these options have different names, which follow the prefix "experimental-".
 NAMES_IN_3_5 = {
     "CompactHashCheck": "compact-hash-check-enabled",
     "InitialCorruptCheck": "initial-corrupt-check",
@@ -25,25 +25,25 @@ NAMES_IN_3_5 = {
 
 @cache
 def supported_keys(minor: str) -> frozenset[str]:
-    """The keys that this minor version reads. Inner keys and feature gates follow a dot."""
+    """Return the keys that this minor version reads. Nested keys and gates are `outer.inner`."""
     return frozenset((KEYS / minor).read_text().split())
 
 
 @cache
 def gate_names() -> frozenset[str]:
-    """The feature gates of all minor versions."""
+    """Return the names of the feature gates of all supported minor versions."""
     parts = (key.partition(".") for minor in MINORS for key in supported_keys(minor))
     return frozenset(inner for outer, _, inner in parts if outer == GATES and inner)
 
 
 def key_in(minor: str, name: str) -> str:
-    """The key of an option or a feature gate in this minor version; empty if it has none."""
+    """Return this minor version's key for an option or feature gate, or an empty string."""
     candidates = (name, f"{GATES}.{name}", EXPERIMENTAL + NAMES_IN_3_5.get(name, name))
     return next((key for key in candidates if key in supported_keys(minor)), "")
 
 
 def option_name(written: str) -> str:
-    """The newest name for a key, a flag or a variable of any minor version."""
+    """Return the current option name for a key, flag or environment variable of any version."""
     name = written.strip().lower().replace("_", "-").lstrip("-")
     name = name.removeprefix("etcd-").removeprefix(EXPERIMENTAL)
     renamed = {former: newest for newest, former in NAMES_IN_3_5.items()}

@@ -1,10 +1,10 @@
-"""The options of etcd that `settings.extra` refuses, each with the key to use or the reason."""
+"""The etcd options that `settings.extra` rejects, each with the key to use instead or a reason."""
 
 from fnmatch import fnmatchcase
 
 from etcd_cluster.etcd.model import Malformed
 
-# The key of the configuration for each pattern of names.
+# The configuration key to use instead, by pattern of option names.
 OWN_KEYS = {
     "CompactHashCheck": "settings.compact_hash_check",
     "InitialCorruptCheck": "settings.initial_corrupt_check",
@@ -56,7 +56,7 @@ REASONS = {
 
 
 def reservation(name: str) -> Malformed | None:
-    """The error for this option; None if it is not reserved."""
+    """Return the error for a reserved option, or None if the option is not reserved."""
     for pattern, key in OWN_KEYS.items():
         if fnmatchcase(name, pattern):
             return Malformed("is an option that this program writes", f"use {key} instead")
