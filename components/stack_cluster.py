@@ -6,11 +6,11 @@ from weakref import WeakSet
 
 import pulumi
 
-from etcd_cluster.components import texts as outputs
 from etcd_cluster.components.arguments import EtcdClusterArgs
+from etcd_cluster.components.common import output_formats as outputs
+from etcd_cluster.components.common.spec_with_outputs import LateSpec, read_arguments
 from etcd_cluster.components.engine.sdk import is_inside_apply
 from etcd_cluster.components.engine.tracebacks import end_without_traceback
-from etcd_cluster.components.late_spec import LateSpec, read_arguments
 from etcd_cluster.components.outputs.etcdctl import etcdctl_output
 from etcd_cluster.components.outputs.monitoring import prometheus_outputs
 from etcd_cluster.components.outputs.next_steps import next_steps
@@ -33,7 +33,7 @@ USE_CLUSTER = f"from etcd_cluster import Cluster ({manual_page('component')})"
 _stacks_with_cluster: WeakSet[pulumi.Resource] = WeakSet()
 
 
-class StackComponent(Cluster):
+class ComponentWithStackOutputs(Cluster):
     """The `Cluster` behind `EtcdCluster`. It also exports its record for other stacks to read."""
 
     def __init__(self, late: LateSpec) -> None:
@@ -43,7 +43,7 @@ class StackComponent(Cluster):
         self.stack_outputs = StackOutputs(
             prints_plan=late.spec.probe and pulumi.runtime.is_dry_run(),
             is_first_run=memory.last == LastRun(),
-            cluster_id=self.parts.running.cluster_id,
+            cluster_id=self.parts.rollout.cluster_id,
         )
         for output in memory.outputs:
             self.stack_outputs.export(output, self._remembered[output])
@@ -83,12 +83,12 @@ class EtcdCluster:
         end_without_traceback()
         _warn_inside_apply()
         late = _read_plain_arguments(arguments) if arguments else _read_configuration()
-        component = StackComponent(late)
+        component = ComponentWithStackOutputs(late)
         self._stack_outputs = component.stack_outputs
         parts = component.parts
         spec = late.spec
-        self.cluster_id = parts.running.cluster_id
-        self.waiting = parts.running.waiting
+        self.cluster_id = parts.rollout.cluster_id
+        self.waiting = parts.rollout.waiting
         self.endpoints = outputs.endpoints(spec.etcd_members)
         self.members = outputs.member_outputs(spec.etcd_members)
         self.ca_certificate = parts.pki.ca_certificate
@@ -101,7 +101,7 @@ class EtcdCluster:
         self.monitoring = prometheus_outputs(spec)
         self.certificates = parts.expiries
         self.what_next = self.cluster_id.apply(lambda _: next_steps(spec))
-        self.what_was_done = parts.running.result
+        self.what_was_done = parts.rollout.result
 
     def export(self) -> None:
         """Export the attributes as stack outputs with the same names."""

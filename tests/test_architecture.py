@@ -87,14 +87,16 @@ RECORDS = "operations.stack.recorded"  # pure, so every folder may import it
 FLOORS = [
     {"plugin", "stack_cluster"},
     {"program"},
+    {"stages"},
+    {"prechecks"},
     {"adoption", "outputs"},
     {"cluster"},
     {"clients", "destroy"},
     {"members"},
     {"hosts", "pki"},
-    {"probe", "texts", "operation"},
-    {"stack", "operation_input", "private_files"},
-    {"engine", "artifacts", "late_spec", "component", "arguments", "arguments_source"},
+    {"bridge"},
+    {"stack"},
+    {"engine", "artifacts", "common", "arguments", "arguments_source"},
 ]
 # What the SDK does not document. tests/toolchain/test_assumptions.py runs each use of it.
 INSIDE_OF_SDK = re.compile(r"from pulumi\.[\w.]+ import|Output\.__module__|sys\.tracebacklimit")

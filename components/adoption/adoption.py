@@ -7,9 +7,9 @@ from functools import partial
 
 import pulumi
 
-from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.common.private_files import cluster_folders
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.pki import rotation
-from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.spec import ClusterSpec, SshMember

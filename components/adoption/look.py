@@ -5,10 +5,10 @@ from dataclasses import replace
 
 import pulumi
 
+from etcd_cluster.components.bridge.operation_input import FileSetInput, common_input, member_input
 from etcd_cluster.components.clients.accounts import configured_passwords, with_users
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.ssh import ssh_target
-from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.operation_input import FileSetInput, common_input, member_input
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.operations.errors import OperationError

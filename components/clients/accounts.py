@@ -7,8 +7,8 @@ from functools import partial
 
 import pulumi
 
-from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.operation_input import DesiredInput, UserInput
+from etcd_cluster.components.bridge.operation_input import DesiredInput, UserInput
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.pki.certificates import private_key
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory

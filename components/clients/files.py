@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.components import operation, private_files
+from etcd_cluster.components.bridge import local_commands
+from etcd_cluster.components.common import private_files
+from etcd_cluster.components.common.private_files import WriteGate
 from etcd_cluster.components.pki.certificates import KeyPair
-from etcd_cluster.components.private_files import WriteGate
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.stack import client_directories, recovery_files
 from etcd_cluster.operations.stack.client_directories import (
@@ -73,10 +74,10 @@ def remove_with_stack(
     cannot run commands fails early. A refused stack has written no files and does not get this
     resource.
     """
-    return operation.local_command(
+    return local_commands.local_command(
         f"{cluster}{REMOVAL}",
         stdin=files.apply(ClientFiles.model_dump_json),
-        delete=operation.command_line("pre-destroy", pulumi.get_stack(), VERSION),
+        delete=local_commands.command_line("pre-destroy", pulumi.get_stack(), VERSION),
         opts=opts,
     )
 

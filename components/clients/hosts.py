@@ -8,13 +8,13 @@ from collections.abc import Mapping, Sequence
 
 import pulumi
 
-from etcd_cluster.components.hosts.logins import host_login
-from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.operation_input import (
+from etcd_cluster.components.bridge.operation_input import (
     ClientHostInput,
     ClientHostsInput,
     ClientInput,
 )
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.hosts.logins import host_login
 from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.state.client_hosts.hosts import client_host_name

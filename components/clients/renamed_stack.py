@@ -7,8 +7,8 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import private_files
-from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.common import private_files
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.members import recovery_sheet
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack import client_directories, recovery_files

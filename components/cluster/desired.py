@@ -5,14 +5,14 @@ from dataclasses import dataclass, replace
 
 import pulumi
 
-from etcd_cluster.components.clients.accounts import Passwords, with_unused_password, with_users
-from etcd_cluster.components.hosts.ssh import first_rebuild
-from etcd_cluster.components.operation_input import (
+from etcd_cluster.components.bridge.operation_input import (
     ClientHostsInput,
     DesiredInput,
     MemberInput,
     preflight_input,
 )
+from etcd_cluster.components.clients.accounts import Passwords, with_unused_password, with_users
+from etcd_cluster.components.hosts.ssh import first_rebuild
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with

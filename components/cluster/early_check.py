@@ -12,24 +12,24 @@ from typing import TYPE_CHECKING, Any
 
 import pulumi
 
-from etcd_cluster.components.clients.accounts import Passwords, passwords_from_keys
-from etcd_cluster.components.clients.hosts import client_hosts_input
-from etcd_cluster.components.cluster.desired import ResourceValues, desired_input
-from etcd_cluster.components.cluster.preview import ClusterCheck
-from etcd_cluster.components.engine.placeholders import UNKNOWN
-from etcd_cluster.components.hosts.departures import Departures
-from etcd_cluster.components.hosts.installed import installations
-from etcd_cluster.components.hosts.replacements import recorded_hosts
-from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
-from etcd_cluster.components.late_spec import AWAITED_ALONE, LateSpec
-from etcd_cluster.components.members.credentials import member_holders
-from etcd_cluster.components.members.member import file_set_input, settings_files
-from etcd_cluster.components.operation_input import (
+from etcd_cluster.components.bridge.operation_input import (
     DesiredInput,
     MemberInput,
     common_input,
     member_input,
 )
+from etcd_cluster.components.clients.accounts import Passwords, passwords_from_keys
+from etcd_cluster.components.clients.hosts import client_hosts_input
+from etcd_cluster.components.cluster.desired import ResourceValues, desired_input
+from etcd_cluster.components.cluster.preview import ClusterCheck
+from etcd_cluster.components.common.spec_with_outputs import AWAITED_ALONE, LateSpec
+from etcd_cluster.components.engine.placeholders import UNKNOWN
+from etcd_cluster.components.hosts.departures import Departures
+from etcd_cluster.components.hosts.installed import installations
+from etcd_cluster.components.hosts.replacements import recorded_hosts
+from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
+from etcd_cluster.components.members.credentials import member_holders
+from etcd_cluster.components.members.member import file_set_input, settings_files
 from etcd_cluster.components.pki.authority import authority_suffix
 from etcd_cluster.components.pki.certificates import bundle, client_holder, key_name
 from etcd_cluster.components.pki.expected import ExpectedPki
@@ -62,7 +62,7 @@ async def refuse_like_preview(
         return
     if (result := await check.result()) is None:
         return
-    from etcd_cluster.components.probe import early_refusal  # noqa: PLC0415  slow to import
+    from etcd_cluster.components.bridge.probe import early_refusal  # noqa: PLC0415  slow to import
 
     joining = result.joining(run.created_memberships(departures))
     if not early_refusal(result, joining):

@@ -6,7 +6,7 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.cluster.cluster import RunningCluster
+from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.authorities import Rotation, RotationPhases
@@ -16,7 +16,7 @@ OUTPUT = "authorities"
 
 @dataclass(frozen=True, kw_only=True)
 class RolloutResult:
-    """The resolved attributes of `RunningCluster` that decide whether a phase is complete."""
+    """The resolved attributes of `BootstrapAndRollout` that decide whether a phase is complete."""
 
     applied: bool = True
     waiting: Sequence[str] = ()
@@ -45,7 +45,7 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
     return copy_with(now, refused=refused, accepted=accepted)
 
 
-def record_phase(memory: Memory, phases: RotationPhases, cluster: RunningCluster) -> None:
+def record_phase(memory: Memory, phases: RotationPhases, cluster: BootstrapAndRollout) -> None:
     """Record the last completed phase, unless the cluster has never rotated its CAs."""
     before, now = phases.completed, phases.now
     if now == before == Rotation():

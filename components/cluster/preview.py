@@ -1,7 +1,7 @@
 """Decides when the program checks the running cluster.
 
 A preview prints the cluster's state and the plan, and `pulumi up` also repairs the cluster. The
-check itself is in probe.py, which is slow to import, so it is imported only if a host exists.
+check itself is in bridge/probe.py. That is slow to import, so it is imported only if a host exists.
 """
 
 import asyncio
@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Any
 
 import pulumi
 
-from etcd_cluster.components.component import gather
+from etcd_cluster.components.bridge.operation_input import DesiredInput
+from etcd_cluster.components.common.base_component import gather
 from etcd_cluster.components.engine.placeholders import has_placeholder, with_placeholders
 from etcd_cluster.components.engine.saved_plans import unknown_in_preview
-from etcd_cluster.components.operation_input import DesiredInput
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.operations.plan.preview.plan_text import with_first_files
@@ -27,7 +27,7 @@ from etcd_cluster.operations.review.review import Review
 from etcd_cluster.operations.stack.recorded import ROLLOUT, RecordedMember, RolloutOutput
 
 if TYPE_CHECKING:
-    from etcd_cluster.components.probe import ProbeResult
+    from etcd_cluster.components.bridge.probe import ProbeResult
 
 # Environment variables of the rollout. Nothing reads them, but a new value makes it run.
 MARK = "ETCD_CLUSTER_RUN"
@@ -72,7 +72,7 @@ class ClusterCheck:
         if not existing:
             self._future_hosts = sorted(recreated)
             return None
-        from etcd_cluster.components.probe import desired_state, probe_hosts  # noqa: PLC0415
+        from etcd_cluster.components.bridge.probe import desired_state, probe_hosts  # noqa: PLC0415
 
         _mark_future_client_hosts(resolved, recreated)
         return await probe_hosts(desired_state(resolved, self._memory), existing, recreated)
@@ -94,7 +94,7 @@ class ClusterCheck:
         `leaves_first` maps each member whose membership is created to whether it leaves first.
         """
         if self._probe and (result := await self.result()):
-            from etcd_cluster.components.probe import print_preview  # noqa: PLC0415
+            from etcd_cluster.components.bridge.probe import print_preview  # noqa: PLC0415
 
             print_preview(result, result.joining(leaves_first), installing, changes)
             return
@@ -113,7 +113,7 @@ class ClusterCheck:
         result = self._result.result() if self._result and self._result.done() else None
         if result is None:
             return output
-        from etcd_cluster.components.probe import print_warnings, with_state  # noqa: PLC0415
+        from etcd_cluster.components.bridge.probe import print_warnings, with_state  # noqa: PLC0415
 
         print_warnings(result)
         return with_state(output, result)
@@ -149,7 +149,7 @@ class ClusterCheck:
         result = await self.result()
         if result is None:  # then only the rollout can show that the cluster serves
             return not pulumi.runtime.is_dry_run()
-        from etcd_cluster.components.probe import is_repair_needed  # noqa: PLC0415
+        from etcd_cluster.components.bridge.probe import is_repair_needed  # noqa: PLC0415
 
         is_back = self._has_left_out and not result.observation.unreachable
         return is_back or is_repair_needed(result)

@@ -10,8 +10,8 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.cluster.cluster import RunningCluster
-from etcd_cluster.components.component import run_in_thread
+from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
+from etcd_cluster.components.common.base_component import run_in_thread
 from etcd_cluster.components.engine.saved_plans import is_bound_to_plan, unknown_in_preview
 from etcd_cluster.components.engine.stack_state import (
     UnreadableStackError,
@@ -48,7 +48,7 @@ from etcd_cluster.operations.stack.recorded import ROLLOUT, LastRun, Resources
 OVERRIDES = "promotion_overrides"
 
 
-def record_history(spec: ClusterSpec, memory: Memory, cluster: RunningCluster) -> None:
+def record_history(spec: ClusterSpec, memory: Memory, cluster: BootstrapAndRollout) -> None:
     """Record since when the cluster has been healthy with each release and setting."""
     last = memory.last
     previous = _own_history(memory)
@@ -163,7 +163,7 @@ def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memo
         return False
     if not spec.probe:
         return True
-    from etcd_cluster.components.probe import cluster_ids  # noqa: PLC0415  slow to import
+    from etcd_cluster.components.bridge.probe import cluster_ids  # noqa: PLC0415  slow to import
 
     on_hosts = run_in_thread(cluster_ids(_backend_name(pulumi.get_stack()), spec.name))
     # Without any ID, the cluster may have been restored onto new hosts.
@@ -230,7 +230,7 @@ def _stack_outputs(other: str) -> LastRun:
 
 def _health_issues(other: str, cluster: str) -> list[str]:
     """Return the other stack's current health issues, or nothing if its hosts are unreachable."""
-    from etcd_cluster.components import probe  # noqa: PLC0415  slow to import
+    from etcd_cluster.components.bridge import probe  # noqa: PLC0415  slow to import
 
     issues, why_unchecked = run_in_thread(probe.issues_of_stack(_backend_name(other), cluster))
     if why_unchecked:

@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pulumi
 
+from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.bridge.operation_input import member_input
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.hosts import ClusterHosts
-from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members import recovery_sheet
-from etcd_cluster.components.operation import command_line, local_command
-from etcd_cluster.components.operation_input import member_input
 
 
 def back_up_on_destroy(

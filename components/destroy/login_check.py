@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pulumi
 
+from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.bridge.operation_input import member_input
 from etcd_cluster.components.hosts.hosts import ClusterHosts
-from etcd_cluster.components.operation import command_line, local_command
-from etcd_cluster.components.operation_input import member_input
 
 
 def check_logins_on_destroy(

@@ -10,13 +10,13 @@ from dataclasses import replace
 
 import pulumi
 
-from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
-from etcd_cluster.components.late_spec import AWAITED_ALONE, LateSpec
-from etcd_cluster.components.operation_input import (
+from etcd_cluster.components.bridge.operation_input import (
     input_with_networks,
     preflight_input,
     resolve_member,
 )
+from etcd_cluster.components.common.spec_with_outputs import AWAITED_ALONE, LateSpec
+from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.neighbours import own_advice
 from etcd_cluster.config.late import is_new_machine

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 import pulumi
 import pulumi_tls as tls
 
-from etcd_cluster.components.component import Component
+from etcd_cluster.components.bridge.operation_input import DesiredInput, common_input
+from etcd_cluster.components.common.base_component import Component
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.ssh import ExistingHost
-from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.operation_input import DesiredInput, common_input
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
 from etcd_cluster.operations.stack.recorded import HYPERVISOR, of_type

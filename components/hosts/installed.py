@@ -16,7 +16,7 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.operation_input import resolve_member
+from etcd_cluster.components.bridge.operation_input import resolve_member
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths

@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pulumi
 from pydantic import SecretStr
 
-from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.routes import Hop, host_route, jump_route
 from etcd_cluster.config.schema_walk import Place, key_path

@@ -11,8 +11,8 @@ from dataclasses import dataclass, replace
 
 import pulumi
 
+from etcd_cluster.components.bridge.operation_input import DesiredInput, member_input
 from etcd_cluster.components.hosts.installed import HostInstallation
-from etcd_cluster.components.operation_input import DesiredInput, member_input
 from etcd_cluster.components.stack.neighbours import own_advice
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.etcd.copies import copy_with
@@ -84,7 +84,7 @@ class Ownership:
         if all([await host.is_known_as_own(desired.token_prefix) for host in self._installations]):
             return OwnershipResult()
         # Slow to import, and most runs do not need them.
-        from etcd_cluster.components.probe import observe_now  # noqa: PLC0415
+        from etcd_cluster.components.bridge.probe import observe_now  # noqa: PLC0415
         from etcd_cluster.operations.plan.planner import refuse_foreign  # noqa: PLC0415
         from etcd_cluster.operations.state.adoption import stages as adoption_stages  # noqa: PLC0415
 

@@ -2,8 +2,8 @@
 
 import pulumi
 
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.ssh import LOGIN_KEYS, machine_identity, recorded_member
-from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.stack.recorded import RecordedMember

@@ -10,11 +10,11 @@ from dataclasses import replace
 
 import pulumi
 
-from etcd_cluster.components.component import Component
+from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.bridge.operation_input import DesiredInput, member_input
+from etcd_cluster.components.common.base_component import Component
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.logins import host_login
-from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.operation import command_line, local_command
-from etcd_cluster.components.operation_input import DesiredInput, member_input
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec, SshMember

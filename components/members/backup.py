@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.components import texts as outputs
-from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.common import output_formats as outputs
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.members.timers import settings_file
 from etcd_cluster.config import backup as configured

@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 
 import pulumi
 
-from etcd_cluster.components.component import Component
+from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.pki.certificates import (
     CLIENT_ONLY,
     SERVER_AND_CLIENT,

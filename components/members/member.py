@@ -9,13 +9,13 @@ from dataclasses import dataclass, replace
 import pulumi
 
 from etcd_cluster.components.artifacts.artifacts import Upload
-from etcd_cluster.components.component import Component
+from etcd_cluster.components.bridge.operation_input import FileSetInput, MemberInput, member_input
+from etcd_cluster.components.common.base_component import Component
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.installed import HostInstallation
-from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members import backup, relayed, timers
 from etcd_cluster.components.members.credentials import Credentials, served_name
 from etcd_cluster.components.members.release import Software
-from etcd_cluster.components.operation_input import FileSetInput, MemberInput, member_input
 from etcd_cluster.components.pki.certificates import Issuers
 from etcd_cluster.config.spec import ClusterSpec, SoftwareSpec
 from etcd_cluster.etcd import files, paths

@@ -7,9 +7,9 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import private_files
+from etcd_cluster.components.common import private_files
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine.stack_state import own_name
-from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.backup import previous_repository, repository
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.config.stack_names import typed_name

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.components.component import gather
-from etcd_cluster.components.operation import command_line, local_command
-from etcd_cluster.components.operation_input import member_input
+from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.bridge.operation_input import member_input
+from etcd_cluster.components.common.base_component import gather
 from etcd_cluster.remote.commands import LOGIN_HOME, InstallScript
 from etcd_cluster.remote.host import SshTarget
 

@@ -12,10 +12,10 @@ import pulumi
 
 from etcd_cluster.components.artifacts import artifacts
 from etcd_cluster.components.artifacts.artifacts import Upload
-from etcd_cluster.components.component import Component
+from etcd_cluster.components.bridge.operation_input import resolve_member
+from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.members import relayed
-from etcd_cluster.components.operation_input import resolve_member
 from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.preflight.network_checks import sftp_error

@@ -7,10 +7,10 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import texts as outputs
-from etcd_cluster.components.cluster.cluster import RunningCluster
+from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
+from etcd_cluster.components.common import output_formats as outputs
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.hosts import ClusterHosts
-from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.outputs.monitoring import prometheus_outputs
 from etcd_cluster.components.pki.pki import Pki
@@ -29,7 +29,7 @@ class ClusterParts:
     hosts: ClusterHosts
     pki: Pki
     members: Mapping[str, MemberFiles]
-    running: RunningCluster
+    rollout: BootstrapAndRollout
     password: pulumi.Output[str]  # of the backups
     client_directories: Mapping[str, Path]
 
@@ -61,12 +61,12 @@ class ClusterParts:
         """Return the component's outputs, which the next run reads as `Memory.last`."""
         origin = {"from_arguments": True} if late.spec.from_arguments else {}
         remembered = {
-            "cluster_id": self.running.cluster_id,
+            "cluster_id": self.rollout.cluster_id,
             "ca_certificate": self.pki.issuers.client.trusted,  # without a company's CAs
             "risks": [*risk_warnings(late.spec), *self.pki.signatures.warnings],
             "authority_renew_days": late.spec.certificates.authority.renew_days,
             **origin,
-            **applied_outputs(late, memory, self.running.applied),
+            **applied_outputs(late, memory, self.rollout.applied),
             **memory.outputs,
         }
         return {"name": memory.cluster, **memory.keep_unless_known(remembered)}
@@ -114,7 +114,7 @@ class ClusterOutputs:
         def addresses_when_healthy(read: Callable[[ClusterSpec], object]) -> pulumi.Output[Any]:
             return when_healthy(late.with_addresses(read))
 
-        self.cluster_id = parts.running.known_cluster
+        self.cluster_id = parts.rollout.known_cluster
         self.endpoints = addresses_when_healthy(lambda spec: outputs.endpoints(spec.etcd_members))
         self.members = addresses_when_healthy(
             lambda spec: outputs.member_outputs(spec.etcd_members)
@@ -129,5 +129,5 @@ class ClusterOutputs:
         self.monitoring = addresses_when_healthy(prometheus_outputs)
         self.operator_key = when_healthy(parts.hosts.vm_key.private_key_openssh)
         self.backup_password = when_healthy(parts.password)
-        self.waiting = parts.running.waiting
+        self.waiting = parts.rollout.waiting
         self.healthy_since = pulumi.Output.from_input(memory.outputs[history.OUTPUT])

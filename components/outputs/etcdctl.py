@@ -3,7 +3,7 @@
 import sys
 from pathlib import Path
 
-from etcd_cluster.components import texts as outputs
+from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.stack_names import typed_name

@@ -2,7 +2,7 @@
 
 import pulumi
 
-from etcd_cluster.components.private_files import cluster_folders
+from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.invocation import PROGRAM, command_line

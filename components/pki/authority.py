@@ -5,7 +5,7 @@ from functools import cached_property
 import pulumi
 import pulumi_tls as tls
 
-from etcd_cluster.components.component import Component
+from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.pki.certificates import (
     HOURS_PER_DAY,

@@ -11,7 +11,7 @@ from datetime import UTC, datetime
 
 import pulumi
 
-from etcd_cluster.components import texts as outputs
+from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.stack.recorded import STASH, of_type

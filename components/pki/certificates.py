@@ -6,7 +6,7 @@ from dataclasses import dataclass
 import pulumi
 import pulumi_tls as tls
 
-from etcd_cluster.components.component import Component
+from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.config.certificates import LeafLifetime
 
 HOURS_PER_DAY = 24

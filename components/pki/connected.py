@@ -6,7 +6,7 @@ It uses the last rollout's SSH credentials, because the phase is needed before a
 import asyncio
 from collections.abc import Collection
 
-from etcd_cluster.components.component import run_in_thread
+from etcd_cluster.components.common.base_component import run_in_thread
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.clients import lasting_clients

@@ -6,9 +6,9 @@ from functools import partial
 
 import pulumi
 
+from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.pki.pki import Pki
-from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 
 import pulumi
 
-from etcd_cluster.components import texts as outputs
+from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.engine import stack_state
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import key_name

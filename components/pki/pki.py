@@ -9,8 +9,9 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components import texts as outputs
-from etcd_cluster.components.component import Component
+from etcd_cluster.components.common import output_formats as outputs
+from etcd_cluster.components.common.base_component import Component
+from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.engine.sdk import wait_for
 from etcd_cluster.components.pki import both, company, kept_keys
 from etcd_cluster.components.pki.authority import Authority
@@ -23,7 +24,6 @@ from etcd_cluster.components.pki.certificates import (
     client_holder,
 )
 from etcd_cluster.components.pki.company_chain import REENCODED, UNSIGNED, served_chain
-from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import PKI
 from etcd_cluster.config.certificates import Certificates

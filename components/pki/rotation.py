@@ -4,10 +4,10 @@ from datetime import timedelta
 
 import pulumi
 
-from etcd_cluster.components import texts as outputs
+from etcd_cluster.components.common import output_formats as outputs
+from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.pki import both, company
 from etcd_cluster.components.pki.authority import authority_name
-from etcd_cluster.components.private_files import cluster_folders
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import (
     AUTHORITY,

@@ -6,7 +6,7 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.load import encrypted_values
 from etcd_cluster.config.spec import ClusterSpec

@@ -7,7 +7,7 @@ from weakref import WeakKeyDictionary
 
 import pulumi
 
-from etcd_cluster.components.late_spec import LateSpec
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.schema_walk import key_path

@@ -21,7 +21,7 @@ from pulumi.runtime import mocks
 from etcd_cluster import EtcdCluster
 from etcd_cluster.components.cluster.early_check import ExpectedRun
 from etcd_cluster.components.cluster.preview import ADDED_BY_RUN
-from etcd_cluster.components.component import gather
+from etcd_cluster.components.common.base_component import gather
 from etcd_cluster.components.engine.placeholders import UNKNOWN
 from etcd_cluster.components.stack.recorded_keys import KEY
 from etcd_cluster.operations.stack.recorded import COMPONENT
@@ -116,7 +116,7 @@ async def run_program(config: dict[str, Any], state: dict[str, Any]) -> MockedRu
         with (
             patch(f"{hooks}_resource_hook", lambda _: registered),
             patch(f"{hooks}_error_hook", lambda _: registered),
-            patch("etcd_cluster.components.program.refuse_like_preview", predict),
+            patch("etcd_cluster.components.prechecks.refuse_like_preview", predict),
         ):
             await pulumi.runtime.stack.run_pulumi_func(EtcdCluster)
     except pulumi.RunError as error:

@@ -6,7 +6,7 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.private_files import WriteGate
+from etcd_cluster.components.common.private_files import WriteGate
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.stack.recorded import LastRun, engine_resources
 

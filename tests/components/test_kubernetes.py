@@ -4,7 +4,7 @@ from pathlib import Path
 
 import yaml
 
-from etcd_cluster.components import texts as outputs
+from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.etcd.members import Member
 
 PROJECT = Path(__file__).parents[2]

@@ -6,9 +6,9 @@ from unittest.mock import patch
 import pulumi
 import pytest
 
-from etcd_cluster.components import probe
+from etcd_cluster.components.bridge import probe
+from etcd_cluster.components.bridge.operation_input import DesiredInput, LimitsInput, MemberInput
 from etcd_cluster.components.cluster.preview import ClusterCheck
-from etcd_cluster.components.operation_input import DesiredInput, LimitsInput, MemberInput
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError
 from etcd_cluster.operations.observe import roster

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.components import operation
+from etcd_cluster.components.bridge import local_commands
 from tests.program import PROJECT, Program
 
 # A Python that has the package prints its own path, its arguments and its input.
@@ -36,7 +36,7 @@ def install(path: Path, script: str = PYTHON) -> str:
 def start(line: str = JOIN, **variables: str) -> subprocess.CompletedProcess[str]:
     """Runs the line as the command plugin does. PATH has only the folder `tools` of the project."""
     environment = {"PATH": str(Path("tools").absolute()), **variables}
-    argv = [*operation.interpreter(), line]
+    argv = [*local_commands.interpreter(), line]
     return subprocess.run(argv, input="desired\n", env=environment, capture_output=True, text=True)
 
 
@@ -49,7 +49,7 @@ def started_python(line: str = JOIN, **variables: str) -> str:
 
 def note(monkeypatch: pytest.MonkeyPatch, python: str) -> None:
     monkeypatch.setattr(sys, "executable", python)
-    operation.note_installation()
+    local_commands.note_installation()
 
 
 def test_the_python_that_ran_the_program_comes_first(project: Path, monkeypatch) -> None:
@@ -61,7 +61,7 @@ def test_the_python_that_ran_the_program_comes_first(project: Path, monkeypatch)
 
 def test_the_noted_python_replaces_the_shell_and_is_started_once(project: Path, monkeypatch) -> None:
     note(monkeypatch, install(project / "python", "#!/bin/sh\necho $$ >>processes\n"))
-    with subprocess.Popen([*operation.interpreter(), JOIN]) as shell:
+    with subprocess.Popen([*local_commands.interpreter(), JOIN]) as shell:
         shell.wait()
     assert (project / "processes").read_text() == f"{shell.pid}\n"
 
@@ -70,13 +70,13 @@ def test_the_noted_python_replaces_the_shell_and_is_started_once(project: Path, 
 def test_a_note_of_a_deleted_installation_does_not_count(project: Path, monkeypatch, deleted: str) -> None:
     install(project / ".venv/bin/python")
     with monkeypatch.context() as patch:
-        patch.setattr(operation, "START", Path(shutil.copy(operation.START, project)))
+        patch.setattr(local_commands, "START", Path(shutil.copy(local_commands.START, project)))
         note(patch, install(project / "python"))
     (project / deleted).unlink()
     assert started_python() == ".venv/bin/python"
 
 
-@pytest.mark.parametrize("line", [JOIN, JOIN.replace("etcd-cluster", operation.IN_CHECKOUT)])
+@pytest.mark.parametrize("line", [JOIN, JOIN.replace("etcd-cluster", local_commands.IN_CHECKOUT)])
 @pytest.mark.parametrize("variable", ["VIRTUAL_ENV", "UV_PROJECT_ENVIRONMENT"])
 def test_a_fresh_clone_takes_the_first_environment_that_has_the_package(project: Path, line: str, variable) -> None:
     active = install(project.parent / "active one/bin/python")
@@ -116,15 +116,15 @@ def test_other_command_lines_need_no_installation() -> None:
 @pytest.mark.needs("git")
 def test_the_real_package_starts_and_git_ignores_the_note() -> None:
     subprocess.run(["git", "init", "--quiet"], check=True)
-    operation.note_installation()
-    assert start(operation.command_line("help")).stdout.startswith("'etcd-cluster help TOPIC'")
+    local_commands.note_installation()
+    assert start(local_commands.command_line("help")).stdout.startswith("'etcd-cluster help TOPIC'")
     assert subprocess.run(["git", "status", "--short"], capture_output=True, check=True).stdout == b""
 
 
 def test_a_project_that_cannot_get_a_note_finds_its_own_environment(project: Path) -> None:
     (project / ".cache").write_text("")
     install(project / ".venv/bin/python")
-    operation.note_installation()
+    local_commands.note_installation()
     assert started_python() == ".venv/bin/python"
 
 
@@ -132,4 +132,4 @@ def test_no_input_names_a_path_of_this_machine(on_hosts: Program, on_vms: Progra
     inputs = json.dumps([one.inputs for one in (*on_hosts.values(), *on_vms.values())])
     assert str(PROJECT) not in inputs
     assert sys.prefix not in inputs
-    assert on_hosts["c-m1-vacate"].inputs["interpreter"] == list(operation.interpreter())
+    assert on_hosts["c-m1-vacate"].inputs["interpreter"] == list(local_commands.interpreter())

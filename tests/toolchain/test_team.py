@@ -15,7 +15,7 @@ PROGRAM = """
     import json
     import pulumi
     import pulumi_tls as tls
-    from etcd_cluster.components import operation
+    from etcd_cluster.components.bridge import local_commands
     from etcd_cluster.components.clients import files as client_files
     from etcd_cluster.operations.stack.client_directories import ClientFiles
     from etcd_cluster.operations.stack.renamed import token_prefix
@@ -24,7 +24,7 @@ PROGRAM = """
     prefix = key.public_key_fingerprint_sha256.apply(lambda fingerprint: token_prefix("c", fingerprint))
     desired = {"cluster": "c", "stack": f"organization/test/{pulumi.get_stack()}", "members": []}
     stdin = prefix.apply(lambda known: json.dumps(desired | {"founder": known}))
-    rollout = operation.local_command("c-rollout", stdin=stdin)
+    rollout = local_commands.local_command("c-rollout", stdin=stdin)
     files = pulumi.Output.from_input(ClientFiles(cluster="", stacks=(), authorities=()))
     client_files.remove_with_stack("c", files, pulumi.ResourceOptions(depends_on=[rollout]))
 """

@@ -6,11 +6,11 @@ from dataclasses import dataclass
 import pulumi
 import pulumi_libvirt as libvirt
 
-from etcd_cluster.components.component import Component
+from etcd_cluster.components.common.base_component import Component
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.libvirt import image
 from etcd_cluster.components.hosts.libvirt.uploads import volume_source
 from etcd_cluster.components.hosts.logins import vm_jump_login
-from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.hypervisors.images import local_path
 from etcd_cluster.operations.stack.vms import SHORT

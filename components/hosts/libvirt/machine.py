@@ -14,14 +14,14 @@ import pulumi
 import pulumi_libvirt as libvirt
 import pulumi_tls as tls
 
-from etcd_cluster.components.component import Component, in_turn
+from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.common.base_component import Component, in_turn
 from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, disks, seed
 from etcd_cluster.components.hosts.libvirt.boot_report import boot_hooks
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.keys import LoginKeys, create_ecdsa_key
 from etcd_cluster.components.hosts.libvirt.recorded_vm import ADDRESS, DATA_DEVICE, GIB, RecordedVm
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
-from etcd_cluster.components.operation import command_line, local_command
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
 from etcd_cluster.operations.hypervisors.console import console_file

@@ -6,11 +6,11 @@ from itertools import chain
 import pulumi
 import pulumi_tls as tls
 
-from etcd_cluster.components.component import Component
+from etcd_cluster.components.common.base_component import Component
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.libvirt import keys, seed, volumes
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.machine import Machine
-from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import LibvirtMember
 

@@ -5,11 +5,11 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine.placeholders import UNKNOWN
 from etcd_cluster.components.hosts.libvirt import cloud_init
 from etcd_cluster.components.hosts.libvirt.keys import is_from_earlier_release
 from etcd_cluster.components.hosts.logins import vm_jump_login
-from etcd_cluster.components.late_spec import LateSpec
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import KEY
 from etcd_cluster.config.spec import ClusterSpec, HypervisorSpec, LibvirtMember

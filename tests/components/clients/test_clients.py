@@ -8,8 +8,8 @@ from pathlib import Path
 import pulumi
 import pytest
 
-from etcd_cluster.components import texts as outputs
 from etcd_cluster.components.clients import files as client_files
+from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.operations.stack.folders import Folders
 from tests.components.stacks import rollout_gate

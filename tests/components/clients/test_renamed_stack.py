@@ -10,7 +10,7 @@ from typing import Any
 import pulumi
 import pytest
 
-from etcd_cluster.components import operation
+from etcd_cluster.components.bridge import local_commands
 from etcd_cluster.components.clients import files as client_files
 from etcd_cluster.components.clients import renamed_stack as previous_names
 from etcd_cluster.components.members import recovery_sheet
@@ -148,8 +148,8 @@ def test_the_stack_keeps_its_previous_names_and_authorities_for_the_files_of_col
 
 
 def pre_destroy(version: str = VERSION, **variables: str) -> subprocess.CompletedProcess[str]:
-    operation.note_installation()
-    argv = [*operation.interpreter(), operation.command_line("pre-destroy", "new", version)]
+    local_commands.note_installation()
+    argv = [*local_commands.interpreter(), local_commands.command_line("pre-destroy", "new", version)]
     stdin = own_files().model_dump_json()
     return subprocess.run(argv, input=stdin, env=os.environ | variables, capture_output=True, text=True)
 

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.components import texts as outputs
+from etcd_cluster.components.bridge.operation_input import preflight_input
+from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.members.backup import plain_files, secret_files
-from etcd_cluster.components.operation_input import preflight_input
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.remote.shell_input import readable_input

@@ -72,14 +72,14 @@ async def _at_once(function, *arguments: object) -> object:
 
 
 STAND_INS = {
-    "etcd_cluster.components.probe:preview": _preview,
+    "etcd_cluster.components.bridge.probe:preview": _preview,
     "etcd_cluster.operations.commands.members.departures:Connections": _connections,
     "etcd_cluster.operations.commands.members.departures:run_preflight": lambda *arguments: run_preflight(
         runs[-1], *arguments
     ),
     "etcd_cluster.operations.commands.members.vacate:Connections": _connections,
     "etcd_cluster.operations.commands.shared.verdict:Connections": _connections,
-    "etcd_cluster.components.probe:Connections": _connections,
+    "etcd_cluster.components.bridge.probe:Connections": _connections,
     "etcd_cluster.operations.commands.shared.on_hosts:Connections": _connections,
     "etcd_cluster.operations.commands.restore.command:Connections": _connections,
     "etcd_cluster.operations.commands.restore.prepare:read_on_host": _contents,

@@ -12,7 +12,7 @@ from functools import cache, partial
 
 import pulumi
 
-from etcd_cluster.components import probe
+from etcd_cluster.components.bridge import probe
 from etcd_cluster.components.cluster.phase import RolloutResult, phase_after_run
 from etcd_cluster.components.cluster.preview import ADDED_BY_RUN
 from etcd_cluster.components.stack.memory import Memory

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.components import probe
+from etcd_cluster.components.bridge import probe
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan import steps
 from tests.operations.walk import histories

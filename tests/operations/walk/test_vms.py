@@ -88,7 +88,7 @@ def test_only_the_guard_keeps_a_deleted_vm_from_being_created_before_its_turn(mo
 def test_without_a_probe_shutdown_keeps_a_vm_that_the_quorum_needs(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("etcd_cluster.components.probe.early_refusal", lambda *_: None)
+    monkeypatch.setattr("etcd_cluster.components.bridge.probe.early_refusal", lambda *_: None)
     world.machines["m3"].stop()
     settle(world)
     configure(world, vms=RESIZED)

@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any
 from unittest.mock import patch
 
-from etcd_cluster.components import probe
+from etcd_cluster.components.bridge import probe
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members import guard
 from etcd_cluster.operations.errors import NotHealthyError, OperationError, RefusalError

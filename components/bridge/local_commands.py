@@ -16,9 +16,9 @@ import pulumi_command as command
 
 from etcd_cluster.operations.invocation import PROGRAM
 
-CHECKOUT = Path(__file__).resolve().parents[1]
+CHECKOUT = Path(__file__).resolve().parents[2]
 IN_CHECKOUT = ".venv/bin/python -m operations"  # as stacks have recorded it
-START = Path(__file__).with_name("start.sh")
+START = Path(__file__).parents[1] / "start.sh"
 NOTE = Path(".cache/etcd-cluster/python")  # start.sh reads it
 NOTHING = "true"
 
@@ -93,3 +93,21 @@ def local_command(
         **inputs,
         opts=pulumi.ResourceOptions.merge(opts, own_options),
     )
+
+
+def required_stdout(resource: command.local.Command, title: str) -> pulumi.Output[str]:
+    """Return a command's output. Raise RunError if Pulumi skipped it or continued after it failed.
+
+    With an unknown value instead, the program would continue and overwrite the outputs that the
+    next run needs.
+    """
+
+    def require_output(stdout: str | None) -> str:
+        if stdout is None:
+            raise pulumi.RunError(
+                f"this run is not complete, because {title} has failed or was left out. "
+                "Repair the other errors of this run, then run 'pulumi up' again, without --target"
+            )
+        return stdout
+
+    return resource.stdout.apply(require_output)

@@ -12,7 +12,7 @@ from typing import Any, Literal
 
 import pulumi
 
-from etcd_cluster.components.component import gather
+from etcd_cluster.components.common.base_component import gather
 from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.preflight import Check

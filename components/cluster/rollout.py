@@ -13,32 +13,36 @@ from functools import partial
 import pulumi
 import pulumi_command as command
 
-from etcd_cluster.components.cluster.desired import ResourceValues, desired_input
-from etcd_cluster.components.cluster.preview import ClusterCheck
-from etcd_cluster.components.component import Component
-from etcd_cluster.components.engine.saved_plans import unknown_in_preview
-from etcd_cluster.components.hosts.hosts import ClusterHosts
-from etcd_cluster.components.hosts.replacements import recorded_hosts
-from etcd_cluster.components.late_spec import LateSpec
-from etcd_cluster.components.members.member import MemberFiles
-from etcd_cluster.components.operation import command_line, local_command
-from etcd_cluster.components.operation_input import (
+from etcd_cluster.components.bridge.local_commands import (
+    command_line,
+    local_command,
+    required_stdout,
+)
+from etcd_cluster.components.bridge.operation_input import (
     ClientHostsInput,
     DesiredInput,
 )
+from etcd_cluster.components.cluster.bootstrap import create_bootstrap, needs_bootstrap_resource
+from etcd_cluster.components.cluster.desired import ResourceValues, desired_input
+from etcd_cluster.components.cluster.preview import ClusterCheck
+from etcd_cluster.components.common.base_component import Component
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine.saved_plans import unknown_in_preview
+from etcd_cluster.components.hosts.hosts import ClusterHosts
+from etcd_cluster.components.hosts.replacements import recorded_hosts
+from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.applied import read_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.rules.risks import risk_warnings
-from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.invocation import command_line as typed_line
 from etcd_cluster.operations.review.changes import Changes
 from etcd_cluster.operations.review.result import result_lines, result_text
-from etcd_cluster.operations.stack.recorded import BOOTSTRAP, MEMBERSHIP, STASH, RolloutOutput
+from etcd_cluster.operations.stack.recorded import MEMBERSHIP, STASH, RolloutOutput
 from etcd_cluster.remote.host import SshTarget
 
 
-class RunningCluster(Component):
+class BootstrapAndRollout(Component):
     """One `membership` command per member, followed by the bootstrap and the `rollout` command.
 
     Memberships need no order, because a join or leave that changes the cluster locks the stack.
@@ -95,8 +99,9 @@ class RunningCluster(Component):
             after = [hosts.lifecycles[member].shutdown, *members[member].resources]
             membership = self._create_membership(hosts.hosts[member], stdin, after, sentinel)
             self._memberships.append(membership)
-        if _needs_bootstrap_resource(spec, memory):
-            desired = replace(desired, known_cluster=self._create_bootstrap(desired))
+        if needs_bootstrap_resource(spec, memory):
+            cluster_id = create_bootstrap(desired, self, after=self._memberships)
+            desired = replace(desired, known_cluster=cluster_id)
         self._create_rollout(desired)
         self.known_cluster = self._record_cluster_id()
         self.register_outputs({"cluster_id": self.cluster_id, "waiting": self.waiting})
@@ -204,29 +209,12 @@ class RunningCluster(Component):
             before_update=[pulumi.ResourceHook(f"{name}-changing", note_update)],
         )
 
-    def _create_bootstrap(self, desired: DesiredInput) -> pulumi.Output[str]:
-        """Create the bootstrap command, and return the ID of the new cluster.
-
-        The stack then keeps the ID even if the rollout later fails on a client host.
-        """
-        bootstrap = local_command(
-            f"{self._cluster_name}{BOOTSTRAP}",
-            stdin=replace(desired, declared=None, users=None).as_stdin(),
-            create=command_line("converge", "--bootstrap"),
-            # An update would lose its output.
-            opts=self.child(
-                depends_on=self._memberships, ignore_changes=["stdin", "create", "interpreter"]
-            ),
-        )
-        output = _stdout(bootstrap, "the bootstrap").apply(RolloutOutput.parse)
-        return output.apply(lambda result: result.cluster_id)
-
     def _create_rollout(self, desired: DesiredInput) -> None:
         name = self._cluster_name
         # After an interrupted run, the state has the previous input of the rollout, but the new
         # input of the memberships. If the previous configuration is restored, the memberships
         # change again, and their new output runs the rollout.
-        outputs = [_stdout(membership, "a membership") for membership in self._memberships]
+        outputs = [required_stdout(membership, "a membership") for membership in self._memberships]
         stamps = pulumi.Output.all(*outputs).apply(" ".join)
         # Later stamps go into the environment, so that a preview knows the secret input. A saved
         # plan requires that.
@@ -245,7 +233,7 @@ class RunningCluster(Component):
         # A resource that this run skips keeps the inputs of an earlier run.
         is_applied = pulumi.Output.all(rollout.stdin, stdin).apply(lambda both: both[0] == both[1])
         self.applied = pulumi.Output.unsecret(is_applied.apply(partial(_warn_unless_applied, name)))
-        output = _stdout(rollout, "the rollout").apply(RolloutOutput.parse)
+        output = required_stdout(rollout, "the rollout").apply(RolloutOutput.parse)
         self.cluster_id = output.apply(lambda result: result.cluster_id)
         self.waiting = output.apply(lambda result: _warn_of_pause(name, list(result.waiting or ())))
         self.left_out = output.apply(lambda result: list(result.left_out))
@@ -273,16 +261,6 @@ class RunningCluster(Component):
         return stash.output
 
 
-def _needs_bootstrap_resource(spec: ClusterSpec, memory: Memory) -> bool:
-    """Return whether the bootstrap needs its own resource, separate from the rollout.
-
-    Clients without hosts get their files only after the rollout, which also records the ID.
-    """
-    if memory.is_bootstrapped:
-        return bool(memory.command(BOOTSTRAP).stdout)
-    return bool(spec.clients_with_hosts) and not spec.adopt
-
-
 def _membership_input(desired: DesiredInput) -> DesiredInput:
     """Return the desired state without the rotation phase and the machine identities.
 
@@ -294,24 +272,6 @@ def _membership_input(desired: DesiredInput) -> DesiredInput:
     """
     members = [member.without_identity() for member in desired.members]
     return replace(desired, members=members, renewal=None)
-
-
-def _stdout(resource: command.local.Command, title: str) -> pulumi.Output[str]:
-    """Return a command's output. Raise RunError if Pulumi skipped it or continued after it failed.
-
-    With an unknown value instead, the program would continue and overwrite the outputs that the
-    next run needs.
-    """
-
-    def require_output(stdout: str | None) -> str:
-        if stdout is None:
-            raise pulumi.RunError(
-                f"this run is not complete, because {title} has failed or was left out. "
-                "Repair the other errors of this run, then run 'pulumi up' again, without --target"
-            )
-        return stdout
-
-    return resource.stdout.apply(require_output)
 
 
 def _warn_unless_applied(cluster: str, is_applied: bool) -> bool:

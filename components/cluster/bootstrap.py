@@ -1,0 +1,49 @@
+"""Creates the command that bootstraps a new cluster: it starts etcd on all members at once.
+
+Only a cluster with client hosts needs this resource. Otherwise the first run of the `rollout`
+command (rollout.py) performs the bootstrap. Both run `converge`, which plans the steps.
+"""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+import pulumi
+
+from etcd_cluster.components.bridge.local_commands import (
+    command_line,
+    local_command,
+    required_stdout,
+)
+from etcd_cluster.components.bridge.operation_input import DesiredInput
+from etcd_cluster.components.common.base_component import Component
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.stack.recorded import BOOTSTRAP, RolloutOutput
+
+
+def needs_bootstrap_resource(spec: ClusterSpec, memory: Memory) -> bool:
+    """Return whether the bootstrap needs its own resource, separate from the rollout.
+
+    Clients without hosts get their files only after the rollout, which also records the ID.
+    """
+    if memory.is_bootstrapped:
+        return bool(memory.command(BOOTSTRAP).stdout)
+    return bool(spec.clients_with_hosts) and not spec.adopt
+
+
+def create_bootstrap(
+    desired: DesiredInput, parent: Component, *, after: Sequence[pulumi.Resource]
+) -> pulumi.Output[str]:
+    """Create the bootstrap command, and return the ID of the new cluster.
+
+    The stack then keeps the ID even if the rollout later fails on a client host.
+    """
+    bootstrap = local_command(
+        f"{desired.cluster}{BOOTSTRAP}",
+        stdin=replace(desired, declared=None, users=None).as_stdin(),
+        create=command_line("converge", "--bootstrap"),
+        # An update would lose its output.
+        opts=parent.child(depends_on=after, ignore_changes=["stdin", "create", "interpreter"]),
+    )
+    output = required_stdout(bootstrap, "the bootstrap").apply(RolloutOutput.parse)
+    return output.apply(lambda result: result.cluster_id)

@@ -1,0 +1,107 @@
+"""Checks whether this stack may apply its configuration, before any resource changes."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from functools import partial
+
+import pulumi
+
+from etcd_cluster.components.adoption.adoption import Adoption
+from etcd_cluster.components.artifacts.artifacts import Upload
+from etcd_cluster.components.clients import accounts
+from etcd_cluster.components.cluster import promotion
+from etcd_cluster.components.cluster.early_check import refuse_like_preview
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import long_output, saved_plans
+from etcd_cluster.components.hosts.departures import Departures
+from etcd_cluster.components.hosts.hosts import check_before_vms
+from etcd_cluster.components.hosts.replacements import refuse_blocked_replacements
+from etcd_cluster.components.members.release import files_to_upload
+from etcd_cluster.components.pki.company import Signatures, read_signatures
+from etcd_cluster.components.pki.expected import ExpectedPki
+from etcd_cluster.components.stack import neighbours, protection
+from etcd_cluster.components.stack.applied import known_changes, refuse_fixed_keys
+from etcd_cluster.components.stack.default_profile import with_default_profile
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.review import reviewed_refusals
+from etcd_cluster.config.rules.risks import risk_warnings
+from etcd_cluster.operations.state.authorities import RotationPhases
+
+
+@dataclass(frozen=True, kw_only=True)
+class PreparedRun:
+    """Everything that the stages need to know before the first resource is registered."""
+
+    late: LateSpec
+    memory: Memory
+    adoption: Adoption
+    phases: RotationPhases
+    signatures: Signatures
+    uploads: Mapping[str, Upload]
+    departures: Departures
+
+
+def prepare_run(late: LateSpec, memory: Memory) -> PreparedRun:
+    """Run the checks that need no Outputs, and fetch the releases. Raise RunError on a refusal."""
+    with reviewed_refusals(late.spec.name, partial(known_changes, late, memory)):
+        adoption, phases = _settle_configuration(late, memory)
+    return PreparedRun(
+        late=late,
+        memory=memory,
+        adoption=adoption,
+        phases=phases,
+        signatures=read_signatures(late.spec, memory, phases.now),
+        uploads=files_to_upload(late.spec),
+        departures=Departures(late, memory),
+    )
+
+
+def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, RotationPhases]:
+    """Update `late` with this run's effective values. Raise RunError if they may not be applied."""
+    protection.record_version(memory)
+    spec = with_default_profile(late.spec, memory)
+    spec = replace(spec, by_name=not memory.is_stack_cluster)
+    late.spec = spec = accounts.with_root_tools(spec, memory)
+    accounts.print_warnings(spec, memory)
+    for warning in risk_warnings(spec):
+        pulumi.log.warn(warning)
+    refuse_fixed_keys(spec, memory)
+    promotion.check_changes(spec, memory)
+    adoption = Adoption(late, memory)
+    phases = adoption.phases(spec)
+    late.spec = adoption.effective(spec, phases.now)
+    return adoption, phases
+
+
+def options_after_checks(run: PreparedRun, opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
+    """Return component options that make it wait for the checks that need Outputs.
+
+    Every resource waits for its parent, so nothing changes if a check fails. The state records no
+    dependency for this.
+    """
+    late, memory, adoption, departures = run.late, run.memory, run.adoption, run.departures
+    expected_pki = ExpectedPki(
+        configured=late.spec.certificates,
+        memory=memory,
+        rotation=run.phases.now,
+        signatures=run.signatures,
+        adopted=adoption.authorities,
+    )
+    earlier = neighbours.add_cluster(late)
+
+    async def check() -> list[pulumi.Resource]:
+        await neighbours.refuse_shared_hosts(late, earlier, memory)
+        with reviewed_refusals(late.spec.name, partial(known_changes, late, memory)):
+            await refuse_blocked_replacements(late, memory)
+            departures.vm_cautions = await check_before_vms(late.spec, memory)
+            await adoption.check()
+            await departures.check()
+            await refuse_like_preview(late, memory, departures, expected_pki)
+        return []
+
+    own_options = pulumi.ResourceOptions(
+        depends_on=pulumi.Output.from_input(check()),
+        transforms=long_output.transforms(memory.resources),
+        transformations=[saved_plans.show_unknown_inputs],
+    )
+    return pulumi.ResourceOptions.merge(opts, own_options)
