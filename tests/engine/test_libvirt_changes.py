@@ -22,7 +22,7 @@ from etcd_cluster.operations.stack.vms import RecordedDomain, recorded_domains
 from etcd_cluster.operations.state.fixes import Local
 from tests import mirror
 from tests.engine.test_libvirt import ONE_VM, make_small, write_image
-from tests.engine.workstations import DESTROY, UP, Workstation, installed, logged_in, started
+from tests.engine.workstations import UP, Workstation, installed, logged_in, started
 
 IMAGES = "/var/lib/libvirt/images"
 SNAPSHOT = "snapshot-create-as $VM before --disk-only --atomic"
@@ -200,7 +200,7 @@ def record_as_member(user: Workstation) -> None:
     user.succeed("pulumi stack import --file member.json")
 
 
-def test_every_run_refuses_the_replacement_and_destroy_lists_the_overlays(vm: Vm) -> None:
+def test_every_run_refuses_the_replacement_and_a_rebuild_lists_the_overlays(vm: Vm) -> None:
     user = vm.user
     record_as_member(user)
     vm.virsh(SNAPSHOT, "setvcpus $VM 2 --maximum --config")
@@ -215,9 +215,7 @@ def test_every_run_refuses_the_replacement_and_destroy_lists_the_overlays(vm: Vm
     for command in re.findall(r"^ +(virsh .*)$", refused.text, re.MULTILINE):
         user.succeed(command)
     assert "does not keep these changes: 2 CPUs" in " ".join(user.succeed("pulumi preview").split())
-    user.succeed("pulumi stack import --file state.json")
     vm.virsh(SNAPSHOT)
-    assert "stay on local, and can contain keys and data of etcd" in " ".join(user.succeed(DESTROY).split())
-    left = user.hypervisor.belongings()
-    assert left
-    assert all(name.endswith(".before") for name in left)
+    with user.edited() as config:
+        config["members"]["m1"]["rebuild"] = 1
+    assert "stay on local, and can contain keys and data of etcd" in " ".join(user.run("pulumi preview").text.split())

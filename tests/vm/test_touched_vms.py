@@ -11,7 +11,7 @@ import yaml
 
 from tests import mirror
 from tests.engine.conftest import VERSION, lab, start_lab
-from tests.engine.workstations import LOCAL, UP, Workstation, installed, logged_in, started
+from tests.engine.workstations import DESTROY, LOCAL, UP, Workstation, installed, logged_in, started
 from tests.engine.writes import writing_to
 from tests.vm.dev import PROJECT
 
@@ -84,3 +84,12 @@ def test_the_printed_commands_bring_back_all_vms_their_network_and_their_pool(us
         assert time.monotonic() < deadline
         time.sleep(10)
     user.succeed(UP)
+
+
+def test_destroy_lists_the_overlays_that_it_leaves_behind(user: Workstation) -> None:
+    hypervisor = user.hypervisor
+    hypervisor.virsh(f"snapshot-create-as {hypervisor.virsh('list --uuid').split()[0]} last --disk-only --atomic")
+    output = user.succeed(DESTROY)
+    left = hypervisor.belongings()
+    assert len(left) == 2
+    assert [name for name in left if name not in output] == []
