@@ -3,6 +3,7 @@
 import gc
 import os
 import signal
+from collections.abc import Iterator
 
 import pytest
 from xdist.remote import Producer
@@ -27,6 +28,14 @@ def pytest_configure(config: pytest.Config) -> None:
     """Leaves out the tests on machines, unless a path or `-m` asks for them."""
     if config.args_source is not pytest.Config.ArgsSource.ARGS and not config.option.markexpr:
         config.option.markexpr = "not engine and not vm"
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _unbroken_messages() -> Iterator[None]:
+    """Tests search messages for phrases, so no line is broken. The tests of the layout undo this."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("COLUMNS", "4000")
+        yield
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -42,6 +42,7 @@ EVERYBODYS = {
     "downloads",
     "errors",
     "invocation",
+    "layout",
     "packages",
     "processes",
     "progress",

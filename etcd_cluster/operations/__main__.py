@@ -14,7 +14,7 @@ from typing import Any
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions, Subcommand
 from etcd_cluster.operations.commands.shared.ending import end_with_verdict, followed_run
-from etcd_cluster.operations.commands.shared.failures import reason_first
+from etcd_cluster.operations.commands.shared.failures import separate_progress_from_errors
 from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal, read_selected_stack
 from etcd_cluster.operations.detach import detach
@@ -58,8 +58,14 @@ def _run_and_print(command: Subcommand[Any], options: CommandOptions) -> int:
         try:
             answer = _run_command(command, options)
         except OperationError as error:
-            _print_error(error, options)
+            if isinstance(error, RefusalError) and run.is_typed and not run.steps:
+                error.note_no_change()
+            is_cause_last = bool(current_run().engine)  # people read Pulumi's output from its end
+            if not is_cause_last:
+                _print_error(error, options)
             end_with_verdict(command, run, error)
+            if is_cause_last:
+                _print_error(error, options)
             return error.exit_code
     _print_result(answer.text)
     verdict_code = end_with_verdict(command, run)
@@ -78,8 +84,8 @@ def _run_command(command: Subcommand[Any], options: CommandOptions) -> Answer:
         return _run_on_stack(command, options)
     if not is_terminal():
         stdin = sys.stdin.read() if sys.stdin else ""
-        with reason_first(options, stdin):
-            return command.action(options, stdin)
+        separate_progress_from_errors(options, stdin)
+        return command.action(options, stdin)
     stack = read_selected_stack()
     if command.changes_cluster:
         print_progress(f"using the selected stack: {stack}")

@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from etcd_cluster.operations.invocation import typed_command
+from etcd_cluster.operations.layout import NO_CHANGE, paragraphs, with_period
 from etcd_cluster.operations.sentences import problem_with_fix
 
 if TYPE_CHECKING:  # slow to import
@@ -41,6 +42,10 @@ class OperationError(Exception):
         self.args = (problem_with_fix(problem, fix),)
         self.problem = problem
         self.fix = fix
+
+    def note_no_change(self) -> None:
+        """Say between the problem and the fix that nothing was changed."""
+        self.reword(paragraphs([with_period(self.problem), NO_CHANGE]), *self.fix)
 
 
 class RefusalError(OperationError):

@@ -11,12 +11,15 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from etcd_cluster.config.urls import hide_secrets_in_text
+from etcd_cluster.operations.layout import PULUMI_MARGIN, output_width, wrap_text
 
 STARTED = time.monotonic()
 LINE = 4000  # characters
 TEXT = 40_000  # bytes of one message
 TOTAL = 80_000  # bytes of all progress lines of a process
 _printed = 0
+# Each gets a line and whether it is a last message, and returns True if it has printed the line.
+LINE_DISPLAYS: set[Callable[[str, bool], bool]] = set()
 STEP_DISPLAYS: set[Callable[[str], None]] = set()  # other places that show each step
 
 
@@ -26,16 +29,24 @@ def print_progress(message: str, *, last: bool = False) -> None:
     A `last` message is printed even beyond the TOTAL limit, because it explains a failure.
     """
     global _printed  # noqa: PLW0603
-    line = f"{time.monotonic() - STARTED:5.1f}s  {bounded_text(message)}\n"
+    line = _progress_line(message)
     if not last:
         if _printed > TOTAL:
             return
         _printed += len(line.encode(errors="replace"))
         if _printed > TOTAL:
             line = "this command has printed too much: its next progress lines are left out\n"
+    if any(show(line, last) for show in LINE_DISPLAYS):
+        return
     with suppress(BrokenPipeError):  # a closed standard error must not interrupt a step
         sys.stderr.write(line)
         sys.stderr.flush()
+
+
+def _progress_line(message: str) -> str:
+    seconds = f"{time.monotonic() - STARTED:5.1f}s  "
+    width = output_width() - PULUMI_MARGIN
+    return f"{seconds}{wrap_text(bounded_text(message), width, prefix=len(seconds))}\n"
 
 
 def print_step(text: str, action: str) -> None:
@@ -43,11 +54,6 @@ def print_step(text: str, action: str) -> None:
     print_progress(text)
     for show in STEP_DISPLAYS:
         show(action)
-
-
-def has_printed_progress() -> bool:
-    """Return whether this process has printed a progress line."""
-    return _printed > 0
 
 
 def bounded_text(text: str) -> str:

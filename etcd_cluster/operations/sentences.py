@@ -1,8 +1,13 @@
 """Text helpers for messages: pluralization, and joining a problem with its fix."""
 
 from collections.abc import Iterable
+from typing import TYPE_CHECKING
 
 from etcd_cluster.config.urls import hide_secrets_in_text
+from etcd_cluster.operations.layout import paragraphs, with_period
+
+if TYPE_CHECKING:  # slow to import
+    from etcd_cluster.operations.state.fixes import Way
 
 
 def count_text(count: int, singular: str, plural: str = "") -> str:
@@ -20,11 +25,9 @@ def join_sentences(*texts: str) -> str:
     return whole.removesuffix(" ")
 
 
-def problem_with_fix(problem: str, fix: Iterable[object]) -> str:
-    """Return the problem followed by its fix. Alternative fixes each start a new line."""
-    ways = [str(way).rstrip() for way in fix]
-    if problem and ways and not problem.endswith((".", "\n")):
-        problem += "."
-    if len(ways) > 1:
-        return hide_secrets_in_text("\n".join(filter(None, [problem.rstrip(), *ways])))
-    return hide_secrets_in_text(join_sentences(problem, *ways).rstrip())
+def problem_with_fix(problem: str, fix: Iterable["Way"]) -> str:
+    """Return the problem, and below it each option of its fix, without the secrets of URLs."""
+    options = [option.text(is_first=not number) for number, option in enumerate(fix)]
+    return hide_secrets_in_text(
+        paragraphs([with_period(problem) if options else problem, *options])
+    )

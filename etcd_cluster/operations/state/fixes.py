@@ -1,22 +1,27 @@
-"""Advice as data: what a person does to get out of a state. Pure.
+"""Describes the fix for a problem as typed actions, from which all advice is rendered. Pure.
 
-All texts of advice are rendered from it. A fix has ways, the best one first.
-Take the first way that is possible, and do all its actions in their order.
+A fix is a list of options (`Way`), the best one first. A person takes the first option that is
+possible, and performs all its actions in order.
 
-A way that can lose acknowledged writes comes after all others. A way that edits the configuration
-ends with `pulumi up`, because commands read what that has recorded. If a program could do an
-action, it gets a type of its own, and is no `ByHand`.
+An option that can lose acknowledged writes comes after all others. An option that edits the
+configuration ends with `pulumi up`, because commands read the configuration that it has recorded.
+An action that a program could perform gets its own type instead of `ByHand`.
 """
 
+import shlex
 from collections.abc import Iterable
+from itertools import groupby
 from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.invocation import command_line, typed_command, with_cluster_option
-from etcd_cluster.operations.sentences import join_sentences
+from etcd_cluster.operations.layout import numbered_steps, paragraphs, sentence, with_commands
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
+
+IN_PROJECT = "in the project directory, run"
+ON_THIS_MACHINE = "on this machine, run"
 
 
 def _names_text(names: Iterable[str]) -> str:
@@ -29,14 +34,14 @@ def _hosts_text(members: tuple[str, ...]) -> str:
 
 
 class Again(Record):
-    """Run the command again that printed this advice, with more options or without some."""
+    """Repeat the command that printed this advice, with options added or removed."""
 
     action: Literal["again"] = "again"
     add: tuple[str, ...] = ()
     remove: tuple[str, ...] = ()  # options, each with its value
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         text = f"run {typed_command()} again"
         removed = [option for option in self.remove if option not in self.add]
         if removed:
@@ -55,8 +60,8 @@ class Pulumi(Record):
     arguments: tuple[str, ...]
 
     def __str__(self) -> str:
-        """The action in words."""
-        return f"run 'pulumi {' '.join(self.arguments)}'"
+        """Return the instruction."""
+        return with_commands(IN_PROJECT, shlex.join(["pulumi", *self.arguments]))
 
 
 class Command(Record):
@@ -67,8 +72,8 @@ class Command(Record):
     stack: str
 
     def __str__(self) -> str:
-        """The command is on a line of its own, so that it can be copied."""
-        return f"run:\n  {command_line(' '.join(self.arguments), self.stack)}\n"
+        """Return the instruction."""
+        return with_commands(IN_PROJECT, command_line(" ".join(self.arguments), self.stack))
 
 
 class OnHost(Record):
@@ -79,8 +84,8 @@ class OnHost(Record):
     command: str
 
     def __str__(self) -> str:
-        """The action in words."""
-        return f"run '{self.command}' on {_names_text(self.members)}"
+        """Return the instruction."""
+        return with_commands(f"on {_names_text(self.members)}, run as root", self.command)
 
 
 class Local(Record):
@@ -90,22 +95,27 @@ class Local(Record):
     command: str
 
     def __str__(self) -> str:
-        """Return the command on a line of its own, so that it can be copied."""
-        return f"run:\n  {self.command}\n"
+        """Return the instruction."""
+        return with_commands(ON_THIS_MACHINE, self.command)
 
 
 class MoveAway(Record):
-    """Give these files and directories another name on the hosts, if they exist."""
+    """Rename these files and directories on the hosts, if they exist."""
 
     action: Literal["move_away"] = "move_away"
     members: tuple[str, ...]
     paths: tuple[str, ...]
 
     def __str__(self) -> str:
-        """The action in words."""
-        *first, last = self.paths
-        paths = f"{_names_text(first)} and {last}" if first else last
-        return f"move {paths} away on {_names_text(self.members)}"
+        """Return the instruction."""
+        lead = f"on {_names_text(self.members)}, move these files aside as root"
+        return with_commands(lead, self.command)
+
+    @property
+    def command(self) -> str:
+        """The shell command that renames the files, and overwrites no earlier copy."""
+        rename = '[ ! -e "$f" ] || mv -T --backup=numbered "$f" "$f.aside"'
+        return f"for f in {shlex.join(self.paths)}; do {rename}; done"
 
 
 class CopyFile(Record):
@@ -117,18 +127,18 @@ class CopyFile(Record):
     to: str
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         return f"copy {self.path} from {self.member} to {self.to} on this machine"
 
 
 class BringBack(Record):
-    """Make the hosts reachable: power, network, login."""
+    """Make the hosts reachable: check their power, their network and the SSH credentials."""
 
     action: Literal["bring_back"] = "bring_back"
     members: tuple[str, ...]
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         return f"make {_hosts_text(self.members)} reachable"
 
 
@@ -139,7 +149,7 @@ class SwitchOff(Record):
     members: tuple[str, ...]
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         return f"keep {_hosts_text(self.members)} switched off until a reinstallation"
 
 
@@ -150,12 +160,12 @@ class Repair(Record):
     members: tuple[str, ...]
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         return f"repair {_names_text(self.members)}"
 
 
 class RepairClient(Record):
-    """Make a part of the host of a client work: its login, its kubelet, or the client itself."""
+    """Repair one part of a client's host: the SSH connection, the kubelet, or the client."""
 
     action: Literal["repair_client"] = "repair_client"
     client: str
@@ -163,7 +173,7 @@ class RepairClient(Record):
     part: Literal["host", "kubelet", "client"]
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         if self.part == "host":
             return f"make the host {self.host} reachable"
         if self.part == "kubelet":
@@ -180,7 +190,7 @@ class Mount(Record):
     empty: bool = False
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         if self.empty:
             return f"mount an empty file system at {self.path}"
         return f"attach the disk and mount {self.path}"
@@ -194,7 +204,7 @@ class FreeSpace(Record):
     path: str
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         return f"free up space in the file system of {self.path}"
 
 
@@ -206,7 +216,7 @@ class SetKey(Record):
     value: str
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         return f'set {self.key} to "{self.value}"'
 
 
@@ -217,8 +227,8 @@ class RaiseKey(Record):
     key: str
 
     def __str__(self) -> str:
-        """The action in words."""
-        return f"raise `{self.key}`"
+        """Return the instruction."""
+        return f"{'increment' if self.key.endswith('.rebuild') else 'increase'} `{self.key}`"
 
 
 class RemoveKey(Record):
@@ -228,7 +238,7 @@ class RemoveKey(Record):
     key: str
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         return f"remove `{self.key}`"
 
 
@@ -242,7 +252,7 @@ class RevertKeys(Record):
     ] = ()  # those that are known: after two edits, "previous" is not clear
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         if not self.keys:
             return "restore the previous configuration"
         keys = " and ".join(f"`{key}`" for key in self.keys)
@@ -257,7 +267,7 @@ class RemoveMembers(Record):
     members: tuple[str, ...]
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         return f"remove {_names_text(self.members)} from the configuration"
 
 
@@ -268,7 +278,7 @@ class ReplaceHosts(Record):
     members: tuple[str, ...]
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         each = "" if len(self.members) == 1 else "each of "
         return (
             f"write `address` and `host_key` of another host for {each}{_names_text(self.members)}"
@@ -283,7 +293,7 @@ class ChangeRelease(Record):
     version: str = ""  # empty: the latest one
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         if self.version:
             return f"change `release` to etcd {self.version}"
         return f"change to the latest release of {self.minor}"
@@ -296,23 +306,23 @@ class WriteHostKey(Record):
     member: str
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         return f"write the new host key into members.{self.member}.host_key"
 
 
 class Wait(Record):
-    """Wait for something that ends by itself."""
+    """Wait for a condition that needs no action."""
 
     action: Literal["wait"] = "wait"
     until: str
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         return f"wait until {self.until}"
 
 
 class ByHand(Record):
-    """What needs the judgement of a person."""
+    """Perform a task that needs the judgement of a person."""
 
     action: Literal["by_hand"] = "by_hand"
     task: str  # a fixed name for programs
@@ -320,7 +330,7 @@ class ByHand(Record):
     members: tuple[str, ...] = ()
 
     def __str__(self) -> str:
-        """The action in words."""
+        """Return the instruction."""
         return self.words
 
 
@@ -358,34 +368,48 @@ UP_WITHOUT_PREVIEW = Pulumi(arguments=("up", "--skip-preview"))
 
 
 class Way(Record):
-    """Actions that lead out together."""
+    """One option of a fix: actions that resolve the problem together."""
 
     when: str = ""  # the condition, for people
     actions: tuple[Action, ...]
     note: str = ""  # sentences about what the actions do, or what must not be done
     loses_data: bool = False  # acknowledged writes may be lost
 
+    def text(self, *, is_first: bool = True) -> str:
+        """Return the condition, the steps and the note. Several steps are a numbered list."""
+        steps = _steps(self.actions)
+        lead = f"If {self.when}" if self.when else "" if is_first else "Alternatively"
+        if len(steps) > 1:
+            return paragraphs([numbered_steps(lead or "To fix this", steps), self.note])
+        return paragraphs([sentence(", ".join(filter(None, [lead, *steps]))), self.note])
+
     def __str__(self) -> str:
-        """The condition, the actions in their order, and the note."""
-        *first, last = map(str, self.actions)
-        actions = f"{', '.join(first)}, then {last}" if first else last
-        actions = actions.replace("\n, ", "\n")  # no comma after a command on a line of its own
-        sentence = f"If {self.when}, {actions}" if self.when else actions[0].upper() + actions[1:]
-        if not sentence.endswith("\n"):
-            sentence += "."
-        return join_sentences(sentence, self.note)
+        """Return the text of an option that has no alternative."""
+        return self.text()
+
+
+def _steps(actions: Iterable[Action]) -> list[str]:
+    """Return the text of each step. Consecutive commands for this machine share a step."""
+    steps = []
+    for is_local, group in groupby(actions, lambda action: isinstance(action, Local)):
+        if is_local:
+            commands = [action.command for action in group if isinstance(action, Local)]
+            steps.append(with_commands(ON_THIS_MACHINE, *commands))
+        else:
+            steps += map(str, group)
+    return steps
 
 
 Fix = tuple[Way, ...]
 
 
 def rebuild_action(member: str) -> RaiseKey:
-    """The member leaves, and joins again without data."""
+    """Return the edit after which the member leaves, and joins again without data."""
     return RaiseKey(key=f"members.{member}.rebuild")
 
 
 def add_again_action(members: Iterable[str], desired: Desired) -> ByHand:
-    """These members have left the configuration, but not the cluster, and are needed."""
+    """Return the action that configures members again which are still in the cluster."""
     names = tuple(sorted(members))
     words = f"add {_names_text(names)} to the configuration again"
     values = [_values_text(member) for member in desired.departed if member.name in names]
@@ -402,7 +426,7 @@ def _values_text(member: DesiredMember) -> str:
 
 
 def set_back_action(member: DesiredMember) -> RevertKeys:
-    """The edit that keeps a member on this machine, which the stack has recorded."""
+    """Return the edit that keeps a member on the machine that the stack has recorded."""
     key = f"members.{member.name}"
     if member.data_volume:
         return RevertKeys(keys=(key, "image", "machine"))
@@ -412,12 +436,12 @@ def set_back_action(member: DesiredMember) -> RevertKeys:
 
 
 def way(*actions: Action, when: str = "", note: str = "", loses_data: bool = False) -> Way:
-    """A way with these actions."""
+    """Return the option of a fix that consists of these actions."""
     return Way(when=when, actions=actions, note=note, loses_data=loses_data)
 
 
 def mount_fix(member: str, path: str, then: Action) -> Fix:
-    """The fix for a file system with data that is not mounted."""
+    """Return the fix for a data file system that is not mounted."""
     return (
         way(Mount(member=member, path=path), then),
         way(Mount(member=member, path=path, empty=True), then, when="the disk is lost"),
@@ -435,7 +459,7 @@ AFTER_FAILED_CHANGE = (
 
 
 def with_other_action(fix: Fix, previous: Action, other: Action) -> Fix:
-    """The same ways, with the other action in the place of the previous one."""
+    """Return the fix with `other` in place of each action that equals `previous`."""
     ways = []
     for advice in fix:
         actions = tuple(other if action == previous else action for action in advice.actions)

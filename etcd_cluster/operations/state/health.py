@@ -9,6 +9,7 @@ from typing import NamedTuple
 from pydantic import Field
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.layout import paragraphs, with_commands
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.alarms import lasting_errors
 from etcd_cluster.operations.state.causes import (
@@ -58,11 +59,10 @@ class HealthIssue(Record):
 
     def __str__(self) -> str:
         """Return the headline with the fix, and below it the last lines of the journal."""
-        lines = [problem_with_fix(self.headline, self.fix).replace("\n", "\n  ")]
+        lines = [problem_with_fix(self.headline, self.fix)]
         if self.journal:
-            lines.append("  the last lines of its journal:")
-            lines += [f"    {line}" for line in self.journal.splitlines()]
-        return "\n".join(lines)
+            lines.append(with_commands("The last lines of its journal", *self.journal.splitlines()))
+        return paragraphs(lines)
 
 
 class _ListedMember(NamedTuple):

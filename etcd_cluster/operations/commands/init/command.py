@@ -2,22 +2,15 @@
 
 from etcd_cluster.operations.commands.init import add, create
 from etcd_cluster.operations.commands.init.request import InitRequest
-from etcd_cluster.operations.commands.init.terminal import wrap_error
 from etcd_cluster.operations.commands.init.vms.add import vm_lines
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
-from etcd_cluster.operations.errors import OperationError
 
 
 def initialize(options: InitRequest, _stdin: str) -> Answer:
     """Create a project and a stack or, with --add, return the entries for additional members."""
-    try:
-        if not options.add:
-            return create.create_stack(options)
-        return vm_lines(options) if options.is_for_vms else add.member_lines(options)
-    except OperationError as error:
-        if not options.json:
-            error.args = (wrap_error(str(error)),)
-        raise
+    if not options.add:
+        return create.create_stack(options)
+    return vm_lines(options) if options.is_for_vms else add.member_lines(options)
 
 
 COMMAND = Subcommand(

@@ -14,8 +14,8 @@ from etcd_cluster.operations.commands.init.folder import ProjectFolder
 from etcd_cluster.operations.commands.init.loopback import BYPASS_PROXY
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.commands.init.proposal import StackProposal
-from etcd_cluster.operations.commands.init.terminal import wrap_line, wrap_text
 from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.layout import wrap_line, wrap_text
 from etcd_cluster.operations.plan.adoption.look import describe_formers
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.preflight.finding import Finding
@@ -82,7 +82,7 @@ def result_text(result: InitResult) -> str:
         heading = f"The cluster {cluster.cluster_id} runs on these hosts already:"
         sections.insert(1, f"{heading}\n{describe_formers(cluster.state.formers)}")
     for refusal in result.proposal.refusals:
-        sections.insert(-1, wrap_text(f"Before the adoption: {_refusal_text(refusal)}"))
+        sections.insert(-1, wrap_text(f"Before the adoption: {_refusal_text(refusal)}", hanging=""))
     return "\n" + "\n\n".join(sections)
 
 
@@ -221,7 +221,7 @@ def _next_text(result: InitResult) -> str:
     commands = [f"  {command}" for command in _next_commands(result)]
     if result.needs_export:
         commands[0] += "   # type the passphrase"
-    return wrap_text("\n".join([" ".join(sentences), *commands]))
+    return wrap_text("\n".join([" ".join(sentences), *commands]), hanging="")
 
 
 def _next_commands(result: InitResult) -> list[str]:

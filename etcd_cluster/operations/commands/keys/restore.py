@@ -25,8 +25,8 @@ from etcd_cluster.operations.commands.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
-from etcd_cluster.operations.commands.shared.wrapping import wrap_text
 from etcd_cluster.operations.invocation import command_line
+from etcd_cluster.operations.layout import wrap_text
 from etcd_cluster.operations.plan.keys import refusals
 from etcd_cluster.operations.plan.keys.differences import (
     Difference,

@@ -5,6 +5,7 @@ Progress lines are not enough: Pulumi truncates them, and erases them when the c
 
 import textwrap
 
+from etcd_cluster.operations.layout import wrap_for_pulumi
 from etcd_cluster.operations.progress import bounded_text, print_progress
 from etcd_cluster.operations.stack.pulumi_run import current_run
 
@@ -30,6 +31,7 @@ def show_step(action: str) -> None:
     current_run().add_row(STEP_TYPE, name, "begun")
 
 
-def report_to_engine(message: str, severity: str, urn: str = "") -> bool:
-    """Send a message for resource `urn` or the stack to Pulumi, and return whether it arrived."""
-    return current_run().report(bounded_text(message), severity, urn)
+def report_to_engine(message: str, severity: str) -> bool:
+    """Send a message for the stack to Pulumi, and return whether it arrived."""
+    label = "" if severity == "INFO" else f"{severity.lower()}: "
+    return current_run().report(wrap_for_pulumi(bounded_text(message), label), severity)

@@ -1,38 +1,48 @@
-"""Makes Pulumi show the reason for a failed command above its progress lines.
+"""Makes a failed `pulumi up` show the cause once, at the end of its diagnostics.
 
-Under Diagnostics, Pulumi repeats all output of a failed command, so the reason would come last. An
-error hook in the program cannot fix this: after the first error of a run, the program may have
-exited, and Pulumi then prints the hook's failure instead of the reason.
+The error of a failed command repeats everything that the command has printed. So progress lines go
+directly to Pulumi's engine, and only the last messages are printed. They go to standard output,
+which Pulumi does not also display while the command runs.
+
+An error hook of the program cannot do this: after the first error of a run, the program may have
+exited, and then Pulumi prints the failure of the hook instead of the cause.
 """
 
-from collections.abc import Iterator
-from contextlib import contextmanager
+import sys
+from contextlib import suppress
 
-from etcd_cluster.operations.commands.shared import diagnostics
 from etcd_cluster.operations.commands.shared.declaration import CommandOptions, MemberOptions
-from etcd_cluster.operations.errors import InvalidInputError, OperationError, StoppedError
-from etcd_cluster.operations.progress import has_printed_progress
-from etcd_cluster.operations.stack.pulumi_run import resource_urn
+from etcd_cluster.operations.progress import LINE_DISPLAYS
+from etcd_cluster.operations.stack.pulumi_run import current_run, resource_urn
 
 
-@contextmanager
-def reason_first(options: CommandOptions, stdin: str) -> Iterator[None]:
-    """Report an error raised in this context directly to Pulumi, if progress lines precede it."""
-    try:
-        yield
-    except (InvalidInputError, StoppedError):
-        raise
-    except OperationError as error:
-        if has_printed_progress() and (urn := own_urn(options, stdin)):
-            diagnostics.report_to_engine(str(error), "ERROR", urn)
-        raise
+def separate_progress_from_errors(options: CommandOptions, stdin: str) -> None:
+    """Redirect the messages of this process, if Pulumi has started it."""
+    is_engine_listening = True
+
+    def show(line: str, is_last: bool) -> bool:
+        nonlocal is_engine_listening
+        if not current_run().engine:
+            return False
+        if is_last:
+            with suppress(BrokenPipeError):
+                sys.stdout.write(line)
+                sys.stdout.flush()
+            return True
+        urn = own_urn(options, stdin)
+        if not (urn and is_engine_listening):
+            return False
+        is_engine_listening = current_run().report(line.rstrip(), "INFO", urn, ephemeral=True)
+        return is_engine_listening
+
+    LINE_DISPLAYS.add(show)
 
 
 def own_urn(options: CommandOptions, stdin: str) -> str:
     """Return the URN of the resource that runs this command, or "" if it does not apply a plan.
 
-    The URN is wrong for a cluster nested in a user's component. Pulumi then prints the reason in a
-    separate section with the same heading.
+    The URN is wrong for a cluster nested in a user's component. Pulumi then shows the progress in
+    a separate row with the same name.
     """
     from etcd_cluster.operations.stack import recorded  # noqa: PLC0415  slow to import
 

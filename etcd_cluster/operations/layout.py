@@ -1,0 +1,90 @@
+"""Lays out every message: the problem, then the fix with its numbered steps and commands.
+
+A message is plain text with one convention. An indented line is a command or quoted output, and is
+never broken, unless it is an item of a list. All other lines are prose, which `wrap_text` breaks
+when the message is printed.
+"""
+
+import os
+import re
+import textwrap
+from collections.abc import Iterable, Sequence
+
+WIDTH = 100  # columns
+PULUMI_MARGIN = 4  # before each line under Diagnostics
+COMMAND_MARGIN = "  "
+LIST_MARKER = re.compile(r" *(\d+\.|-) ")
+QUOTED = re.compile(r"(?<!\w)'[^']{1,80}'(?!\w)")
+NO_CHANGE = "Nothing was changed."
+KEPT_BLANK = "\0"
+
+
+def output_width() -> int:
+    """Return the number of columns for prose. The variable COLUMNS overrides it, as for `ps`."""
+    columns = os.environ.get("COLUMNS", "")
+    return int(columns) if columns.isdecimal() and int(columns) >= 40 else WIDTH
+
+
+def with_commands(lead: str, *commands: str) -> str:
+    """Return the sentence that introduces the commands, and each command on a line of its own."""
+    return "".join([f"{lead}:\n", *(f"{COMMAND_MARGIN}{command}\n" for command in commands)])
+
+
+def sentence(text: str) -> str:
+    """Return the text with a capital letter, and with a period unless it ends with a command."""
+    return with_period(text[:1].upper() + text[1:])
+
+
+def with_period(text: str) -> str:
+    """Return the text with a final period, unless it has one or ends with a command."""
+    return text if not text or text.endswith((".", "\n")) else f"{text}."
+
+
+def numbered_steps(heading: str, steps: Sequence[str]) -> str:
+    """Return the heading, and below it the steps as a numbered list."""
+    lines = [f"{heading}:"]
+    for number, step in enumerate(steps, 1):
+        marker = f"  {number}. "
+        lines.append(marker + textwrap.indent(sentence(step), " " * len(marker)).strip())
+    return "\n".join([*lines, ""])
+
+
+def paragraphs(texts: Iterable[str]) -> str:
+    """Return the texts that are not empty, each starting on a new line."""
+    return "\n".join(text.rstrip() for text in texts if text)
+
+
+def wrap_text(text: str, width: int = WIDTH, *, prefix: int = 0, hanging: str = "  ") -> str:
+    """Break the prose of a message into lines. Words, paths and quoted commands stay whole.
+
+    `prefix` is the number of columns that the caller prints before the first line.
+    """
+    first, *rest = text.split("\n")
+    lines = [_wrap_line(first, width, prefix, hanging)]
+    return "\n".join(lines + [_wrap_line(line, width, 0, hanging) for line in rest])
+
+
+def _wrap_line(line: str, width: int, prefix: int, hanging: str) -> str:
+    marker = LIST_MARKER.match(line)
+    if prefix + len(line) <= width or (line.startswith(" ") and not marker):
+        return line
+    later = " " * marker.end() if marker else hanging
+    return wrap_line(line, " " * prefix, later, width)[prefix:]
+
+
+def wrap_line(line: str, first: str = "", later: str = "", width: int = WIDTH) -> str:
+    """Break one line of prose. The first line starts with `first`, and all others with `later`."""
+    wrapped = textwrap.fill(
+        QUOTED.sub(lambda quoted: quoted[0].replace(" ", KEPT_BLANK), line),
+        width,
+        initial_indent=first,
+        subsequent_indent=later,
+        break_long_words=False,
+        break_on_hyphens=False,
+    )
+    return wrapped.replace(KEPT_BLANK, " ")
+
+
+def wrap_for_pulumi(text: str, label: str = "") -> str:
+    """Break a message that Pulumi indents, and prints after a label such as "warning: "."""
+    return wrap_text(text, output_width() - PULUMI_MARGIN, prefix=len(label))
