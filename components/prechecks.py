@@ -12,7 +12,7 @@ from etcd_cluster.components.clients import accounts
 from etcd_cluster.components.cluster import promotion
 from etcd_cluster.components.cluster.early_check import refuse_like_preview
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
-from etcd_cluster.components.engine import long_output, saved_plans
+from etcd_cluster.components.engine import long_output, messages, saved_plans
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.hosts import check_before_vms
 from etcd_cluster.components.hosts.replacements import refuse_blocked_replacements
@@ -64,7 +64,7 @@ def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, Rot
     late.spec = spec = accounts.with_root_tools(spec, memory)
     accounts.print_warnings(spec, memory)
     for warning in risk_warnings(spec):
-        pulumi.log.warn(warning)
+        messages.warn(warning)
     refuse_fixed_keys(spec, memory)
     promotion.check_changes(spec, memory)
     adoption = Adoption(late, memory)

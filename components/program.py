@@ -8,6 +8,7 @@ import etcd_cluster
 from etcd_cluster.components.arguments import ClusterArgs
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec, read_arguments
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.sdk import is_inside_apply
 from etcd_cluster.components.engine.tracebacks import short_stack_traces
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs, ClusterParts
@@ -45,7 +46,7 @@ class Cluster(Component, ClusterOutputs):
     ) -> None:
         title = f"Cluster({resource_name!r})"
         if is_inside_apply():
-            raise pulumi.RunError(
+            raise messages.run_error(
                 f"{title} is created inside apply. A preview that does not run this apply "
                 f"would delete the cluster. {OUTPUTS_AS_ARGUMENTS}"
             )
@@ -63,7 +64,7 @@ class Cluster(Component, ClusterOutputs):
         """
         clients = self._stages.pki.clients
         if client not in clients:
-            raise pulumi.RunError(
+            raise messages.run_error(
                 f"client_for_both: {client!r} is not a client of {self.pulumi_resource_name}. "
                 f"Add it to certificates.clients, or use one of these: {', '.join(clients)}"
             )

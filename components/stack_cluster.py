@@ -9,6 +9,7 @@ import pulumi
 from etcd_cluster.components.arguments import EtcdClusterArgs
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.spec_with_outputs import LateSpec, read_arguments
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.sdk import is_inside_apply
 from etcd_cluster.components.engine.tracebacks import end_without_traceback
 from etcd_cluster.components.outputs.etcdctl import etcdctl_output
@@ -134,7 +135,7 @@ def _refuse_second_cluster() -> None:
     if stack is None:
         return  # no Pulumi program runs: the first resource reports this
     if stack in _stacks_with_cluster:
-        raise pulumi.RunError(
+        raise messages.run_error(
             f"the stack {pulumi.get_stack()} has an EtcdCluster already. "
             f"For a second cluster in this stack, use Cluster: {USE_CLUSTER}. "
             "Or create another stack: pulumi stack init NAME"
@@ -144,7 +145,7 @@ def _refuse_second_cluster() -> None:
 
 def _warn_inside_apply() -> None:
     if is_inside_apply():
-        pulumi.log.warn(
+        messages.warn(
             f"{TITLE} is created inside apply. So the stack does not get its outputs, and a "
             f"preview that does not run this apply deletes the cluster. {OUTPUTS_AS_ARGUMENTS}"
         )
@@ -157,17 +158,17 @@ def _read_configuration() -> LateSpec:
 def _read_plain_arguments(arguments: Mapping[str, Any]) -> LateSpec:
     """Parse the arguments, and raise RunError for Outputs, which `EtcdCluster` does not support."""
     if "opts" in arguments:
-        raise pulumi.RunError(f"{TITLE} has no resource options, but Cluster has: {USE_CLUSTER}")
+        raise messages.run_error(f"{TITLE} has no resource options, but Cluster has: {USE_CLUSTER}")
     late = read_arguments(TITLE, arguments)
     for place in late.outputs:
-        raise pulumi.RunError(
+        raise messages.run_error(
             f"the argument {key_path(place)} of {TITLE} is an Output. "
             f"Only Cluster takes Outputs: {USE_CLUSTER}. "
             f"If the value is in the configuration, {READ_PLAIN}"
         )
     if keys := hidden_keys(arguments):
         names = ", ".join(f"{NAMESPACE}:{key}" for key in keys)
-        pulumi.log.warn(
+        messages.warn(
             f"these keys of the stack's configuration have no effect, because {TITLE} has "
             f"arguments: {names}. Pass them as arguments too, or remove them from the configuration"
         )

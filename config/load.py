@@ -12,6 +12,7 @@ from etcd_cluster.config.parse import decode_config, decode_value, parse
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.spelling import normalize_mapping
+from etcd_cluster.etcd.text_layout import wrap_for_pulumi
 
 READ_PLAIN = "read it with pulumi.Config().require(KEY), also if it is a secret"
 
@@ -20,12 +21,12 @@ def load_spec() -> ClusterSpec:
     """Parse the stack configuration into a ClusterSpec, or raise RunError with all errors."""
     raw, secrets = _read_stack_config()
     for warning in misplaced_key_warnings(_all_texts(), pulumi.get_project()):
-        pulumi.log.warn(warning)
+        pulumi.log.warn(wrap_for_pulumi(warning, "warning: "))
     try:
         return parse(raw, stack=pulumi.get_stack(), secrets=secrets)
     except InvalidConfigError as error:
         # Of a RunError, only the message reaches the user, without a traceback.
-        raise pulumi.RunError(str(error)) from error
+        raise pulumi.RunError(wrap_for_pulumi(str(error), "error: ")) from error
 
 
 def hidden_keys(arguments: Mapping[str, object]) -> list[str]:

@@ -42,7 +42,6 @@ EVERYBODYS = {
     "downloads",
     "errors",
     "invocation",
-    "layout",
     "packages",
     "processes",
     "progress",
@@ -97,7 +96,8 @@ FLOORS = [
     {"hosts", "pki"},
     {"bridge"},
     {"stack"},
-    {"engine", "artifacts", "common", "arguments", "arguments_source"},
+    {"artifacts", "common", "arguments", "arguments_source"},
+    {"engine"},
 ]
 # What the SDK does not document. tests/toolchain/test_assumptions.py runs each use of it.
 INSIDE_OF_SDK = re.compile(r"from pulumi\.[\w.]+ import|Output\.__module__|sys\.tracebacklimit")

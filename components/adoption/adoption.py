@@ -9,6 +9,7 @@ import pulumi
 
 from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.late import LateValue
@@ -65,9 +66,9 @@ class Adoption:
             self._refuse_new_members(spec)
         if now.phase != "trust":
             quiet = format_duration(timedelta(seconds=spec.limits.quiet))
-            pulumi.log.info(adoption_phases.describe_adoption_phase(now, quiet))
+            messages.inform(adoption_phases.describe_adoption_phase(now, quiet))
         if now.phase == "done" and spec.certificates.authority.revoke_former:
-            pulumi.log.warn(rotation.REMOVE_REVOKE_FORMER)
+            messages.warn(rotation.REMOVE_REVOKE_FORMER)
         return RotationPhases(completed=completed, now=now)
 
     def effective(self, spec: ClusterSpec, now: Rotation) -> ClusterSpec:
@@ -108,7 +109,7 @@ class Adoption:
                 folder=folder,
                 by_hand=bool(spec.clients_by_hand),
             )
-            adopted.apply(lambda value: pulumi.log.warn(warning(value.expires)))
+            adopted.apply(lambda value: messages.warn(warning(value.expires)))
 
     def authorities(self, plane: Plane) -> pulumi.Output[list[str]]:
         """Return the adopted cluster's CA certificates (PEM), or an empty list."""
@@ -146,13 +147,13 @@ class Adoption:
         wanted = self._late.spec.adopt
         recorded = self._recorded.cluster_id if self._recorded else None
         if recorded and not self._has_cluster and not wanted:
-            raise pulumi.RunError(
+            raise messages.run_error(
                 f"adopt: this stack has begun to adopt the cluster {recorded}. "
                 f"To finish that, set adopt to \"{recorded}\" and run 'pulumi up'. "
                 f"To give it up, follow {PAGE}"
             )
         if wanted and self._has_cluster and wanted != recorded:
-            raise pulumi.RunError(
+            raise messages.run_error(
                 f"adopt: this stack has a cluster already, so it cannot adopt {wanted}. "
                 "Remove `adopt`, or create another stack for that cluster"
             )
@@ -173,7 +174,7 @@ class Adoption:
         if new:
             from etcd_cluster.operations.plan.adoption import refusals  # noqa: PLC0415
 
-            raise pulumi.RunError(f"refused: {refusals.no_former_certificates(tuple(new))}")
+            raise messages.run_error(f"refused: {refusals.no_former_certificates(tuple(new))}")
 
 
 def _has_moved(member: SshMember, recorded_machine: str) -> bool:
@@ -187,7 +188,7 @@ def _has_moved(member: SshMember, recorded_machine: str) -> bool:
 def _refuse_configuration(spec: ClusterSpec) -> None:
     vms = [name for name, member in spec.members.items() if not isinstance(member, SshMember)]
     if vms:
-        raise pulumi.RunError(
+        raise messages.run_error(
             f"adopt: a new stack cannot take over the VMs of {', '.join(vms)} as kind libvirt, "
             "because only the former stack had their SSH key. Add a key of yours to each VM, "
             f"and write these members with kind ssh ({PAGE})"
@@ -197,7 +198,7 @@ def _refuse_configuration(spec: ClusterSpec) -> None:
 def _refuse_other_generation(spec: ClusterSpec, completed: Rotation) -> None:
     wanted = spec.certificates.authority.generation
     if wanted != completed.generation:
-        raise pulumi.RunError(
+        raise messages.run_error(
             f"{rotation.KEY}: {wanted} is not possible, because members still trust the "
             f"authorities of the adopted cluster. Write {completed.generation}. To replace those "
             f'authorities, set adopted_certificates to "replace" ({PAGE})'

@@ -8,6 +8,7 @@ import pulumi
 from etcd_cluster.components.bridge.operation_input import FileSetInput, common_input, member_input
 from etcd_cluster.components.clients.accounts import configured_passwords, with_users
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import ssh_target
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec, SshMember
@@ -35,15 +36,15 @@ async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
     spec = await late.checked()
     desired = await _desired(late, memory)
     if desired is None:
-        raise pulumi.RunError(
+        raise messages.run_error(
             "adopt: the addresses, host keys or logins of the members are not known yet. "
             "Create their resources in a run without this cluster first"
         )
     cluster = await _read_cluster(desired)
     if refusals := judge_adoption(cluster, desired, spec):
-        raise pulumi.RunError("\n\n".join(f"refused: {refusal}" for refusal in refusals))
+        raise messages.run_error("\n\n".join(f"refused: {refusal}" for refusal in refusals))
     if not cluster.formers:
-        raise pulumi.RunError(
+        raise messages.run_error(
             "adopt: the hosts have a cluster that this stack has bootstrapped itself. "
             "Remove `adopt`, then run 'pulumi up'"
         )
@@ -57,14 +58,16 @@ async def check_names(late: LateSpec, memory: Memory) -> None:
     if desired is None:
         return  # `pulumi up` will know the SSH credentials
     if refusal := refuse_lost_names(await late.checked(), await _read_cluster(desired)):
-        raise pulumi.RunError(f"refused: {refusal}")
+        raise messages.run_error(f"refused: {refusal}")
 
 
 async def _read_cluster(desired: Desired) -> FormerCluster:
     try:
         return await read_former_cluster(desired)
     except OperationError as error:
-        raise pulumi.RunError(f"the cluster {desired.cluster} was not checked: {error}") from None
+        raise messages.run_error(
+            f"the cluster {desired.cluster} was not checked: {error}"
+        ) from None
 
 
 async def _desired(late: LateSpec, memory: Memory) -> Desired | None:

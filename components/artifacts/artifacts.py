@@ -16,6 +16,7 @@ from typing import NamedTuple
 import pulumi
 
 from etcd_cluster.components.artifacts.unpacking import unpacked_content
+from etcd_cluster.components.engine import messages
 from etcd_cluster.operations.downloads import DownloadError, copy_response, open_url
 
 SECONDS = 60  # timeout while a server sends no data
@@ -66,7 +67,7 @@ def download_file(url: str, sha256: str, target: Path) -> Path:
         pulumi.log.info(f"downloading {source}: {progress}", ephemeral=True)
 
     def download(new: Path) -> None:
-        pulumi.log.info(f"downloading {source}")
+        messages.inform(f"downloading {source}")
         try:
             with open_url(url, seconds=SECONDS) as response, new.open("wb") as file:
                 copy_response(url, response, file, report)

@@ -14,6 +14,7 @@ from typing import Any
 import pulumi
 import pulumi_command as command
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.operations.invocation import PROGRAM
 
 CHECKOUT = Path(__file__).resolve().parents[2]
@@ -104,7 +105,7 @@ def required_stdout(resource: command.local.Command, title: str) -> pulumi.Outpu
 
     def require_output(stdout: str | None) -> str:
         if stdout is None:
-            raise pulumi.RunError(
+            raise messages.run_error(
                 f"this run is not complete, because {title} has failed or was left out. "
                 "Repair the other errors of this run, then run 'pulumi up' again, without --target"
             )

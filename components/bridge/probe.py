@@ -8,6 +8,7 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.neighbours import own_advice
 from etcd_cluster.components.stack.review import show_review
@@ -101,7 +102,7 @@ async def probe_hosts(
 def _warn_in_preview(text: str) -> None:
     """Warn only in a preview. `pulumi up` runs the rollout, which waits for the hosts or fails."""
     if pulumi.runtime.is_dry_run():
-        pulumi.log.warn(text)
+        messages.warn(text)
 
 
 def _slowness(desired: Desired) -> float:
@@ -135,7 +136,7 @@ def print_warnings(result: ProbeResult) -> None:
     """Print the findings that need attention but do not affect the plan."""
     with own_advice(result.desired):
         for finding in findings(result.observation, result.desired):
-            pulumi.log.warn(str(finding))
+            messages.warn(str(finding))
 
 
 def with_state(output: RolloutOutput, result: ProbeResult) -> RolloutOutput:
@@ -203,7 +204,7 @@ def is_repair_needed(result: ProbeResult) -> bool:
 
 
 def _warn_of_unreachable_hosts(seen: Observation, desired: Desired) -> None:
-    pulumi.log.warn(
+    messages.warn(
         f"{describe_cluster(seen, desired)}\n{left_out_text(seen)}\n{preview(seen, desired).advice}"
     )
 

@@ -9,6 +9,7 @@ import pulumi
 
 from etcd_cluster.components.bridge.operation_input import DesiredInput, UserInput
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.certificates import private_key
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory
@@ -46,9 +47,9 @@ def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
 def print_warnings(spec: ClusterSpec, memory: Memory) -> None:
     """Warn about access settings that protect less than the user may expect."""
     for warning in access_warnings(spec):
-        pulumi.log.warn(warning)
+        messages.warn(warning)
     if spec.authentication is None and memory.recorded_input(ROLLOUT).authentication:
-        pulumi.log.warn(STAYS_ON)
+        messages.warn(STAYS_ON)
 
 
 def configured_passwords(late: LateSpec) -> Passwords:

@@ -10,6 +10,7 @@ import pulumi
 from etcd_cluster.components.bridge import local_commands
 from etcd_cluster.components.common import private_files
 from etcd_cluster.components.common.private_files import WriteGate
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.stack import client_directories, recovery_files
@@ -62,7 +63,7 @@ def files_of_all_runs(
 def _warn_of_removed_hosts(before: Sequence[str], now: Collection[str]) -> None:
     if removed := [place for place in before if place not in now]:
         reason = "they are not in the configuration any more, so no run renews them"
-        pulumi.log.warn(files_stay_note(removed, reason))
+        messages.warn(files_stay_note(removed, reason))
 
 
 def remove_with_stack(
@@ -132,7 +133,7 @@ def _write_clients(
         recovery_files.create_private_folder(archive)
         for client in foreign:
             shutil.move(client, archive)
-        pulumi.log.warn(
+        messages.warn(
             f"{folders.clients} had keys for another certificate authority. "
             f"They are now in {archive}"
         )

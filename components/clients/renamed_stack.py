@@ -9,6 +9,7 @@ import pulumi
 
 from etcd_cluster.components.common import private_files
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.members import recovery_sheet
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack import client_directories, recovery_files
@@ -51,7 +52,7 @@ def clear_folders(stack: str, files: ClientFiles, spec: ClusterSpec, password: s
         ]
         _move_pages(pages, current.recovery, password)
         if pages and any(previous.recovery.glob("*.db")):
-            pulumi.log.warn(
+            messages.warn(
                 f"{previous.recovery} still has snapshots, with all secrets of their cluster. "
                 f"Move those of {spec.name} to {current.recovery}, or delete them"
             )

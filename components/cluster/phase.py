@@ -7,6 +7,7 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.authorities import Rotation, RotationPhases
@@ -32,7 +33,7 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
     """
     if rollout.left_out and now.phase == "done" and last.phase != "done":
         # At the end of the run, Pulumi would delete the previous authorities.
-        raise pulumi.RunError(
+        raise messages.run_error(
             f"the rotation of the authorities cannot end without {', '.join(rollout.left_out)}. "
             "Run 'pulumi up' again when every host answers, or is replaced"
         )

@@ -12,6 +12,7 @@ import pulumi
 
 from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
 from etcd_cluster.components.common.base_component import run_in_thread
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.saved_plans import is_bound_to_plan, unknown_in_preview
 from etcd_cluster.components.engine.stack_state import (
     UnreadableStackError,
@@ -106,23 +107,23 @@ def check_changes(spec: ClusterSpec, memory: Memory) -> None:
     source = gate.describe_source(promotion.source)
     if changes and has_override:
         lines = "".join(f"\n  {change}" for change in changes)
-        pulumi.log.warn(
+        messages.warn(
             f"promotion.override allows this change, so {source} was not checked: "
             f"{promotion.reason}{lines}"
         )
         return
     reasons = _reasons_to_wait(promotion, changes, memory)
     if reasons and changes:
-        raise pulumi.RunError(
+        raise messages.run_error(
             gate.refusal_text(pulumi.get_stack(), promotion.source, reasons, promotion.reason)
         )
     if reasons:
-        pulumi.log.warn(
+        messages.warn(
             "the next change of release or settings will be refused until this is repaired: "
             f"{reasons[0]}"
         )
     elif has_override:
-        pulumi.log.warn(
+        messages.warn(
             "promotion.override is set, but no change of this run has to wait. "
             f"Remove it, or a later change can pass without a check of {source}"
         )
@@ -134,7 +135,7 @@ def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> l
     history = _own_history(memory)
     if not history:
         if cluster_id:
-            pulumi.log.warn(
+            messages.warn(
                 "promotion is not checked in this run, "
                 f"because an earlier version of this program changed {pulumi.get_stack()} last. "
                 "This run records what the cluster runs, and the next change is checked"
@@ -142,7 +143,7 @@ def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> l
         return []
     changes = gate.gated_changes(history, comparable_values(spec), promotion.exceptions)
     if changes and cluster_id and _accepts_restored_cluster(spec, cluster_id, memory):
-        pulumi.log.warn(
+        messages.warn(
             "promotion is not checked in this run, "
             f"because restored_cluster is {spec.restored_cluster}, "
             f"and the last run had the cluster {cluster_id}. "
@@ -234,5 +235,5 @@ def _health_issues(other: str, cluster: str) -> list[str]:
 
     issues, why_unchecked = run_in_thread(probe.issues_of_stack(_backend_name(other), cluster))
     if why_unchecked:
-        pulumi.log.info(f"the members of {other} were not checked: {why_unchecked}")
+        messages.inform(f"the members of {other} were not checked: {why_unchecked}")
     return issues

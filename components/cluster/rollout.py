@@ -27,6 +27,7 @@ from etcd_cluster.components.cluster.desired import ResourceValues, desired_inpu
 from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.replacements import recorded_hosts
@@ -145,7 +146,7 @@ class BootstrapAndRollout(Component):
             run = self._check.finish_run(rollout)
             run = replace(run, warnings=(run.warnings or 0) + len(risk_warnings(spec)))
             lines = result_lines(spec.name, changes, run, typed_line(status, pulumi.get_stack()))
-            pulumi.log.info(result_text(spec.name, lines))
+            messages.inform(result_text(spec.name, lines))
             return lines
 
         if pulumi.runtime.is_dry_run():
@@ -276,7 +277,7 @@ def _membership_input(desired: DesiredInput) -> DesiredInput:
 
 def _warn_unless_applied(cluster: str, is_applied: bool) -> bool:
     if not is_applied and not pulumi.runtime.is_dry_run():
-        pulumi.log.warn(
+        messages.warn(
             f"the members of {cluster} do not have the configuration yet, because this run has "
             "left out the rollout. Run 'pulumi up' without --target and --exclude"
         )
@@ -286,7 +287,7 @@ def _warn_unless_applied(cluster: str, is_applied: bool) -> bool:
 def _warn_of_pause(cluster: str, waiting: list[str]) -> list[str]:
     """Warn about the members that a paused change has not reached yet, and return them."""
     if waiting:
-        pulumi.log.warn(
+        messages.warn(
             f"the change of {cluster} is paused: {', '.join(waiting)} wait. "
             "To continue, raise or remove pause_after and run 'pulumi up'"
         )

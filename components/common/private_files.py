@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.stack.recovery_files import create_private_folder
@@ -53,7 +54,7 @@ def explained_errors() -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        raise pulumi.RunError(
+        raise messages.run_error(
             f"{error.filename or 'a file'} cannot be written on this machine: {error.strerror}. "
             "Repair this, then run 'pulumi up' again"
         ) from None

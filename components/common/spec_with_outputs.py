@@ -8,6 +8,7 @@ from typing import Any, TypeVar
 
 import pulumi
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.config import late
 from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.load import READ_PLAIN
@@ -120,7 +121,7 @@ def read_arguments(title: str, arguments: Mapping[str, Any]) -> LateSpec:
         else:
             violations.append(_misplaced_output(place))
     if violations:
-        raise pulumi.RunError(str(InvalidConfigError(title, violations)))
+        raise messages.run_error(str(InvalidConfigError(title, violations)))
     spec = _parse_or_refuse(title, arguments, {}, list(outputs), set())
     return LateSpec(spec=spec, title=title, arguments=arguments, outputs=outputs)
 
@@ -137,7 +138,7 @@ def _parse_or_refuse(
         spec = late.parse_arguments(title, arguments, known, unknown, secrets)
     except InvalidConfigError as error:
         # Of a RunError, only the message reaches the user, without a traceback.
-        raise pulumi.RunError(str(error)) from None
+        raise messages.run_error(str(error)) from None
     return replace(spec, from_arguments=True)
 
 

@@ -11,6 +11,7 @@ from typing import Any
 import pulumi
 from pulumi.output import UNKNOWN
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.operations.stack.pulumi_run import current_run
 
 OPTIONS = {"--save-plan", "--plan", "--strict"}
@@ -65,7 +66,7 @@ def _warn_if_plan_is_refused() -> None:
     try:
         pulumi.require_pulumi_version(f"<{COMPARES_SECRECY}")
     except Exception:  # the SDK raises no other class
-        pulumi.log.warn(
+        messages.warn(
             f"Pulumi {COMPARES_SECRECY} and later can refuse the plan of this change in the middle "
             "of the run, because the preview does not know all its secrets. Run 'pulumi up' "
             "without a plan, or save and apply the plan with an earlier version of Pulumi"

@@ -16,6 +16,7 @@ from pulumi.runtime.proto.resource_pb2 import ResourceInvokeRequest
 from pulumi.runtime.settings import get_monitor
 from pulumi.runtime.sync_await import _sync_await
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.config.stack_names import backend_name
 from etcd_cluster.operations.stack.checkpoint import read_between_writes
 from etcd_cluster.operations.stack.recorded import (
@@ -65,7 +66,7 @@ def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]
     request.args.update({argument: name})
     monitor: Any = get_monitor()
     if monitor is None:
-        raise pulumi.RunError("no Pulumi engine runs this program. Start it with 'pulumi up'")
+        raise messages.run_error("no Pulumi engine runs this program. Start it with 'pulumi up'")
 
     def invoke() -> tuple[object, str]:
         try:

@@ -16,6 +16,7 @@ from etcd_cluster.components.bridge.operation_input import (
     resolve_member,
 )
 from etcd_cluster.components.common.spec_with_outputs import AWAITED_ALONE, LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.neighbours import own_advice
@@ -74,7 +75,7 @@ class Departures:
                     roster, self.replaced, list(filter(None, successors)), notes
                 )
         except OperationError as error:
-            raise pulumi.RunError(f"refused: {error}") from None
+            raise messages.run_error(f"refused: {error}") from None
 
     async def _are_logins_known(self) -> bool:
         outputs = [one for place, one in self._late.outputs.items() if place[-1] != AWAITED_ALONE]

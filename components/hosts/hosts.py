@@ -10,6 +10,7 @@ import pulumi_tls as tls
 from etcd_cluster.components.bridge.operation_input import DesiredInput, common_input
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.ssh import ExistingHost
@@ -36,7 +37,7 @@ async def check_before_vms(spec: ClusterSpec, memory: Memory) -> list[str]:
         await preflight.refuse_unfit_hypervisors(spec, memory)
     cautions = await live_domains.check_live_domains(spec, memory)
     for caution in () if pulumi.runtime.is_dry_run() else cautions:
-        pulumi.log.warn(caution)
+        messages.warn(caution)
     return cautions
 
 

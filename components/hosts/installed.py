@@ -17,6 +17,7 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components.bridge.operation_input import resolve_member
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
@@ -99,7 +100,7 @@ class HostInstallation:
             if missing := await self.missing_files():
                 self.is_repeated = True
                 lost = describe_missing(missing)
-                pulumi.log.info(f"{self._host.name}: install again what its host has lost: {lost}")
+                messages.inform(f"{self._host.name}: install again what its host has lost: {lost}")
             return self.is_repeated
 
         return self._trigger(self._install_resource, is_needed)
@@ -159,7 +160,7 @@ class HostInstallation:
         if inventory is None:
             return
         if finding := login_shell_error(inventory.login_shell, self._host.user):
-            raise pulumi.RunError(f"{self._host.name}: {finding.text_with_fix}")
+            raise messages.run_error(f"{self._host.name}: {finding.text_with_fix}")
 
     async def is_known_as_own(self, token_prefix: str) -> bool:
         """Return whether an inspection that has already started found a member of this stack.

@@ -6,6 +6,7 @@ import pulumi
 from pydantic import SecretStr
 
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.routes import Hop, host_route, jump_route
 from etcd_cluster.config.schema_walk import Place, key_path
@@ -89,7 +90,7 @@ def _secret(
     def text(spec: ClusterSpec) -> str:
         secret = read(spec)
         if secret is None:
-            raise pulumi.RunError(f"{late.title}: the Output of {key_path(place)} has no value")
+            raise messages.run_error(f"{late.title}: the Output of {key_path(place)} has no value")
         return secret.get_secret_value()
 
     return None if read(late.spec) is None else late.value(text, place)

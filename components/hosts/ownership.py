@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 import pulumi
 
 from etcd_cluster.components.bridge.operation_input import DesiredInput, member_input
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.stack.neighbours import own_advice
 from etcd_cluster.config.spec import ClusterSpec, SshMember
@@ -72,7 +73,7 @@ class Ownership:
             elif self._result is earlier and name in earlier.unreachable and not earlier.is_refused:
                 self._result = await self._check_hosts()  # this host may have booted since then
         if self._result.is_refused:
-            raise pulumi.RunError(
+            raise messages.run_error(
                 f"the host of {name} was not changed, because hosts belong to another stack"
             )
 

@@ -3,6 +3,7 @@
 import pulumi
 
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import LOGIN_KEYS, machine_identity, recorded_member
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.invocation import manual_page
@@ -42,9 +43,9 @@ async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
             replaced.add(name)
     is_plugin = pulumi.runtime.get_root_resource() is None
     if is_plugin and (unknown or has_unknown_machine) and len(replaced) > 1:
-        raise pulumi.RunError(blocked_plugin_text(late.spec.name, sorted(replaced)))
+        raise messages.run_error(blocked_plugin_text(late.spec.name, sorted(replaced)))
     if unknown and len(replaced) > 1:
-        raise pulumi.RunError(blocked_text(late.spec.name, sorted(replaced), sorted(unknown)))
+        raise messages.run_error(blocked_text(late.spec.name, sorted(replaced), sorted(unknown)))
 
 
 async def _is_login_known(late: LateSpec, name: str) -> bool:

@@ -9,6 +9,7 @@ import pulumi
 
 from etcd_cluster.components.common import private_files
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.members.backup import previous_repository, repository
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
@@ -67,7 +68,7 @@ def write_page(folder: Path, text: str, password: str) -> None:
     page = folder / PAGE
     if _has_another_password(folder, password):
         archive = page.rename(recovery_files.dated_path(folder, PAGE))
-        pulumi.log.warn(f"{page} had another password for backups. That page is now {archive}")
+        messages.warn(f"{page} had another password for backups. That page is now {archive}")
     private_files.write_files(folder, {PAGE: text})
 
 

@@ -14,6 +14,7 @@ from etcd_cluster.components.artifacts import artifacts
 from etcd_cluster.components.artifacts.artifacts import Upload
 from etcd_cluster.components.bridge.operation_input import resolve_member
 from etcd_cluster.components.common.base_component import Component
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.members import relayed
 from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
@@ -96,9 +97,9 @@ def _artifact(release: SoftwareSpec) -> Upload:
             file = artifacts.download_file(str(release.url), release.sha256, target)
         return artifacts.unpack_for_hosts(Upload(file, release.sha256), CACHE)
     except artifacts.ArtifactError as error:
-        raise pulumi.RunError(str(error)) from error
+        raise messages.run_error(str(error)) from error
     except OSError as error:
-        raise pulumi.RunError(f"this machine cannot read {release.title}: {error}") from error
+        raise messages.run_error(f"this machine cannot read {release.title}: {error}") from error
 
 
 def upload_error_hooks(

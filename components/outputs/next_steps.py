@@ -3,6 +3,7 @@
 import pulumi
 
 from etcd_cluster.components.common.private_files import cluster_folders
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.invocation import PROGRAM, command_line
@@ -33,4 +34,4 @@ def print_after_first_run(
     if memory.last.cluster_id or pulumi.runtime.is_dry_run():
         return
     text = "\n".join(next_steps(spec))
-    cluster_id.apply(lambda _: pulumi.log.info(text))
+    cluster_id.apply(lambda _: messages.inform(text))

@@ -7,6 +7,7 @@ import pulumi
 import pulumi_tls as tls
 
 from etcd_cluster.components.common.base_component import Component
+from etcd_cluster.components.engine import messages
 from etcd_cluster.config.certificates import LeafLifetime
 
 HOURS_PER_DAY = 24
@@ -58,7 +59,7 @@ def bundle(certificates: Sequence[str | None]) -> str:
     """
     existing = [certificate for certificate in certificates if certificate is not None]
     if not existing:
-        raise pulumi.RunError(
+        raise messages.run_error(
             "the new certificate authorities do not exist yet, and this run does not create them. "
             "Run 'pulumi up' without --target first, "
             "or restore the previous certificates.authority.generation"

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.authority import authority_suffix
 from etcd_cluster.components.pki.company_chain import REENCODED, UNSIGNED, CompanyChain, has_bridge
 from etcd_cluster.components.stack.memory import Memory
@@ -50,10 +51,10 @@ def read_signatures(spec: ClusterSpec, memory: Memory, now: Rotation) -> Signatu
     if len(trusted) > 1 and not has_bridge(*trusted):
         is_reencoded = trusted[1] is not None and trusted[1].is_reencoded
         explain = _reencoded_error if is_reencoded else _no_bridge_error
-        raise pulumi.RunError(explain(now.generation))
+        raise messages.run_error(explain(now.generation))
     warnings = tuple(_warnings(spec, chains, now))
     for warning in warnings:
-        pulumi.log.warn(warning)
+        messages.warn(warning)
     return Signatures(chains=chains, warnings=warnings)
 
 
@@ -87,13 +88,13 @@ def _chain(
             )
         except company_answer.AnswerError as error:
             write_request(str(folder), plane, generation, str(request))
-            raise pulumi.RunError(f"{path} {error}. Nothing was changed") from None
+            raise messages.run_error(f"{path} {error}. Nothing was changed") from None
     elif not (is_in_use and recorded):
         return UNSIGNED if folder else None
     elif generation == now.generation:
         if folder:
             write_request(folder, plane, generation, request or "")
-        raise pulumi.RunError(_lost_files_error(generation))
+        raise messages.run_error(_lost_files_error(generation))
     elif datetime.fromisoformat(recorded.not_after) < datetime.now(UTC):
         return None  # recover without the company: self-sign with the same key
     else:
@@ -162,7 +163,7 @@ def write_request(folder: str, plane: Plane, generation: int, request: str) -> N
 
 
 def _folder_error(path: Path, action: str, error: OSError) -> pulumi.RunError:
-    return pulumi.RunError(
+    return messages.run_error(
         f"{KEY}: {path} cannot be {action}: {error.strerror}. "
         "Repair the folder, or name another one"
     )

@@ -7,6 +7,7 @@ from functools import partial
 import pulumi
 
 from etcd_cluster.components.common.private_files import cluster_folders
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.memory import Memory
@@ -80,7 +81,7 @@ def in_use_after_run(
         # Copies from the previous CA need all three files. The rotation warns about those.
         end_of_copies = in_use[client][trust.signs]
         if warning := old_copies_warning(client, end_of_copies, end, folder):
-            pulumi.log.warn(str(warning))
+            messages.warn(str(warning))
     return in_use
 
 

@@ -7,10 +7,8 @@ certificates for the old keys stay valid as long as members trust the CA that si
 from collections.abc import Collection, Sequence
 from datetime import datetime, timedelta
 
-import pulumi
-
 from etcd_cluster.components.common import output_formats as outputs
-from etcd_cluster.components.engine import stack_state
+from etcd_cluster.components.engine import messages, stack_state
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import key_name
 from etcd_cluster.components.stack import recorded_keys
@@ -36,7 +34,7 @@ def warn_of_kept_keys(memory: Memory, rotation: Rotation) -> dict[str, list[str]
     for generation in generations:
         owners = noted_owners.get(str(generation)) or _kept_owners(memory, generation)
         if owners:
-            pulumi.log.warn(kept_keys_warning(owners, generation, rotation))
+            messages.warn(kept_keys_warning(owners, generation, rotation))
             kept[str(generation)] = list(owners)
     return kept
 
@@ -49,7 +47,7 @@ def _kept_owners(memory: Memory, generation: int) -> list[str]:
     try:
         exported = export.read_resources(stack_state.own_name(), secrets=False)
     except OperationError as error:
-        pulumi.log.warn(
+        messages.warn(
             f"it was not checked whether generation {generation} has replaced all keys: {error}"
         )
         return []

@@ -12,6 +12,7 @@ import pulumi
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.private_files import cluster_folders
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.sdk import wait_for
 from etcd_cluster.components.pki import both, company, kept_keys
 from etcd_cluster.components.pki.authority import Authority
@@ -110,7 +111,7 @@ class Pki(Component):
         other._require_cross_signing()
         signer = self._authorities["client"][self.issuers.client.generation]
         if signer.chain and signer.chain.is_reencoded:
-            raise pulumi.RunError(
+            raise messages.run_error(
                 f"client_for_both: {other._spec.name} cannot sign the client CA of "
                 f"{self._spec.name}, because {REENCODED}. "
                 "Have the request signed again with its subject unchanged"
@@ -135,7 +136,7 @@ class Pki(Component):
         """Raise RunError if the current or next client CA is not allowed to sign another CA."""
         for generation, authority in self._authorities["client"].items():
             if generation >= self.issuers.client.generation and not authority.may_cross_sign:
-                raise pulumi.RunError(
+                raise messages.run_error(
                     f"client_for_both: client-g{generation}.crt of {self._spec.name} has "
                     "pathlen:0, so it cannot sign the authority of another cluster. "
                     "Have its request signed again with pathlen:1. "
@@ -152,9 +153,9 @@ class Pki(Component):
             f"{own_name}-{both.purpose(client, other_name)}", previous, self.child()
         )
         if warning := both.previous_keys_warning(previous, names, self.rotation, other.rotation):
-            pulumi.log.warn(warning)
+            messages.warn(warning)
         if other.rotation.phase == "sign" or other.rotation.revoked:
-            pulumi.log.warn(
+            messages.warn(
                 f"client_for_both: {client} of {own_name} needs new files for {other_name}. "
                 f"Copy them from {cluster_folders(self._spec).clients / client}, "
                 f"then restart the client ({outputs.ROTATION_PAGE})"
@@ -251,10 +252,10 @@ def request_first_signatures(spec: ClusterSpec, opts: pulumi.ResourceOptions) ->
     """
     instructions = company.signing_instructions(spec, is_new=True)
     if pulumi.runtime.is_dry_run():
-        pulumi.log.warn(instructions)
+        messages.warn(instructions)
         return
     wait_for(_write_requests(spec, Component(PKI, f"{spec.name}-pki", opts)))
-    raise pulumi.RunError(instructions)
+    raise messages.run_error(instructions)
 
 
 def _write_requests(spec: ClusterSpec, pki: Component) -> pulumi.Output[None]:
@@ -279,7 +280,7 @@ def _warn_when_due(
         time_left = datetime.fromisoformat(end) - datetime.now(UTC)
         if time_left < certificates.authority.renew:
             is_outlived = time_left < certificates.leaf.validity
-            pulumi.log.warn(expiry_warning(plane, end, successor, outlived=is_outlived))
+            messages.warn(expiry_warning(plane, end, successor, outlived=is_outlived))
 
     _: pulumi.Output[None] = not_after.apply(warn)
 

@@ -6,6 +6,7 @@ import pulumi
 
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.private_files import cluster_folders
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki import both, company
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.stack.memory import Memory
@@ -53,10 +54,10 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
         new_clients=must_check_again(spec, before, memory),
     )
     if isinstance(now, str):
-        raise pulumi.RunError(f"{KEY}: {authority.generation} {now}")
+        raise messages.run_error(f"{KEY}: {authority.generation} {now}")
     now = copy_with(now, by_company=company.has_signed(spec, memory, now))
     if now.phase == "trust" and folder and not now.by_company:
-        pulumi.log.warn(company.signing_instructions(spec, is_new=False))
+        messages.warn(company.signing_instructions(spec, is_new=False))
         return before
     _print_phase(spec, before, now, has_guests=both.has_guests(memory))
     return now
@@ -73,7 +74,7 @@ def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
     names = [authority.name for authority in of_type(memory.resources, AUTHORITY)]
     recorded = [int(name.removeprefix(prefix)) for name in names if name.startswith(prefix)]
     if recorded and generation != min(recorded):
-        raise pulumi.RunError(
+        raise messages.run_error(
             f"{KEY}: {generation} would delete the certificate authorities of the running cluster, "
             "because no run has recorded their generation yet. Nothing was changed. "
             f"Set it to {min(recorded)} and run 'pulumi up'. After that, you can raise it"
@@ -83,17 +84,17 @@ def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
 def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, has_guests: bool) -> None:
     quiet = format_duration(timedelta(seconds=spec.limits.quiet))
     if description := describe_phase(before, now, quiet, by_hand=bool(spec.clients_by_hand)):
-        pulumi.log.info(f"{spec.name}: {description}")
+        messages.inform(f"{spec.name}: {description}")
     if spec.certificates.authority.revoke_former and now.phase == "done":
-        pulumi.log.warn(REMOVE_REVOKE_FORMER)
+        messages.warn(REMOVE_REVOKE_FORMER)
     if now.phase != "sign" and not now.revoked:
         return
     files = cluster_folders(spec).clients
     # With the files of this cluster, a `client_for_both` client would lose its own cluster.
     if not spec.clients_with_hosts and not has_guests:
-        pulumi.log.warn(outputs.new_files_warning(files, spec.kubernetes_client, now.generation))
+        messages.warn(outputs.new_files_warning(files, spec.kubernetes_client, now.generation))
     elif spec.clients_by_hand:
-        pulumi.log.warn(outputs.other_clients_warning(files, spec.clients_by_hand))
+        messages.warn(outputs.other_clients_warning(files, spec.clients_by_hand))
 
 
 def completed_phase(last: LastRun) -> Rotation:
@@ -140,7 +141,7 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
 
         reason = connected.reason_to_check_again(last.accepted, memory)
     if reason:
-        pulumi.log.info(f"{spec.name}: this run repeats the phase 'check', because {reason}")
+        messages.inform(f"{spec.name}: this run repeats the phase 'check', because {reason}")
     return bool(reason)
 
 

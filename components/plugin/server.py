@@ -15,6 +15,7 @@ from pulumi.runtime import proto
 from pulumi.runtime.proto.provider_pb2_grpc import add_ResourceProviderServicer_to_server
 from pulumi.runtime.stack import wait_for_rpcs
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.tracebacks import end_without_traceback
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs
 from etcd_cluster.components.plugin.schema import package_schema
@@ -38,7 +39,7 @@ class ClusterProvider(Provider):
     ) -> ConstructResult:
         """Create a `Cluster`. Each Output in `inputs` keeps its own dependencies."""
         if resource_type != COMPONENT:
-            raise pulumi.RunError(f"this plugin has no {resource_type}. Write {COMPONENT}")
+            raise messages.run_error(f"this plugin has no {resource_type}. Write {COMPONENT}")
         cluster = Cluster(name, options, **with_integers(inputs))
         outputs = {key: getattr(cluster, key) for key in inspect.get_annotations(ClusterOutputs)}
         return ConstructResult(cluster.urn, outputs)

@@ -7,6 +7,7 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.load import encrypted_values
 from etcd_cluster.config.spec import ClusterSpec
@@ -57,7 +58,7 @@ def known_changes(late: LateSpec, memory: Memory) -> Changes:
 def refuse_fixed_keys(spec: ClusterSpec, memory: Memory) -> None:
     """Raise RunError if a configuration key was edited that cannot change in a running cluster."""
     if refusal := fixed_keys_refusal(_changes_to(configured_values(spec), memory)):
-        raise pulumi.RunError(f"refused: {refusal}")
+        raise messages.run_error(f"refused: {refusal}")
 
 
 def _changes_to(values: Values, memory: Memory) -> Changes:

@@ -10,7 +10,7 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.components.engine import stack_state
+from etcd_cluster.components.engine import messages, stack_state
 from etcd_cluster.components.stack.review import reviewed_refusals
 from etcd_cluster.operations.review.changes import Changes
 from etcd_cluster.operations.stack.clusters import STACK_SENTINEL
@@ -126,7 +126,7 @@ def _component_outputs(resources: Resources, cluster: str) -> LastRun:
 def _refuse_other_name(cluster: str, recorded: str) -> None:
     """Raise RunError if the cluster was renamed, because Pulumi would create a second cluster."""
     if recorded and recorded != cluster:
-        raise pulumi.RunError(
+        raise messages.run_error(
             f"name: {cluster!r} is not the name of this stack's cluster, {recorded!r}. "
             "Restore the name, or create another stack for another cluster"
         )

@@ -8,6 +8,7 @@ from weakref import WeakKeyDictionary
 import pulumi
 
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.schema_walk import key_path
@@ -37,7 +38,7 @@ def add_cluster(late: LateSpec) -> list[LateSpec]:
     clusters = _clusters_of_program()
     name = late.spec.name
     if any(other.spec.name == name for other in clusters):
-        raise pulumi.RunError(
+        raise messages.run_error(
             f"name: the stack {pulumi.get_stack()} has two clusters with the name {name!r}. "
             "Give each cluster its own name"
         )
@@ -67,7 +68,7 @@ async def refuse_shared_hosts(late: LateSpec, earlier: list[LateSpec], memory: M
         if use.value in by_value
     }
     if violations:
-        raise pulumi.RunError(str(InvalidConfigError(late.title, list(violations.values()))))
+        raise messages.run_error(str(InvalidConfigError(late.title, list(violations.values()))))
 
 
 def _host_uses(spec: ClusterSpec) -> Iterator[HostUse]:

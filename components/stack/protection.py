@@ -6,6 +6,7 @@
 
 import pulumi
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory, sentinel_name
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
 from etcd_cluster.operations.stack import version
@@ -17,7 +18,7 @@ Resources = list[pulumi.Input[pulumi.Resource]]
 def record_version(memory: Memory) -> None:
     """Record this tool's version. Raise RunError if a later version has changed the cluster."""
     if refusal := version.version_refusal(pulumi.get_stack(), memory.last.etcd_cluster_version):
-        raise pulumi.RunError(str(refusal))
+        raise messages.run_error(str(refusal))
     memory.outputs[version.OUTPUT] = VERSION
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.operations.review.changes import Changes
 from etcd_cluster.operations.review.review import FOLDER_VARIABLE, Review
@@ -17,14 +18,14 @@ def show_review(review: Review) -> None:
     if folder := os.environ.get(FOLDER_VARIABLE):
         Path(folder, review.cluster).write_text(review.stored())
         if review.refusal:
-            raise pulumi.RunError(f"the change of {review.cluster} is refused")
+            raise messages.run_error(f"the change of {review.cluster} is refused")
     elif review.refusal:
-        raise pulumi.RunError(review.text)
+        raise messages.run_error(review.text)
     elif review.changes or review.remarks or review.plan:
-        log = pulumi.log.warn if review.is_warning else pulumi.log.info
+        log = messages.warn if review.is_warning else messages.inform
         log(review.text)
         if review.cautions:
-            pulumi.log.warn(review.caution_text)
+            messages.warn(review.caution_text)
 
 
 @contextmanager

@@ -3,8 +3,8 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
+from etcd_cluster.etcd.text_layout import NO_CHANGE, paragraphs, with_period
 from etcd_cluster.operations.invocation import typed_command
-from etcd_cluster.operations.layout import NO_CHANGE, paragraphs, with_period
 from etcd_cluster.operations.sentences import problem_with_fix
 
 if TYPE_CHECKING:  # slow to import

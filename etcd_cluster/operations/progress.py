@@ -11,7 +11,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from etcd_cluster.config.urls import hide_secrets_in_text
-from etcd_cluster.operations.layout import PULUMI_MARGIN, output_width, wrap_text
+from etcd_cluster.etcd.text_layout import PULUMI_MARGIN, output_width, wrap_text
 
 STARTED = time.monotonic()
 LINE = 4000  # characters

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from etcd_cluster.config.urls import hide_secrets_in_text
-from etcd_cluster.operations.layout import paragraphs, with_period
+from etcd_cluster.etcd.text_layout import paragraphs, with_period
 
 if TYPE_CHECKING:  # slow to import
     from etcd_cluster.operations.state.fixes import Way

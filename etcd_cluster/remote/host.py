@@ -13,7 +13,7 @@ class SshLogin:
     """The SSH connection details of a host or a jump host.
 
     Operations receive it as an `SshAccess`. Its fields are recorded in existing stacks, following
-    the rules in components/operation_input.py.
+    the rules in components/bridge/operation_input.py.
     """
 
     address: pulumi.Input[str]  # for SSH

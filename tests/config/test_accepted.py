@@ -40,7 +40,7 @@ def test_the_documentation_of_members_links_to_every_example_of_a_change() -> No
     page = (ROOT / "docs" / "members.md").read_text()
     examples = list((EXAMPLES / "members").iterdir())
     assert len(examples) >= 9
-    assert not [path.name for path in examples if f"../examples/members/{path.name}" not in page]
+    assert not [path.name for path in examples if f"examples/members/{path.name}" not in page]
 
 
 def test_members_are_sorted_by_name() -> None:

@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from tests.components.stacks import VIRTUAL
-from tests.operations.hypervisors.test_hypervisor_checks import findings
+from tests.operations.hypervisors.readings import findings
 
 pytestmark = pytest.mark.usefixtures("the_lab")  # it installs the tools
 QCOW2 = "qemu-img create -q -f qcow2"

@@ -19,7 +19,9 @@ def diagnostics(output: str) -> str:
     return " ".join(messages.split())
 
 
-def test_messages_fit_and_show_the_cause_once(stack: Stack, machines: Machines, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_messages_fit_and_show_the_cause_once(
+    stack: Stack, machines: Machines, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.delenv("COLUMNS", raising=False)
     stack.configure({"limits": {"step": "15s"}})
     for name in ("m2", "m3"):

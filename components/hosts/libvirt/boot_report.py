@@ -4,6 +4,7 @@ import asyncio
 
 import pulumi
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.operations.hypervisors.console import describe_vm
 
 
@@ -17,7 +18,7 @@ def boot_hooks(
 
     async def report(_: pulumi.ErrorHookArgs) -> bool:
         async with turn:
-            pulumi.log.warn(await describe_vm(uri, str(await domain.future())))
+            messages.warn(await describe_vm(uri, str(await domain.future())))
         return False  # do not try again
 
     return pulumi.ResourceHookBinding(on_error=[pulumi.ErrorHook(f"{name}-boot", report)])

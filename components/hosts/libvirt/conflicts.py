@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 
 import pulumi
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.disks import warn_of_apparmor
 from etcd_cluster.operations.hypervisors.domains import description_of, remove_own_domain
 from etcd_cluster.operations.virsh import HypervisorError, virsh
@@ -20,7 +21,7 @@ async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
     the state. Its disks are kept.
     """
     if await remove_own_domain(uri, domain, description):
-        pulumi.log.warn(
+        messages.warn(
             f"a killed or failed run left the domain {domain} on {uri}: "
             "it is created again, and its disks are kept"
         )

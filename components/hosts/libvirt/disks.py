@@ -12,6 +12,7 @@ from xml.etree import ElementTree
 import pulumi
 import pulumi_libvirt as libvirt
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.operations.virsh import virsh
 
 XSLT = """\
@@ -73,7 +74,7 @@ async def warn_of_apparmor(uri: str, member: str) -> None:
         return
     capabilities = ElementTree.fromstring(xml)  # noqa: S314  written by the hypervisor
     if capabilities.find("host/secmodel[model='apparmor']") is not None:
-        pulumi.log.warn(
+        messages.warn(
             f"xsltproc is not on PATH, so AppArmor on {uri} can deny the VM of {member} its disks. "
             "If the VM fails with 'Permission denied', install xsltproc on this machine "
             "and run 'pulumi up' again"

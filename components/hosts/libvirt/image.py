@@ -10,6 +10,7 @@ from typing import NamedTuple
 import pulumi
 
 from etcd_cluster.components.artifacts import artifacts
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.uploads import watch_upload
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
@@ -64,7 +65,7 @@ def _download(url: str, sha256: str, path: Path, copies: Sequence[StoredCopy]) -
 
 
 def _fetch_copy(copy: StoredCopy, sha256: str, path: Path) -> bool:
-    pulumi.log.info(f"its publisher does not have the image: copying it from {copy.uri}")
+    messages.inform(f"its publisher does not have the image: copying it from {copy.uri}")
     with (
         TemporaryDirectory(dir=path.parent) as folder,
         suppress(HypervisorError, OSError, artifacts.ArtifactError),

@@ -5,8 +5,7 @@ It also runs with `probe: false`. A run that keeps all domains asks no hyperviso
 
 from dataclasses import replace
 
-import pulumi
-
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
@@ -34,7 +33,7 @@ async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
     refusals = [drift.refuse_replacement(name, vms[name]) for name in sorted(with_data)]
     if any(refusals):
         texts = [f"refused: {refusal}" for refusal in refusals if refusal]
-        raise pulumi.RunError("\n".join([*texts, "Nothing was changed."]))
+        raise messages.run_error("\n".join([*texts, "Nothing was changed."]))
     cautions = []
     for name, vm in vms.items():
         if not isinstance(vm, LiveVm):

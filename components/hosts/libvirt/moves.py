@@ -4,8 +4,7 @@ With a new hypervisor, Pulumi would delete the VM and then fail, because the dat
 behind. With a new pool, it would delete all VMs of the hypervisor at once, with their base volume.
 """
 
-import pulumi
-
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.invocation import manual_page
@@ -23,7 +22,7 @@ def refuse_moved_volumes(spec: ClusterSpec, memory: Memory) -> None:
     """Raise RunError if a member's data volume is not on its configured hypervisor and pool."""
     problems = {_problem(member, spec, memory) for member in spec.vm_members} - {""}
     if problems:
-        raise pulumi.RunError("refused: " + "\n".join([*sorted(problems), OTHER_WAY]))
+        raise messages.run_error("refused: " + "\n".join([*sorted(problems), OTHER_WAY]))
 
 
 def _problem(member: str, spec: ClusterSpec, memory: Memory) -> str:

@@ -9,6 +9,7 @@ from collections.abc import Iterable
 
 import pulumi
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.moves import refuse_moved_volumes
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm, recorded_prefix
 from etcd_cluster.components.stack.memory import Memory
@@ -38,18 +39,18 @@ async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
         if problem := connection_problem(name, spec.hypervisors[name].uri, errors):
             refusals.append(problem)
         else:
-            pulumi.log.warn(
+            messages.warn(
                 f"the hypervisor {name} was not checked, because virsh cannot read it "
                 f"({manual_page('create')}): {errors}"
             )
     for line in _lines(report.findings, "warning"):
-        pulumi.log.warn(line)
+        messages.warn(line)
     if refusals:
-        raise pulumi.RunError("\n".join([*refusals, END]))
+        raise messages.run_error("\n".join([*refusals, END]))
     for line in report.reservations:
-        pulumi.log.info(line)
+        messages.inform(line)
     if spec.machine.protect_data and not (memory.is_bootstrapped or pulumi.runtime.is_dry_run()):
-        pulumi.log.info(WAY_BACK)
+        messages.inform(WAY_BACK)
 
 
 async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
@@ -57,7 +58,7 @@ async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
     vms = {name: RecordedVm(name, spec, memory).work for name in spec.vm_members}
     creates_vms = any(vm.domain for vm in vms.values())
     if creates_vms and (missing := check_programs(("virsh", "mkisofs"))):
-        raise pulumi.RunError(f"{missing.found}. What to do: {missing.fix}. {END}")
+        raise messages.run_error(f"{missing.found}. What to do: {missing.fix}. {END}")
     if creates_vms or any(vm.reservation for vm in vms.values()):
         return await check_hypervisors(spec, vms, recorded_prefix(memory))
     uris = {name: spec.hypervisors[name].uri for name in spec.used_hypervisors}

@@ -8,6 +8,7 @@ from pathlib import Path
 import pulumi
 import pulumi_libvirt as libvirt
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.uploads import volume_source
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
 from etcd_cluster.operations.packages import install_advice
@@ -129,7 +130,7 @@ def warn_of_refresh(members: list[str]) -> None:
     if not previous:
         return
     verb = "has" if len(previous) == 1 else "have"
-    pulumi.log.warn(
+    messages.warn(
         f"A plain 'pulumi refresh' can hang, because {', '.join(previous)} {verb} "
         f"a seed from an earlier release. Until these VMs are rebuilt, run: {SAFE_REFRESH}"
     )

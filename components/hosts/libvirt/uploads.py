@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import pulumi
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.operations.hypervisors.facts import parse_values
 from etcd_cluster.operations.stack.recorded import Resources, find_resource
 from etcd_cluster.operations.stack.vms import VOLUME
@@ -56,7 +57,7 @@ async def watch_upload(uri: str, pool: str, volume: str, size: int) -> None:
         sizes.append(await _stored_bytes(uri, pool, volume))
         progress = f"uploading to {uri}: {size_text(sizes[-1])} of {size_text(size)}"
         pulumi.log.info(progress, ephemeral=True)
-    pulumi.log.warn(
+    messages.warn(
         f"the volume {volume} on {uri} has not grown for {STALLED * SECONDS} s. If the pool {pool} "
         "is full, press Ctrl-C twice, free up space, and run 'pulumi up' again"
     )

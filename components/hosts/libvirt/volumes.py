@@ -5,9 +5,9 @@ import shutil
 from urllib.parse import urlsplit
 from xml.etree import ElementTree
 
-import pulumi
 import pulumi_libvirt as libvirt
 
+from etcd_cluster.components.engine import messages
 from etcd_cluster.operations.processes import run_detached
 from etcd_cluster.operations.virsh import virsh
 
@@ -38,7 +38,7 @@ async def close_volumes(uri: str, volumes: list[str]) -> None:
         return
     command = f"chmod {MODE} {shlex.join(exposed)}"
     if reason := await _run_as_root(uri, command):
-        pulumi.log.warn(
+        messages.warn(
             f"Every account of the hypervisor {uri} can read data and keys of members in "
             f"{', '.join(exposed)}. Pulumi could not change that ({reason}). "
             f"Run on the hypervisor, as root: {command}"

@@ -16,8 +16,8 @@ from typing import Annotated, Literal
 from pydantic import AfterValidator, Field
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.text_layout import numbered_steps, paragraphs, sentence, with_commands
 from etcd_cluster.operations.invocation import command_line, typed_command, with_cluster_option
-from etcd_cluster.operations.layout import numbered_steps, paragraphs, sentence, with_commands
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 
 IN_PROJECT = "in the project directory, run"

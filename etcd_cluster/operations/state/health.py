@@ -9,7 +9,7 @@ from typing import NamedTuple
 from pydantic import Field
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.layout import paragraphs, with_commands
+from etcd_cluster.etcd.text_layout import paragraphs, with_commands
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.alarms import lasting_errors
 from etcd_cluster.operations.state.causes import (

@@ -9,13 +9,13 @@ from dataclasses import dataclass
 from etcd_cluster.config.rules.backup import SET_SECRET
 from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.text_layout import wrap_line, wrap_text
 from etcd_cluster.operations.commands.init.backend import EXPORT_PASSPHRASE, SERVICE
 from etcd_cluster.operations.commands.init.folder import ProjectFolder
 from etcd_cluster.operations.commands.init.loopback import BYPASS_PROXY
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.commands.init.proposal import StackProposal
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.layout import wrap_line, wrap_text
 from etcd_cluster.operations.plan.adoption.look import describe_formers
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.preflight.finding import Finding

@@ -3,8 +3,8 @@
 import getpass
 import sys
 
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.errors import StoppedError
-from etcd_cluster.operations.layout import wrap_text
 
 NOT_WRITTEN = "nothing was written"
 

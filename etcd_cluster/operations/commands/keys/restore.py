@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.commands.keys.checks import check_writes, find_doomed
 from etcd_cluster.operations.commands.keys.comparison import compare_keys, summary_table
 from etcd_cluster.operations.commands.keys.controllers import ControllerWatch
@@ -26,7 +27,6 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.invocation import command_line
-from etcd_cluster.operations.layout import wrap_text
 from etcd_cluster.operations.plan.keys import refusals
 from etcd_cluster.operations.plan.keys.differences import (
     Difference,

@@ -5,7 +5,7 @@ Progress lines are not enough: Pulumi truncates them, and erases them when the c
 
 import textwrap
 
-from etcd_cluster.operations.layout import wrap_for_pulumi
+from etcd_cluster.etcd.text_layout import wrap_for_pulumi
 from etcd_cluster.operations.progress import bounded_text, print_progress
 from etcd_cluster.operations.stack.pulumi_run import current_run
 

@@ -3,11 +3,11 @@
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.commands.shared.edits import WaitingEdits
 from etcd_cluster.operations.commands.shared.tables import draw_table, table_width
 from etcd_cluster.operations.commands.status.accounts import authentication_notes
 from etcd_cluster.operations.commands.status.model import HEALTHY, ClusterStatus, MemberStatus
-from etcd_cluster.operations.layout import wrap_text
 from etcd_cluster.operations.plan.preview.plan_text import NO_STEPS
 from etcd_cluster.operations.plan.preview.preview import Preview
 from etcd_cluster.operations.state.names import group_by_text

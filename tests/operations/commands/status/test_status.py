@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import status_table, wide_table
 from etcd_cluster.operations.errors import OperationError, RefusalError
-from etcd_cluster.operations.layout import wrap_text
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.clusters import choose_cluster
 from etcd_cluster.operations.stack.recorded import SECRET, SIGNATURE, exported_resources

@@ -32,8 +32,8 @@ def find_routes(
     """Log in to each hypervisor that must serve as a jump host, and return what worked."""
     uris = {one.name: one.keys["uri"] for one in hypervisors if _needs_jump(one)}
     jumps = {name: ssh_destination(uri) for name, uri in uris.items()}
-    files = [file for uri in uris.values() for file in _key_files(uri)]
-    identity = request.identity or next(iter(files), None)
+    files = {file for uri in uris.values() for file in _key_files(uri)}
+    identity = request.identity or (files.pop() if len(files) == 1 else None)
     store_jumps = [store.jump] if store and store.jump else []
     candidates = candidate_keys(identity, list(jumps.values()), further_jumps=store_jumps)
     survey = Survey(candidates, yes=request.yes)

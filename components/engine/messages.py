@@ -1,0 +1,20 @@
+"""Prints the program's messages so that they fit into Pulumi's indented diagnostics."""
+
+import pulumi
+
+from etcd_cluster.etcd.text_layout import wrap_for_pulumi
+
+
+def run_error(text: str) -> pulumi.RunError:
+    """Return the error that stops the program with this message, without a traceback."""
+    return pulumi.RunError(wrap_for_pulumi(text, "error: "))
+
+
+def warn(text: str) -> None:
+    """Print a warning under Diagnostics."""
+    pulumi.log.warn(wrap_for_pulumi(text, "warning: "))
+
+
+def inform(text: str) -> None:
+    """Print a message under Diagnostics."""
+    pulumi.log.info(wrap_for_pulumi(text))
