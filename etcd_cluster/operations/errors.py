@@ -86,6 +86,7 @@ class UnreachableError(OperationError):
         exists: bool = False,
         has_other_host_key: bool = False,
         presented_key: str = "",
+        kind: str = "",
     ) -> None:
         problem = "no access to the host" if refused else "the host is unreachable"
         super().__init__(f"{name}: {problem}: {reason}")
@@ -95,6 +96,7 @@ class UnreachableError(OperationError):
         self.exists = refused or exists  # the host still exists, and so does its installation
         self.has_other_host_key = has_other_host_key
         self.presented_key = presented_key  # that other key, if it has the type of the pinned one
+        self.kind = kind  # a fixed name for the cause, so that no code parses `reason`
 
 
 class NotHealthyError(OperationError):
