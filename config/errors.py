@@ -19,7 +19,7 @@ class Violation:
     value: str | None
     problem: str
     fix: str
-    commands: tuple[str, ...] = ()  # the commands that the fix refers to
+    commands: tuple[str, ...] = ()  # `pulumi config` commands that apply the fix to a stack file
 
     def __str__(self) -> str:
         """Return the key and its value, the problem and the fix, then each command on a line."""

@@ -7,7 +7,7 @@ from typing import Any
 
 from pydantic import BaseModel
 
-from etcd_cluster.config.errors import InvalidConfigError, Violation
+from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import ALWAYS_HIDDEN, parse
 from etcd_cluster.config.schema_walk import Place
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
@@ -94,7 +94,9 @@ def parse_arguments(
     try:
         spec = parse(arguments, arguments_of=title, secrets={*ALWAYS_HIDDEN, *secrets})
     except InvalidConfigError as error:
-        raise InvalidConfigError(title, list(map(_without_command, error.violations))) from None
+        # `pulumi config` cannot change an argument.
+        violations = [replace(one, commands=()) for one in error.violations]
+        raise InvalidConfigError(title, violations) from None
     for place in unknown:
         spec = _with_value(spec, place, LateValue())
         spec = _with_value(spec, ("configuration", *place), LateValue())
@@ -104,11 +106,6 @@ def parse_arguments(
 def _has_client_password(clients: object) -> bool:
     entries = clients.values() if isinstance(clients, Mapping) else ()
     return any(isinstance(entry, Mapping) and "password" in entry for entry in entries)
-
-
-def _without_command(violation: Violation) -> Violation:
-    """Remove a trailing `pulumi config set` from the fix, since it cannot change an argument."""
-    return replace(violation, fix=violation.fix.partition(": `pulumi config set ")[0])
 
 
 def _stand_in(place: Place, number: int, arguments: Mapping[str, Any]) -> str:

@@ -13,6 +13,7 @@ from etcd_cluster.config.command_line import unknown_key_hint
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.schema_walk import (
     Location,
+    bare_type,
     is_model,
     key_path,
     keys_at,
@@ -119,7 +120,7 @@ def _problem_and_fix(detail: ErrorDetails, root: type[BaseModel]) -> tuple[str, 
     context = detail.get("ctx", {})
     location = locate(root, loc)
     description = _description(location)
-    write_value = f"write {description.partition('. ')[0]}"
+    write_value = _value_fix(location)
     if detail["input"] is None and location.field:
         return "has no value", write_value
     if placeholders.is_placeholder(detail["input"]) and location.field:
@@ -133,11 +134,11 @@ def _problem_and_fix(detail: ErrorDetails, root: type[BaseModel]) -> tuple[str, 
     if detail["type"] == "extra_forbidden":
         return _unknown_key(loc, root)
     if detail["type"] == "model_type" and shorthand_of(location.annotation):
-        return "is not a valid value", write_value
+        return "is not a valid value", f"write {description}"
     if detail["type"] in PROBLEMS_AND_FIXES:
         problem, fix = PROBLEMS_AND_FIXES[detail["type"]]
         return problem, fix.format_map(context)
-    return "cannot be used here", f"write {description}"
+    return "cannot be used here", write_value
 
 
 def _unknown_key(loc: Sequence[str | int], root: type[BaseModel]) -> tuple[str, str]:
@@ -160,6 +161,17 @@ def _unknown_key_fix(key: str, valid_keys: Sequence[str]) -> str:
     if similar:
         return f"did you mean {similar[0]}? Valid keys: {listing}"
     return f"valid keys are {listing}"
+
+
+def _value_fix(location: Location) -> str:
+    """Return the fix for a key without a usable value.
+
+    Only the description of a required key is certain to be a noun phrase that can follow "write".
+    """
+    if location.field is None or location.field.is_required():
+        return f"write {_description(location)}"
+    value = "true or false" if bare_type(location.field.annotation) is bool else "a valid value"
+    return f"write {value}, or remove this key"
 
 
 def _description(location: Location) -> str:

@@ -99,7 +99,8 @@ def check_private_key(draft: Draft) -> Iterator[Violation]:
             key="ssh.private_key",
             value=HIDDEN,
             problem="is not a secret: everyone who can read the stack's file can read the key",
-            fix=f"create a new key, and set it with `{set_secret}`",
+            fix="create a new SSH key, and set it as a secret",
+            commands=(set_secret,),
         )
     use_agent = "load the key into the SSH agent with `ssh-add` and remove ssh.private_key, or "
     yield from check_usable_key("ssh.private_key", draft.ssh.private_key, set_secret, use_agent)
@@ -113,9 +114,11 @@ def check_usable_key(
     If the key needs an agent, the suggested fix starts with `other_fix`.
     """
     text = secret.get_secret_value()
+    commands: tuple[str, ...] = ()
     if not text.lstrip().startswith(KEY_HEADER):
         problem = "is not a private key in OpenSSH format"
-        fix = f"set the content of the key file, not its name: `{set_secret}`"
+        fix = "set the content of the key file, not its name"
+        commands = (set_secret,)
     elif is_fido_key(text):
         problem = "is a FIDO key, which this program can use only through an SSH agent"
         fix = f"{other_fix}set a key of another type"
@@ -124,7 +127,7 @@ def check_usable_key(
         fix = f"{other_fix}set a copy of the key without a passphrase"
     else:
         return
-    yield Violation(key=key, value=HIDDEN, problem=problem, fix=fix)
+    yield Violation(key=key, value=HIDDEN, problem=problem, fix=fix, commands=commands)
 
 
 RULES = (

@@ -124,8 +124,14 @@ def check_passwords(draft: Draft) -> Iterator[Violation]:
             fix = "remove this key, or write `gateway: true`"
             yield Violation(key=key, value=HIDDEN, problem=problem, fix=fix)
         elif "clients" not in draft.secrets:
-            fix = f"set it with `{set_secret_command(key)}`"
-            yield Violation(key=key, value=HIDDEN, problem="is not a secret", fix=fix)
+            commands = (set_secret_command(key),)
+            yield Violation(
+                key=key,
+                value=HIDDEN,
+                problem="is not a secret",
+                fix="set it as a secret",
+                commands=commands,
+            )
 
 
 def _kubernetes_clients(draft: Draft) -> list[str]:

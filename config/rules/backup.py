@@ -22,7 +22,7 @@ STORES_OF_KEY = {
     "proxy": ("s3:",),
 }
 FIX_IF_MISSING = {
-    "credentials": f"set it with `{SET_SECRET}`",
+    "credentials": "set it as a secret",
     "host_key": "write the line that `ssh-keyscan -t ed25519 HOST` prints for the store, "
     "after you have compared it with the key on the console of the store",
 }
@@ -42,6 +42,7 @@ def check_login_keys(draft: Draft) -> Iterator[Violation]:
                 value=None,
                 problem=f"is missing for {STORE_KINDS[kind]}",
                 fix=FIX_IF_MISSING[key],
+                commands=(SET_SECRET,) if key == "credentials" else (),
             )
         elif is_set and kind not in kinds:
             yield Violation(
@@ -64,7 +65,8 @@ def check_credentials(draft: Draft) -> Iterator[Violation]:
             value=HIDDEN,
             problem="is not a secret: "
             "everyone who can read the stack's file can write into the store",
-            fix=f"create a new login, and set it with `{SET_SECRET}`",
+            fix="create new credentials, and set them as a secret",
+            commands=(SET_SECRET,),
         )
     kind = _store_kind(draft.backup)
     if kind == "sftp:":
@@ -88,7 +90,8 @@ def check_password(draft: Draft) -> Iterator[Violation]:
             value=HIDDEN,
             problem="is not a secret: "
             "everyone who can read the stack's file and the store can read all data",
-            fix=f"set it with `{set_secret_command('backup.password')}`",
+            fix="set it as a secret",
+            commands=(set_secret_command("backup.password"),),
         )
 
 

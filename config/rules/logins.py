@@ -66,7 +66,8 @@ def check_key_names(draft: Draft) -> Iterator[Violation]:
                     key=key_path((*place, "key")),
                     value=format_value(host.key),
                     problem="is not a name in ssh.private_keys",
-                    fix=f"correct the name, or add the key: `{command} < KEYFILE`",
+                    fix="correct the name, or add the SSH key",
+                    commands=(f"{command} < KEYFILE",),
                 )
 
 
@@ -90,7 +91,8 @@ def check_login_secrets(draft: Draft) -> Iterator[Violation]:
             key=key,
             value=HIDDEN,
             problem="is not a secret: everyone who can read the stack's file can read it",
-            fix=f"replace it on the hosts, and set the new one with `{command}`",
+            fix="replace it on the hosts, and set the new one as a secret",
+            commands=(command,),
         )
 
 
