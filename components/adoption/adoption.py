@@ -174,7 +174,7 @@ class Adoption:
         if new:
             from etcd_cluster.operations.plan.adoption import refusals  # noqa: PLC0415
 
-            raise messages.run_error(f"refused: {refusals.no_former_certificates(tuple(new))}")
+            raise messages.RefusedRunError(refusals.no_former_certificates(tuple(new)))
 
 
 def _has_moved(member: SshMember, recorded_machine: str) -> bool:

@@ -42,7 +42,7 @@ async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
         )
     cluster = await _read_cluster(desired)
     if refusals := judge_adoption(cluster, desired, spec):
-        raise messages.run_error("\n\n".join(f"refused: {refusal}" for refusal in refusals))
+        raise messages.RefusedRunError(*refusals)
     if not cluster.formers:
         raise messages.run_error(
             "adopt: the hosts have a cluster that this stack has bootstrapped itself. "
@@ -58,7 +58,7 @@ async def check_names(late: LateSpec, memory: Memory) -> None:
     if desired is None:
         return  # `pulumi up` will know the SSH credentials
     if refusal := refuse_lost_names(await late.checked(), await _read_cluster(desired)):
-        raise messages.run_error(f"refused: {refusal}")
+        raise messages.RefusedRunError(refusal)
 
 
 async def _read_cluster(desired: Desired) -> FormerCluster:

@@ -5,6 +5,14 @@ import pulumi
 from etcd_cluster.etcd.text_layout import wrap_for_pulumi
 
 
+class RefusedRunError(pulumi.RunError):
+    """Stops the program with one or more refusals. `refusal` is the text after the first label."""
+
+    def __init__(self, *refusals: object) -> None:
+        self.refusal = "\n\nrefused: ".join(str(refusal).rstrip() for refusal in refusals)
+        super().__init__(wrap_for_pulumi(f"refused: {self.refusal}", "error: "))
+
+
 def run_error(text: str) -> pulumi.RunError:
     """Return the error that stops the program with this message, without a traceback."""
     return pulumi.RunError(wrap_for_pulumi(text, "error: "))

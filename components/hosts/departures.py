@@ -75,7 +75,7 @@ class Departures:
                     roster, self.replaced, list(filter(None, successors)), notes
                 )
         except OperationError as error:
-            raise messages.run_error(f"refused: {error}") from None
+            raise messages.RefusedRunError(error) from None
 
     async def _are_logins_known(self) -> bool:
         outputs = [one for place, one in self._late.outputs.items() if place[-1] != AWAITED_ALONE]

@@ -58,7 +58,7 @@ def known_changes(late: LateSpec, memory: Memory) -> Changes:
 def refuse_fixed_keys(spec: ClusterSpec, memory: Memory) -> None:
     """Raise RunError if a configuration key was edited that cannot change in a running cluster."""
     if refusal := fixed_keys_refusal(_changes_to(configured_values(spec), memory)):
-        raise messages.run_error(f"refused: {refusal}")
+        raise messages.RefusedRunError(refusal)
 
 
 def _changes_to(values: Values, memory: Memory) -> Changes:

@@ -37,7 +37,7 @@ def reviewed_refusals(cluster: str, read_changes: Callable[[], Changes]) -> Iter
         is_unreadable = isinstance(error.__context__, InvalidConfigError)
         if os.environ.get(FOLDER_VARIABLE) and not is_unreadable:
             state = f"{cluster}: its health was not checked"
-            refusal = str(error).removeprefix("refused: ")
+            refusal = error.refusal if isinstance(error, messages.RefusedRunError) else str(error)
             review = Review(cluster=cluster, state=state, refusal=refusal)
             show_review(review.with_changes(read_changes(), ()))
         raise

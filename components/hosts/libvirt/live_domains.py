@@ -30,10 +30,10 @@ async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
         if keeps_volumes and memory.command(f"-{name}{MEMBERSHIP}").urn:
             with_data.add(name)
     vms = dict(sorted((await read_vms(changed)).items()))
-    refusals = [drift.refuse_replacement(name, vms[name]) for name in sorted(with_data)]
-    if any(refusals):
-        texts = [f"refused: {refusal}" for refusal in refusals if refusal]
-        raise messages.run_error("\n".join([*texts, "Nothing was changed."]))
+    results = (drift.refuse_replacement(name, vms[name]) for name in sorted(with_data))
+    if refusals := [refusal for refusal in results if refusal]:
+        refusals[0].note_no_change()  # once, before the first fix
+        raise messages.RefusedRunError(*refusals)
     cautions = []
     for name, vm in vms.items():
         if not isinstance(vm, LiveVm):

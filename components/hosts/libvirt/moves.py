@@ -22,7 +22,7 @@ def refuse_moved_volumes(spec: ClusterSpec, memory: Memory) -> None:
     """Raise RunError if a member's data volume is not on its configured hypervisor and pool."""
     problems = {_problem(member, spec, memory) for member in spec.vm_members} - {""}
     if problems:
-        raise messages.run_error("refused: " + "\n".join([*sorted(problems), OTHER_WAY]))
+        raise messages.RefusedRunError("\n".join([*sorted(problems), OTHER_WAY]))
 
 
 def _problem(member: str, spec: ClusterSpec, memory: Memory) -> str:

@@ -43,7 +43,7 @@ def _attention_notes(changes: Changes, run: RolloutOutput, status: str) -> Itera
     if run.state is None or run.problems:
         yield f"Run '{status}'"
     if note := removal_note(changes):  # the last one: Pulumi truncates long output
-        yield note.removesuffix(".")
+        yield note
 
 
 def _listed(entries: Sequence[str]) -> str:
