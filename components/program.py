@@ -20,7 +20,7 @@ from etcd_cluster.operations.stack.recorded import COMPONENT
 
 OUTPUTS_AS_ARGUMENTS = (
     "Create the cluster outside of apply, and pass the Outputs to Cluster as they are: "
-    f"addresses, host keys and logins can be Outputs ({manual_page('component')})"
+    f"addresses, host keys and SSH credentials can be Outputs ({manual_page('component')})"
 )
 
 
@@ -28,7 +28,7 @@ class Cluster(Component, ClusterOutputs):
     """A TLS-secured etcd cluster on VMs or existing hosts.
 
     The arguments are the keys of the configuration, and `name` is the name of the resource unless
-    it is set. Addresses, host keys and logins can be Outputs:
+    it is set. Addresses, host keys and SSH credentials can be Outputs:
 
         Cluster(
             "main",

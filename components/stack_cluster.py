@@ -23,6 +23,7 @@ from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.load import READ_PLAIN, hidden_keys, load_spec
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.stack.recorded import LastRun
@@ -137,8 +138,10 @@ def _refuse_second_cluster() -> None:
     if stack in _stacks_with_cluster:
         raise messages.run_error(
             f"the stack {pulumi.get_stack()} has an EtcdCluster already. "
-            f"For a second cluster in this stack, use Cluster: {USE_CLUSTER}. "
-            "Or create another stack: pulumi stack init NAME"
+            f"For a second cluster in this stack, use Cluster: {USE_CLUSTER}.\n"
+            + with_commands(
+                "Or create another stack in the project directory", "pulumi stack init NAME"
+            )
         )
     _stacks_with_cluster.add(stack)
 

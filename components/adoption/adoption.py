@@ -148,9 +148,9 @@ class Adoption:
         recorded = self._recorded.cluster_id if self._recorded else None
         if recorded and not self._has_cluster and not wanted:
             raise messages.run_error(
-                f"adopt: this stack has begun to adopt the cluster {recorded}. "
+                f"adopt: this stack has started to adopt the cluster {recorded}. "
                 f"To finish that, set adopt to \"{recorded}\" and run 'pulumi up'. "
-                f"To give it up, follow {PAGE}"
+                f"To abandon it, follow {PAGE}"
             )
         if wanted and self._has_cluster and wanted != recorded:
             raise messages.run_error(
@@ -190,7 +190,7 @@ def _refuse_configuration(spec: ClusterSpec) -> None:
     if vms:
         raise messages.run_error(
             f"adopt: a new stack cannot take over the VMs of {', '.join(vms)} as kind libvirt, "
-            "because only the former stack had their SSH key. Add a key of yours to each VM, "
+            "because only the former stack had their SSH key. Add your SSH key to each VM, "
             f"and write these members with kind ssh ({PAGE})"
         )
 
@@ -200,6 +200,6 @@ def _refuse_other_generation(spec: ClusterSpec, completed: Rotation) -> None:
     if wanted != completed.generation:
         raise messages.run_error(
             f"{rotation.KEY}: {wanted} is not possible, because members still trust the "
-            f"authorities of the adopted cluster. Write {completed.generation}. To replace those "
-            f'authorities, set adopted_certificates to "replace" ({PAGE})'
+            f"CAs of the adopted cluster. Write {completed.generation}. To replace those "
+            f'CAs, set adopted_certificates to "replace" ({PAGE})'
         )

@@ -37,7 +37,7 @@ async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
     desired = await _desired(late, memory)
     if desired is None:
         raise messages.run_error(
-            "adopt: the addresses, host keys or logins of the members are not known yet. "
+            "adopt: the addresses, host keys or SSH credentials of the members are not known yet. "
             "Create their resources in a run without this cluster first"
         )
     cluster = await _read_cluster(desired)
@@ -45,7 +45,7 @@ async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
         raise messages.RefusedRunError(*refusals)
     if not cluster.formers:
         raise messages.run_error(
-            "adopt: the hosts have a cluster that this stack has bootstrapped itself. "
+            "adopt: the hosts run a cluster that this stack has bootstrapped itself. "
             "Remove `adopt`, then run 'pulumi up'"
         )
     password = cluster.backups.password if cluster.backups else ""

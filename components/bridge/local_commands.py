@@ -106,7 +106,7 @@ def required_stdout(resource: command.local.Command, title: str) -> pulumi.Outpu
     def require_output(stdout: str | None) -> str:
         if stdout is None:
             raise messages.run_error(
-                f"this run is not complete, because {title} has failed or was left out. "
+                f"this run is not complete, because {title} failed or was skipped. "
                 "Repair the other errors of this run, then run 'pulumi up' again, without --target"
             )
         return stdout

@@ -13,6 +13,7 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.neighbours import own_advice
 from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
@@ -128,7 +129,7 @@ def _connection_fix(seen: Observation, desired: Desired) -> Fix:
     if has_only_vms:
         return (bring_back,)
     set_address = ByHand(task="set_ssh_address", words="set `ssh_address` or `jump`")
-    other_address = way(set_address, AGAIN, when="SSH uses another address than etcd")
+    other_address = way(set_address, AGAIN, when="SSH and etcd use different addresses")
     return (bring_back, other_address, *replace_lost_fix(desired, seen.why_unreachable))
 
 
@@ -204,9 +205,8 @@ def is_repair_needed(result: ProbeResult) -> bool:
 
 
 def _warn_of_unreachable_hosts(seen: Observation, desired: Desired) -> None:
-    messages.warn(
-        f"{describe_cluster(seen, desired)}\n{left_out_text(seen)}\n{preview(seen, desired).advice}"
-    )
+    advice = preview(seen, desired).advice
+    messages.warn(paragraphs([describe_cluster(seen, desired), left_out_text(seen), advice]))
 
 
 def print_preview(
@@ -269,14 +269,12 @@ def _with_plan(review: Review, expected: Preview, installation: list[str]) -> Re
         steps = PlanText((*installation, "check the cluster again"))
         return replace(review, remarks=(refusal,), plan=steps, is_warning=True)
     if expected.refusal:
-        return replace(review, refusal=expected.refusal)
+        return replace(review, refusal=expected.refusal_with_note)
     if expected.blind:
-        problem = f"these hosts are unreachable, and are left out: {expected.blind}"
+        problem = f"these hosts are unreachable, and are skipped: {expected.blind}"
         if expected.plan is None:
-            problem = (
-                f"no plan, because not every host answers: {expected.blind}. "
-                "'pulumi up' checks the hosts again"
-            )
+            cause = f"no plan, because not every host answers: {expected.blind}"
+            problem = paragraphs([cause, "'pulumi up' checks the hosts again."])
         remarks = (problem, expected.advice)
         return replace(review, remarks=remarks, plan=expected.plan, is_warning=True)
     steps = (expected.plan or NO_STEPS).after(installation)

@@ -134,7 +134,7 @@ def _write_clients(
         for client in foreign:
             shutil.move(client, archive)
         messages.warn(
-            f"{folders.clients} had keys for another certificate authority. "
+            f"{folders.clients} contained private keys for another certificate authority. "
             f"They are now in {archive}"
         )
     remove_other_clients(folders.clients, files)

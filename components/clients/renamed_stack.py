@@ -53,7 +53,7 @@ def clear_folders(stack: str, files: ClientFiles, spec: ClusterSpec, password: s
         _move_pages(pages, current.recovery, password)
         if pages and any(previous.recovery.glob("*.db")):
             messages.warn(
-                f"{previous.recovery} still has snapshots, with all secrets of their cluster. "
+                f"{previous.recovery} still contains snapshots, with all secrets of their cluster. "
                 f"Move those of {spec.name} to {current.recovery}, or delete them"
             )
         client_directories.remove_if_empty(previous.recovery)

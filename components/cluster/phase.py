@@ -34,7 +34,7 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
     if rollout.left_out and now.phase == "done" and last.phase != "done":
         # At the end of the run, Pulumi would delete the previous authorities.
         raise messages.run_error(
-            f"the rotation of the authorities cannot end without {', '.join(rollout.left_out)}. "
+            f"the rotation of the CAs cannot finish without {', '.join(rollout.left_out)}. "
             "Run 'pulumi up' again when every host answers, or is replaced"
         )
     if not rollout.applied or rollout.waiting or rollout.left_out:

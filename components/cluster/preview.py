@@ -209,7 +209,7 @@ def _future_review(desired: DesiredInput, members: Sequence[str], *, is_new: boo
         cluster=desired.cluster,
         state=f"{desired.cluster}: this preview cannot check the hosts of {names}.",
         remarks=(
-            "This run creates them or their logins, and checks them before it installs anything.",
+            "This run creates them or their SSH credentials, and checks them before installing.",
         ),
         plan=with_first_files(bootstrap, clients) if is_new else None,
     )

@@ -106,7 +106,7 @@ def check_changes(spec: ClusterSpec, memory: Memory) -> None:
     has_override = _is_unused(promotion.reason, memory.last)
     source = gate.describe_source(promotion.source)
     if changes and has_override:
-        lines = "".join(f"\n  {change}" for change in changes)
+        lines = "".join(f"\n  - {change}" for change in changes)
         messages.warn(
             f"promotion.override allows this change, so {source} was not checked: "
             f"{promotion.reason}{lines}"
@@ -146,7 +146,7 @@ def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> l
         messages.warn(
             "promotion is not checked in this run, "
             f"because restored_cluster is {spec.restored_cluster}, "
-            f"and the last run had the cluster {cluster_id}. "
+            f"and the last run recorded the cluster {cluster_id}. "
             "If you did not restore a snapshot since then, remove restored_cluster"
         )
         return []
@@ -177,7 +177,7 @@ def _reasons_to_wait(promotion: Promotion, changes: list[gate.Change], memory: M
     # Stack configuration files describe only the clusters of `EtcdCluster`.
     if memory.is_stack_cluster and (stacks := promotion_circle(own_name(), other)):
         order = " waits for ".join(stacks)
-        problem = f"promotion.from makes a circle, in which no stack can change first: {order}"
+        problem = f"promotion.from forms a cycle, in which no stack can change first: {order}"
         return [f"{problem}; remove promotion from one of these stacks"]
     try:
         source = _source_cluster(other, memory, has_changes=bool(changes))

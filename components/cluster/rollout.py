@@ -278,8 +278,8 @@ def _membership_input(desired: DesiredInput) -> DesiredInput:
 def _warn_unless_applied(cluster: str, is_applied: bool) -> bool:
     if not is_applied and not pulumi.runtime.is_dry_run():
         messages.warn(
-            f"the members of {cluster} do not have the configuration yet, because this run has "
-            "left out the rollout. Run 'pulumi up' without --target and --exclude"
+            f"the members of {cluster} do not have the configuration yet, because this run "
+            "skipped the rollout. Run 'pulumi up' without --target and --exclude"
         )
     return is_applied
 
@@ -289,6 +289,6 @@ def _warn_of_pause(cluster: str, waiting: list[str]) -> list[str]:
     if waiting:
         messages.warn(
             f"the change of {cluster} is paused: {', '.join(waiting)} wait. "
-            "To continue, raise or remove pause_after and run 'pulumi up'"
+            "To continue, increase or remove pause_after and run 'pulumi up'"
         )
     return waiting

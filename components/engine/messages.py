@@ -18,6 +18,11 @@ def run_error(text: str) -> pulumi.RunError:
     return pulumi.RunError(wrap_for_pulumi(text, "error: "))
 
 
+def report_error(text: str) -> None:
+    """Print an error under Diagnostics, without raising an exception."""
+    pulumi.log.error(wrap_for_pulumi(text, "error: "))
+
+
 def warn(text: str) -> None:
     """Print a warning under Diagnostics."""
     pulumi.log.warn(wrap_for_pulumi(text, "warning: "))

@@ -100,6 +100,6 @@ class Ownership:
                 is_adoption = adoption_stages.members_to_take_over(seen, known)
                 refusal = None if is_adoption else refuse_foreign(seen, known)
         if refusal:
-            pulumi.log.error(f"refused: {refusal}")
+            messages.report_error(f"refused: {refusal}")
         unreachable = frozenset(host.name for host in seen.unreachable)
         return OwnershipResult(is_refused=bool(refusal), unreachable=unreachable)

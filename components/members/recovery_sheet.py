@@ -68,7 +68,7 @@ def write_page(folder: Path, text: str, password: str) -> None:
     page = folder / PAGE
     if _has_another_password(folder, password):
         archive = page.rename(recovery_files.dated_path(folder, PAGE))
-        messages.warn(f"{page} had another password for backups. That page is now {archive}")
+        messages.warn(f"{page} contained another password for backups. That page is now {archive}")
     private_files.write_files(folder, {PAGE: text})
 
 

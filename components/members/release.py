@@ -112,7 +112,7 @@ def upload_error_hooks(
         if target := await resolve_member(host):
             with suppress(OperationError):  # the upload itself reports an unreachable host
                 if cause := await _remove_failed_upload(target, file, size, uploaded):
-                    pulumi.log.error(f"{host.name}: {cause}")
+                    messages.report_error(f"{host.name}: {cause}")
         return False  # do not try again
 
     return pulumi.ResourceHookBinding(on_error=[pulumi.ErrorHook(name, report_cause)])
@@ -141,5 +141,5 @@ def missing_space_text(space: str, size: int) -> str:
     free_mib = int(free) // MIB
     return (
         f"{place}: the file needs {needed_mib} MiB, but only {free_mib} MiB are free on {mount}. "
-        "Free some disk space there, then run 'pulumi up' again; nothing was changed"
+        "Nothing was changed.\nFree some disk space there, then run 'pulumi up' again"
     )

@@ -110,8 +110,9 @@ def previous_keys_warning(
     is_too_early = other.phase != "done" and generation > other.generation
     first = f"finish the rotation of {other_name}. Then " if is_too_early else ""
     return (
-        f"client_for_both: the previous keys of {own_name} still open {other_name}, "
-        f"at most until {end}. To end this, {first}set certificates.authority.generation of "
+        f"client_for_both: the previous private keys of {own_name} still give access to "
+        f"{other_name}, at most until {end}.\n"
+        f"To end this, {first}set certificates.authority.generation of "
         f"{other_name} to {generation}, and run 'pulumi up' for each phase. "
         f"If a key was stolen, also write `revoke_former: now` there ({outputs.ROTATION_PAGE})"
     )

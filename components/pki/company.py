@@ -165,7 +165,7 @@ def write_request(folder: str, plane: Plane, generation: int, request: str) -> N
 def _folder_error(path: Path, action: str, error: OSError) -> pulumi.RunError:
     return messages.run_error(
         f"{KEY}: {path} cannot be {action}: {error.strerror}. "
-        "Repair the folder, or name another one"
+        "Repair the folder, or configure another one"
     )
 
 
@@ -173,12 +173,12 @@ def signing_instructions(spec: ClusterSpec, *, is_new: bool) -> str:
     """Return the steps for getting the CAs signed. `is_new` means that no cluster exists yet."""
     folder = spec.certificates.authority.company_folder or ""
     generation = spec.certificates.authority.generation
-    effect = "changes no host, and ends with an error" if is_new else "does not begin the rotation"
+    effect = "changes no host, and exits with an error" if is_new else "does not start the rotation"
     return (
         f"the certificate authorities of {spec.name} need certificates from your company. "
         f"Until then, 'pulumi up' writes their requests, {effect}.\n"
         f"  1. Hand {_both_files(folder, generation, 'csr')} to those who run your company's CA.\n"
-        "  2. They sign each one as an intermediate authority (CA:TRUE), with the same subject.\n"
+        "  2. They sign each one as an intermediate CA (CA:TRUE), with the same subject.\n"
         "  3. Write each certificate, with its chain up to the root, to "
         f"{_both_files(folder, generation, 'crt')}.\n"
         f"  4. Run 'pulumi up' again ({PAGE})"
@@ -191,9 +191,9 @@ def _warnings(spec: ClusterSpec, chains: Chains, now: Rotation) -> Iterator[str]
         return
     chain = chains["client", now.generation]
     if chain is None and configured.generation == now.generation:
-        first = "" if now.phase == "done" else "finish the current change of authorities, then "
+        first = "" if now.phase == "done" else "finish the current CA rotation, then "
         yield (
-            f"{KEY} has no effect, because the authorities of {spec.name} have signed themselves. "
+            f"{KEY} has no effect, because the CAs of {spec.name} are self-signed. "
             f"To let your company sign new ones, {first}set certificates.authority.generation to "
             f"{now.generation + 1} and run 'pulumi up'. Otherwise, remove company_folder"
         )
@@ -209,9 +209,10 @@ def _warnings(spec: ClusterSpec, chains: Chains, now: Rotation) -> Iterator[str]
 def _reencoded_error(generation: int) -> str:
     return (
         f"clients with the previous ca.crt could not verify client-g{generation}.crt, because "
-        f"{REENCODED}. Have the request signed again with its subject unchanged. Or set "
+        f"{REENCODED}. Nothing was changed.\n"
+        "Have the request signed again with its subject unchanged.\nOr set "
         'certificates.authority.revoke_former to "now", and give all clients their new files at '
-        "once. Nothing was changed"
+        "once"
     )
 
 
@@ -219,9 +220,10 @@ def _no_bridge_error(generation: int) -> str:
     return (
         f"clients with files of generation {generation - 1} cannot verify generation {generation}: "
         f"a path length (pathlen) in client-g{generation - 1}.crt forbids a cross-certificate, and "
-        f"the two have no common root. Use {KEY}, and have generation {generation} signed under "
-        "the same root. Or set certificates.authority.revoke_former to now: clients are then "
-        "refused until they have their new files. Nothing was changed"
+        "the two have no common root. Nothing was changed.\n"
+        f"Use {KEY}, and have generation {generation} signed under "
+        "the same root.\nOr set certificates.authority.revoke_former to now: clients are then "
+        "refused until they have their new files"
     )
 
 
@@ -229,8 +231,8 @@ def _lost_files_error(generation: int) -> str:
     files = _both_files("", generation, "crt")
     return (
         f"{KEY}: needs to be the folder with {files}, "
-        f"because your company has signed the authorities of generation {generation}. "
-        "Restore these files, or have their requests signed again. Nothing was changed"
+        f"because your company has signed the CAs of generation {generation}. "
+        "Nothing was changed.\nRestore these files, or have their requests signed again"
     )
 
 

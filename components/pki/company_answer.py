@@ -38,7 +38,7 @@ GO_CRITICAL = {
     ExtensionOID.POLICY_MAPPINGS,
 }
 PRINTABLE_STRING = 0x13  # the ASN.1 tag with which the tls provider writes a subject
-SIGN_AGAIN = "Sign the request beside it again"
+SIGN_AGAIN = "Sign the request next to it again"
 SIGN_ELSEWHERE = "Let another CA of your company sign the request, for example the root"
 
 
@@ -60,7 +60,7 @@ def checked_chain(
     if not own:
         raise AnswerError(
             f"has no certificate for the key of {_quoted(requested.subject)} in this stack. "
-            "If the file belongs to another cluster, name another folder. "
+            "If the file belongs to another cluster, configure another folder. "
             "Otherwise move it away, run 'pulumi up', and sign the request that this writes"
         )
     paths = [path for one in own for path in _paths_from([one], certificates)]
@@ -213,20 +213,20 @@ def _signing_faults(
     constraints = _extension(certificate, x509.BasicConstraints)
     is_old_root = certificate.version == x509.Version.v1 and _is_root(certificate)
     if not (constraints and constraints.ca) and not is_old_root:
-        yield "cannot sign other certificates", "as an intermediate authority (CA:TRUE)"
+        yield "cannot sign other certificates", "as an intermediate CA (CA:TRUE)"
     key_usage = _extension(certificate, x509.KeyUsage)
     if key_usage and not key_usage.key_cert_sign:
-        yield "has a key usage without the signing of certificates", "with keyCertSign"
+        yield "has a key usage that does not allow signing certificates", "with keyCertSign"
     purposes = _extension(certificate, x509.ExtendedKeyUsage)
     needed = {ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH}
     if purposes and not needed.issubset(purposes):
         yield "cannot sign for both servers and clients", "without an extended key usage"
     if (length := _path_length(certificate)) < level:
-        yield f"has pathlen:{length}, so clients refuse the cluster's authority below it", ""
+        yield f"has pathlen:{length}, so clients refuse the cluster's CA below it", ""
     if refused := [name for name in names if not _allows_name(certificate, name)]:
         yield (
             f"has name constraints that do not allow these names of members: {', '.join(refused)}",
-            "with constraints that allow them. Or remove further names from the configuration",
+            "with constraints that allow them. Or remove additional names from the configuration",
         )
 
 

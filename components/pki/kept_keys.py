@@ -103,5 +103,6 @@ def kept_keys_warning(owners: Sequence[str], generation: int, rotation: Rotation
     return (
         "an earlier version of this program gave these keys certificates of generation "
         f"{generation}, instead of replacing them: {', '.join(owners)}. "
-        f"If one of them was stolen, it still opens etcd. {fix} ({outputs.ROTATION_PAGE})"
+        f"If one of them was stolen, it still gives access to etcd.\n"
+        f"{fix} ({outputs.ROTATION_PAGE})"
     )

@@ -138,7 +138,7 @@ class Pki(Component):
             if generation >= self.issuers.client.generation and not authority.may_cross_sign:
                 raise messages.run_error(
                     f"client_for_both: client-g{generation}.crt of {self._spec.name} has "
-                    "pathlen:0, so it cannot sign the authority of another cluster. "
+                    "pathlen:0, so it cannot sign the CA of another cluster. "
                     "Have its request signed again with pathlen:1. "
                     "Or give the client the files of each cluster, if it can use two sets"
                 )
@@ -290,17 +290,14 @@ def expiry_warning(plane: Plane, end: str, successor: int, *, outlived: bool) ->
 
     `outlived` means that certificates signed now would expire after the CA.
     """
-    warning = (
-        f"the {plane} authority expires on {end}, "
-        "and members and clients accept no other authority. "
-    )
+    warning = f"the {plane} CA expires on {end}, and members and clients accept no other CA. "
     if outlived:
         warning += (
-            "Certificates that it signs from now on also end on this date, "
-            "whatever date they have. "
+            "Certificates that it signs from now on also stop working on this date, "
+            "regardless of their own expiry date. "
         )
     return (
-        f"{warning}Before this date, replace both authorities while the cluster runs: "
+        f"{warning}Before this date, replace both CAs while the cluster runs: "
         f"set certificates.authority.generation to {successor}, "
         f"then run 'pulumi up' ({outputs.ROTATION_PAGE})"
     )

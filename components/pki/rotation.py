@@ -30,7 +30,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import client_host_name
 KEY = "certificates.authority.generation"
 REMOVE_REVOKE_FORMER = (
     "remove certificates.authority.revoke_former after this run. Otherwise, "
-    "the next replacement of the authorities refuses all clients until they have their new files"
+    "the next rotation of the CAs refuses all clients until they have their new files"
 )
 
 
@@ -76,8 +76,8 @@ def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
     if recorded and generation != min(recorded):
         raise messages.run_error(
             f"{KEY}: {generation} would delete the certificate authorities of the running cluster, "
-            "because no run has recorded their generation yet. Nothing was changed. "
-            f"Set it to {min(recorded)} and run 'pulumi up'. After that, you can raise it"
+            "because no run has recorded their generation yet. Nothing was changed.\n"
+            f"Set it to {min(recorded)} and run 'pulumi up'. After that, you can increment it"
         )
 
 
@@ -133,7 +133,7 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
     if last.accepted is None:
         reason = "an earlier version of this program made the last check, at only one member"
     elif unchecked := [name for name in _client_host_names(spec) if name not in last.accepted]:
-        reason = f"these hosts of clients are new since the last check: {', '.join(unchecked)}"
+        reason = f"these client hosts are new since the last check: {', '.join(unchecked)}"
     elif pulumi.runtime.is_dry_run() and not spec.probe:
         reason = ""
     else:

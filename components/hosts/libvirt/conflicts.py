@@ -10,8 +10,9 @@ import pulumi
 
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.disks import warn_of_apparmor
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.hypervisors.domains import description_of, remove_own_domain
-from etcd_cluster.operations.virsh import HypervisorError, virsh
+from etcd_cluster.operations.virsh import HypervisorError, virsh, virsh_line
 
 
 async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
@@ -46,9 +47,9 @@ async def refuse_shared_mac(uri: str, prefix: str, member: str, mac: str) -> Non
         if not gone and mac.lower() in macs_of(xml):
             other = name.removeprefix(f"{prefix}-").removesuffix("-vm")
             raise HypervisorError(
-                f"{other} has the MAC address {mac} on {uri}, so no VM is created for {member}. "
+                f"{other} has the MAC address {mac} on {uri}, so no VM is created for {member}.\n"
                 "A member cannot be renamed: "
-                f"if {member} is the same member, restore the name {other}. "
+                f"if {member} is the same member, restore the name {other}.\n"
                 f"If {member} replaces {other}, remove {other} from the configuration "
                 f"and run 'pulumi up', then add {member} and run it again"
             )
@@ -66,13 +67,16 @@ async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, m
             continue
         gone, xml, _ = await virsh(uri, "dumpxml", name)
         if not gone and mac.lower() in macs_of(xml) and f" on {network}, " in description_of(xml):
+            shut_down = with_commands(
+                "Or, if the other cluster is not needed any more, save a snapshot of it, "
+                "and run on this machine",
+                virsh_line(uri, ("shutdown", name)),
+            )
             raise HypervisorError(
                 f"the VM {name} of another stack runs on {uri} with the MAC address {mac}, "
-                f"so no VM is created for {member}. "
-                f"Write another `address` for {member}, and another `mac` if it has one. "
-                "Or, if the other cluster is not needed any more, "
-                f"save a snapshot of it and run 'virsh --connect {uri} shutdown {name}'. "
-                "Then run 'pulumi up' again"
+                f"so no VM is created for {member}.\n"
+                f"Write another `address` for {member}, and another `mac` if it has one.\n"
+                f"{shut_down}Then run 'pulumi up' again"
             )
 
 

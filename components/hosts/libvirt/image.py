@@ -59,13 +59,13 @@ def _download(url: str, sha256: str, path: Path, copies: Sequence[StoredCopy]) -
     except artifacts.ArtifactError as error:
         if not any(_fetch_copy(copy, sha256, path) for copy in copies):
             raise artifacts.ArtifactError(
-                f"{error}. If the publisher has replaced or removed the image, copy {path} from a "
+                f"{error}\nIf the publisher has replaced or removed the image, copy {path} from a "
                 "machine that has it. Or set `image` to another one, which rebuilds all VMs"
             ) from None
 
 
 def _fetch_copy(copy: StoredCopy, sha256: str, path: Path) -> bool:
-    messages.inform(f"its publisher does not have the image: copying it from {copy.uri}")
+    messages.inform(f"the publisher no longer provides the image: copying it from {copy.uri}")
     with (
         TemporaryDirectory(dir=path.parent) as folder,
         suppress(HypervisorError, OSError, artifacts.ArtifactError),

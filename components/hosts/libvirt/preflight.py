@@ -14,6 +14,7 @@ from etcd_cluster.components.hosts.libvirt.moves import refuse_moved_volumes
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm, recorded_prefix
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.text_layout import NO_CHANGE, paragraphs, with_commands
 from etcd_cluster.operations.hypervisors.preflight import HypervisorReport, check_hypervisors
 from etcd_cluster.operations.hypervisors.programs import check_programs
 from etcd_cluster.operations.invocation import manual_page
@@ -21,10 +22,10 @@ from etcd_cluster.operations.preflight.finding import Finding, Level
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.virsh import connection_errors, connection_problem, is_over_ssh
 
-END = "Then run the command again. Nothing was changed."
-WAY_BACK = (
-    "If this first run fails, 'pulumi up' continues it. To give it up, run 'pulumi destroy', "
-    "and 'pulumi state unprotect URN' for each data volume that it names"
+WAY_BACK = with_commands(
+    "If this first run fails, 'pulumi up' continues it. To abandon it, run 'pulumi destroy'. "
+    "For each data volume that it reports, run this in the project directory",
+    "pulumi state unprotect URN",
 )
 
 
@@ -46,7 +47,7 @@ async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
     for line in _lines(report.findings, "warning"):
         messages.warn(line)
     if refusals:
-        raise messages.run_error("\n".join([*refusals, END]))
+        raise _failed_check(*refusals)
     for line in report.reservations:
         messages.inform(line)
     if spec.machine.protect_data and not (memory.is_bootstrapped or pulumi.runtime.is_dry_run()):
@@ -58,7 +59,7 @@ async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
     vms = {name: RecordedVm(name, spec, memory).work for name in spec.vm_members}
     creates_vms = any(vm.domain for vm in vms.values())
     if creates_vms and (missing := check_programs(("virsh", "mkisofs"))):
-        raise messages.run_error(f"{missing.found}. What to do: {missing.fix}. {END}")
+        raise _failed_check(missing.text)
     if creates_vms or any(vm.reservation for vm in vms.values()):
         return await check_hypervisors(spec, vms, recorded_prefix(memory))
     uris = {name: spec.hypervisors[name].uri for name in spec.used_hypervisors}
@@ -68,8 +69,11 @@ async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
     return HypervisorReport(findings=(), unread=unread, reservations=())
 
 
+def _failed_check(*problems: str) -> pulumi.RunError:
+    heading = f"the preflight for the VMs failed. {NO_CHANGE}"
+    return messages.run_error(paragraphs([heading, *problems, "Then run the command again."]))
+
+
 def _lines(findings: Iterable[Finding], level: Level) -> list[str]:
-    texts = [
-        (one.host, f"{one.found}. What to do: {one.fix}") for one in findings if one.level == level
-    ]
+    texts = [(one.host, one.text) for one in findings if one.level == level]
     return [f"hypervisor {line}" for line in group_by_text(texts)]

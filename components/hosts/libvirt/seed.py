@@ -11,6 +11,7 @@ import pulumi_libvirt as libvirt
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.uploads import volume_source
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.packages import install_advice
 from etcd_cluster.operations.processes import run_detached
 from etcd_cluster.operations.stack.recorded import Resources
@@ -132,5 +133,6 @@ def warn_of_refresh(members: list[str]) -> None:
     verb = "has" if len(previous) == 1 else "have"
     messages.warn(
         f"A plain 'pulumi refresh' can hang, because {', '.join(previous)} {verb} "
-        f"a seed from an earlier release. Until these VMs are rebuilt, run: {SAFE_REFRESH}"
+        "a seed from an earlier release.\n"
+        + with_commands("Until these VMs are rebuilt, run in the project directory", SAFE_REFRESH)
     )

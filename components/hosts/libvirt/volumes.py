@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 import pulumi_libvirt as libvirt
 
 from etcd_cluster.components.engine import messages
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.processes import run_detached
 from etcd_cluster.operations.virsh import virsh
 
@@ -39,9 +40,9 @@ async def close_volumes(uri: str, volumes: list[str]) -> None:
     command = f"chmod {MODE} {shlex.join(exposed)}"
     if reason := await _run_as_root(uri, command):
         messages.warn(
-            f"Every account of the hypervisor {uri} can read data and keys of members in "
-            f"{', '.join(exposed)}. Pulumi could not change that ({reason}). "
-            f"Run on the hypervisor, as root: {command}"
+            f"Every account of the hypervisor {uri} can read data and private keys of members in "
+            f"{', '.join(exposed)}. Pulumi could not change that ({reason}).\n"
+            + with_commands("Run on the hypervisor, as root", command)
         )
 
 

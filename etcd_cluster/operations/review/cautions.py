@@ -11,7 +11,7 @@ from etcd_cluster.operations.environments.edits import Edit
 from etcd_cluster.operations.review.changes import Changes
 
 MACHINE_KEYS = ("machine_id", "former_host_key", "host_key")  # the first that is set is used
-NO_BACKUPS = "the cluster makes no further backups"
+NO_BACKUPS = "the cluster makes no more backups"
 
 
 def find_cautions(
@@ -68,7 +68,7 @@ def _rebuilds(changes: Changes) -> Iterator[str]:
     if names:
         yield (
             "these members leave, and join again without their data, so the cluster has one "
-            f"member less meanwhile: {', '.join(names)}"
+            f"member fewer during the rebuild: {', '.join(names)}"
         )
 
 
@@ -97,21 +97,21 @@ def _losses(edit: Edit, changes: Changes) -> Iterator[str]:
         case ("members", name, "kind") if before == "libvirt":
             yield f"the VM of {name} is deleted, with its data volume"
         case ("members", name) if before and changes.text("on_leave") == "delete_data":
-            yield f"the data of {name} are deleted on its host"
+            yield f"the data of {name} is deleted on its host"
         case ("release", "version") if Version.parse(after) < Version.parse(before):
             yield "this is a downgrade: etcd loses the fixes and features of the newer release"
         case ("backup", "password") if not changes.keys_below(("backup", "store")):
             if changes.text("backup") and changes.previous_text("backup"):
                 yield (
-                    "a store keeps its password, so 'pulumi up' fails unless this one opens it. "
-                    "For a new password, also write a new backup.store"
+                    "a backup store keeps its password, so 'pulumi up' fails unless this one "
+                    "opens it. For a new password, also set a new backup.store"
                 )
         case ("backup",) if before:
             yield NO_BACKUPS
         case ("backup", "read_only") if after == "true":
             yield NO_BACKUPS
         case ("backup", "store") if before and after:
-            yield "`restore` no longer finds the backups in the previous store"
+            yield "`restore` no longer finds the backups in the previous backup store"
         case ("backup", "keep", key) if changes.text("backup") and _keeps_less(str(key), edit):
             yield f"the next backup deletes the backups that {edit.key} no longer keeps"
 
@@ -153,7 +153,7 @@ def _client_lockouts(
         case ("gateway" | "password",) if not (is_new or has_hosts):
             yield f"the client {name} is locked out until it gets its new files"
         case ("access", key) if has_rights and _loses_rights(name, str(key), edit, changes):
-            yield f"the client {name} loses rights"
+            yield f"the client {name} loses permissions"
 
 
 def _loses_rights(name: str, key: str, edit: Edit, changes: Changes) -> bool:

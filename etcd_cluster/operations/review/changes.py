@@ -17,7 +17,7 @@ EMPTY: Mapping[Place, str] = {("client_networks",): "(all)", ("metrics_networks"
 DIGEST = re.compile(r"\b([0-9a-f]{12})[0-9a-f]{52}\b")
 HOST_KEY = re.compile(r"\bAAAA[A-Za-z0-9+/]{40,}([A-Za-z0-9+/]{12}=*)")
 NOT_COMPARED = (
-    "The last run was one of an earlier release. So only the members, their addresses, the "
+    "The last run used an earlier release of this tool, so only the members, their addresses, the "
     "release, the networks and the recorded settings are compared. The next preview compares all."
 )
 SHORTEST_PART = 6  # a shorter secret could occur in any text by chance
@@ -89,8 +89,8 @@ def removal_note(changes: Changes) -> str:
     if not removed - remaining:
         return ""
     return (
-        f"The keys of {', '.join(sorted(removed - remaining))} work until the next rotation. "
-        "To rotate, raise certificates.authority.generation, then run 'pulumi up'."
+        f"The private keys of {', '.join(sorted(removed - remaining))} work until the next "
+        "rotation. To rotate, increment certificates.authority.generation, then run 'pulumi up'."
     )
 
 
@@ -211,7 +211,9 @@ def _summary_rows(changes: Changes) -> Iterator[ChangeRow]:
         f"{name} ({changes.shown('members', name, 'address')})" for name in changes.names("members")
     ]
     yield ChangeRow(key="members", text=", ".join(members))
-    rights = "with their own rights" if changes.text("authentication") == "true" else "for all keys"
+    rights = (
+        "with their own permissions" if changes.text("authentication") == "true" else "for all keys"
+    )
     networks = changes.shown("client_networks") if changes.text("client_networks") else "anywhere"
     yield ChangeRow(key="clients", text=f"{', '.join(changes.clients)}; {rights}, from {networks}")
     backups = "none"

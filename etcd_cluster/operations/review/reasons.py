@@ -58,7 +58,7 @@ def _cause(step: steps.Step, changes: Changes, desired: Desired) -> str:
         case steps.Downgrade():
             otherwise = "release.downgrade"
         case steps.EnableUnits() | steps.RepairOwner():
-            otherwise = "a change by hand"
+            otherwise = "a manual change"
         case AccountStep():
             user = [("clients", step.user)] if isinstance(step, ChangeUser) else []
             keys = changes.keys_below(*user) or changes.keys_below(("authentication",))

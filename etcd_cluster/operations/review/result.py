@@ -3,6 +3,7 @@
 import textwrap
 from collections.abc import Iterator, Sequence
 
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.environments.edits import outer_edits
 from etcd_cluster.operations.review.changes import Changes, removal_note
 from etcd_cluster.operations.stack.recorded import RolloutOutput
@@ -17,22 +18,23 @@ def result_lines(cluster: str, changes: Changes, run: RolloutOutput, status: str
     `run.state` is None if the cluster was not checked. `status` is the command that checks it.
     """
     if changes.is_first_run:
-        changed = "all keys are new"
-        done = f"set up the cluster {cluster}"
+        changed = "new stack"
+        done = f"{'adopted' if changes.text('adopt') else 'created'} the cluster {cluster}"
     else:
-        changed = _listed([edit.key for edit in outer_edits(changes.edits)]) or "no key"
+        keys = [edit.key for edit in outer_edits(changes.edits)]
+        changed = _listed(keys) or "nothing in the configuration"
         done = _listed(run.done or ()) or "no member needed a step"
     now = run.state or "not checked"
     if run.problems:
-        now = f"NOT well: {'; '.join(run.problems)} ({now})"
-    attention = ". ".join(_attention_notes(changes, run, status)) or "the check has found nothing"
+        now = f"needs attention: {'; '.join(run.problems)} ({now})"
+    attention = ". ".join(_attention_notes(changes, run, status)) or "none"
     return [f"Changed: {changed}", f"Done: {done}", f"Now: {now}", f"Attention: {attention}"]
 
 
 def result_text(cluster: str, lines: Sequence[str]) -> str:
     """Format the summary lines as a log message, which is shown even with --suppress-outputs."""
-    wrapper = textwrap.TextWrapper(WIDTH, subsequent_indent="  ", break_on_hyphens=False)
-    return "\n".join([f"the result for {cluster}:", *map(wrapper.fill, lines)])
+    wrapped = (wrap_text(line, WIDTH) for line in lines)
+    return "\n".join([f"the result for {cluster}:", *wrapped])
 
 
 def _attention_notes(changes: Changes, run: RolloutOutput, status: str) -> Iterator[str]:
@@ -48,4 +50,10 @@ def _attention_notes(changes: Changes, run: RolloutOutput, status: str) -> Itera
 
 def _listed(entries: Sequence[str]) -> str:
     rest = f" ... ({len(entries)} in all)"
-    return textwrap.shorten("; ".join(entries), LONGEST, placeholder=rest, break_on_hyphens=False)
+    return textwrap.shorten(
+        "; ".join(entries),
+        LONGEST,
+        placeholder=rest,
+        break_long_words=False,
+        break_on_hyphens=False,
+    )

@@ -2,11 +2,11 @@
 
 import json
 import re
-import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import Any, Self
 
+from etcd_cluster.etcd.text_layout import paragraphs, wrap_for_pulumi, wrap_line, wrap_text
 from etcd_cluster.operations.plan.preview.plan_text import NOTHING_TO_CHANGE, PlanText
 from etcd_cluster.operations.review.changes import (
     NOT_COMPARED,
@@ -42,26 +42,25 @@ class Review:
         """Return a copy with these changes, their remarks and the cautions."""
         gap = "" if changes.is_whole else NOT_COMPARED
         notes = filter(None, (gap, removal_note(changes), *unused_notes(changes)))
-        remarks = (*(textwrap.fill(note, WIDTH) for note in notes), *self.remarks)
+        remarks = (*(wrap_line(note, width=WIDTH) for note in notes), *self.remarks)
         return replace(self, changes=change_rows(changes), remarks=remarks, cautions=cautions)
 
     @property
     def text(self) -> str:
         """The review as text, without the cautions. The plan comes last, where people look."""
-        lines = [self.state, *_change_lines(self.changes), *self.remarks]
+        lines = [self.state, *_change_lines(self.changes), *map(wrap_for_pulumi, self.remarks)]
         if self.refusal:
-            lines.append(f"refused: {self.refusal}")
+            lines.append(wrap_for_pulumi(f"refused: {self.refusal}"))
         elif self.plan:
             lines += self.plan.lines
-        return "\n".join(filter(None, lines))
+        return paragraphs(lines)
 
     @property
     def caution_text(self) -> str:
         """The cautions as text, or "" if there are none."""
         if not self.cautions:
             return ""
-        indents: dict[str, Any] = {"initial_indent": "! ", "subsequent_indent": "  "}
-        lines = [textwrap.fill(caution, WIDTH, **indents) for caution in self.cautions]
+        lines = [wrap_text(f"! {caution.rstrip()}", WIDTH) for caution in self.cautions]
         return "\n".join([f"check this before you change {self.cluster}:", *lines])
 
     @property
@@ -107,15 +106,14 @@ class Review:
         if self.changes:
             rows = [f"| {_code_cell(row.key)} | {_code_cell(row.text)} |" for row in self.changes]
             parts.append("\n".join(["| key | change |", "| --- | --- |", *rows]))
-        parts += [markdown_block(remark) for remark in self.remarks if remark]
+        parts += [markdown_block(wrap_text(remark)) for remark in self.remarks if remark]
         if self.refusal:
-            parts += ["**Refused**", markdown_block(self.refusal)]
+            parts += ["**Refused**", markdown_block(wrap_text(self.refusal))]
         elif self.plan:
             items = [f"- {markdown_text(entry)}" for entry in self.plan.entries]
             parts += ["**Plan**", "\n".join(items)]
         if self.cautions:
-            lines = [f"> - {markdown_text(caution)}" for caution in self.cautions]
-            parts.append("\n".join(["> [!CAUTION]", *lines]))
+            parts.append("\n".join(["> [!CAUTION]", *map(_caution_item, self.cautions)]))
         return "\n\n".join(parts)
 
 
@@ -123,14 +121,15 @@ def _change_lines(rows: Sequence[ChangeRow]) -> Iterator[str]:
     column = max((len(row.key) for row in rows if len(row.key) <= WIDEST_KEY), default=0) + 3
     for number, row in enumerate(rows):
         label = " " * len(LABEL) if number else LABEL
-        yield textwrap.fill(
-            row.text,
-            WIDTH,
-            initial_indent=f"{label}{row.key + '  ':{column}}",
-            subsequent_indent=" " * (len(LABEL) + column),
-            break_long_words=False,
-            break_on_hyphens=False,
-        )
+        first = f"{label}{row.key + '  ':{column}}"
+        yield wrap_line(row.text, first, " " * (len(LABEL) + column), WIDTH)
+
+
+def _caution_item(caution: str) -> str:
+    """Return a quoted list item. Additional lines can be commands, so they form a code block."""
+    first, *rest = caution.rstrip().split("\n")
+    block = markdown_block("\n".join(rest)).splitlines() if rest else []
+    return "\n>   ".join([f"> - {markdown_text(first)}", *block])
 
 
 def markdown_text(text: str) -> str:
