@@ -12,6 +12,7 @@ from importlib import import_module
 
 from pydantic import ValidationError
 
+from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.commands.shared.catalog import load_command
 from etcd_cluster.operations.commands.shared.declaration import (
     NO_RESULT,
@@ -105,10 +106,8 @@ def _read_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
 
 
 def _warn_not_checked(question: str, reason: str) -> None:
-    warn(
-        f"not checked whether {question}: {reason.rstrip('.')}. "
-        f"If a VM cannot be deleted, make its hypervisor reachable, {AGAIN}"
-    )
+    fix = f"If a VM cannot be deleted, make its hypervisor reachable, {AGAIN}"
+    warn(paragraphs([f"not checked whether {question}: {reason}", fix]))
 
 
 async def _require_hypervisors(cluster: RecordedCluster) -> None:

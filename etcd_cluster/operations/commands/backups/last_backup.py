@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
+from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.commands.backups.program import run_program
 from etcd_cluster.operations.commands.backups.store import (
     is_corrupt,
@@ -103,7 +104,7 @@ async def _save_copies(
 ) -> tuple[list[str], list[str]]:
     """Try the local snapshot and the backup. Return the success and the error messages."""
     if not names:
-        return [], [f"no member answers. {seen.unreachable_text}".rstrip(". ")]
+        return [], [paragraphs(["no member answers.", seen.unreachable_text])]
     saved = []
     problems = []
     copies = [_save_here(path, names, desired, seen, hosts)]

@@ -6,6 +6,7 @@ from contextlib import suppress
 import asyncssh
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.commands.shared.declaration import (
     CommandGroup,
     MemberOptions,
@@ -23,6 +24,7 @@ from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import LOCKED, Script
 from etcd_cluster.operations.stack.logins import read_current_spec, with_configured_host_key
+from etcd_cluster.operations.stack.pulumi_run import DESTROY, current_run
 from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state import uninstall
 from etcd_cluster.operations.state.desired import Desired
@@ -110,7 +112,8 @@ def _report_what_stays(name: str, desired: Desired, printed: str) -> None:
         warn(warning)
     if archives := ", ".join(lines["kept"]):
         address = desired.target(name).address
-        is_destroyed = "destroy" in typed_command()
+        run = current_run()
+        is_destroyed = bool(run.engine and run.words & DESTROY)
         inform(uninstall.kept_data_note(name, address, archives, is_destroyed=is_destroyed))
 
 
@@ -129,10 +132,8 @@ def _other_machine_warning(name: str) -> str:
 def _left_behind_warning(
     error: UnreachableError | ScriptError, desired: Desired, *, when: str
 ) -> str:
-    problem = (
-        f"{error.problem.rstrip('.')}. etcd was not uninstalled from this host, "
-        f"and the host still has the keys of {error.name}"
-    )
+    left = f"etcd was not uninstalled from this host, which still has the keys of {error.name}"
+    problem = paragraphs([error.problem, left])
     return problem_with_fix(problem, [uninstall.uninstall_by_hand_way(error.name, desired, when)])
 
 

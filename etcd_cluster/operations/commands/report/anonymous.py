@@ -38,29 +38,39 @@ PATTERNS = (
 )
 
 
-def anonymize_text(text: str, names: Iterable[str], texts: Iterable[str] = ()) -> str:
+class Placeholders(dict[str, str]):
+    """The placeholder of each private value, such as host-2."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._counts: Counter[str] = Counter()
+
+    def add(self, kind: str, value: str) -> None:
+        """Give the value the next placeholder of its kind, unless it has one."""
+        if value not in self:
+            self._counts[kind] += 1
+            self[value] = f"{kind}-{self._counts[kind]}"
+
+
+def anonymize_text(
+    text: str, names: Iterable[str], texts: Iterable[str] = (), known: Placeholders | None = None
+) -> str:
     """Return `text` with placeholders for `names`, `texts` and every match of PATTERNS.
 
-    A value gets the same placeholder everywhere.
+    A value gets the same placeholder everywhere, also in other calls that share `known`.
     """
-    standins: dict[str, str] = {}
-    counts: Counter[str] = Counter()
-
-    def add_standin(kind: str, value: str) -> None:
-        if value not in standins:
-            counts[kind] += 1
-            standins[value] = f"{kind}-{counts[kind]}"
+    standins = Placeholders() if known is None else known
 
     def replace_value(kind: str, match: re.Match[str]) -> str:
         before, value, after = match.groups()
         if kind == "address" and not _is_address(value):
             return match[0]
-        add_standin(kind, value)
+        standins.add(kind, value)
         return f"{before}{standins[value]}{after}"
 
     names = sorted(set(names) - {""})
     for name in names:
-        add_standin("name", name)
+        standins.add("name", name)
     # Replace texts first, as a pattern might match only part of one. "/" alone is not private.
     private = {one for one in texts if any(map(str.isalnum, one))} - set(names)
     if private:

@@ -3,15 +3,15 @@
 import asyncio
 import json
 import platform
-import re
 from argparse import ArgumentParser
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import partial
 
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.parse import decode_config
 from etcd_cluster.operations.commands.logs import add_lines_option, read_journal
-from etcd_cluster.operations.commands.report.anonymous import anonymize_text
+from etcd_cluster.operations.commands.report.anonymous import Placeholders, anonymize_text
 from etcd_cluster.operations.commands.report.configuration import (
     LEFT_OUT,
     PrivateWords,
@@ -37,7 +37,6 @@ from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.version import VERSION
 
-HEADING = re.compile(r"(?:\A|\n\n)## (.+)\n")
 NO_CONFIGURATION = (
     "'pulumi config' has failed. Its error is left out, because it can quote a value."
 )
@@ -57,6 +56,12 @@ class ReportOptions(CommandOptions):
 
 async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) -> str:
     """Return the anonymized report: versions, configuration, status, plan and journals."""
+    sections = await _read_sections(stack, lines, desired, hosts)
+    return "\n\n".join(f"## {title}\n{text}" for title, text in sections.items())
+
+
+async def _read_sections(stack: str, lines: int, desired: Desired, hosts: Hosts) -> dict[str, str]:
+    """Return the anonymized text of each section of the report, by title."""
     seen, (configuration, private), pulumi_version = await asyncio.gather(
         observe_for_status(desired, hosts),
         asyncio.to_thread(_read_configuration, stack),
@@ -72,10 +77,10 @@ async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) ->
     parts = {"Versions": versions, "Configuration": configuration, "Status": wide_table(status)}
     for name, journal in zip(desired.names, journals, strict=True):
         parts[f"Journal of {name}"] = journal
-    text = "\n\n".join(f"## {title}\n{part.strip()}" for title, part in parts.items())
     names = {stack, *private.names, *_recorded_names(desired, accounts)}
     texts = {*private.texts, *_recorded_texts(desired, accounts)} - {ROOT}
-    return anonymize_text(text, names, texts)
+    anonymize = partial(anonymize_text, names=names, texts=texts, known=Placeholders())
+    return {anonymize(title): anonymize(part.strip()) for title, part in parts.items()}
 
 
 async def _journal_text(name: str, lines: int, hosts: Hosts) -> str:
@@ -144,15 +149,10 @@ def _recorded_texts(desired: Desired, accounts: Accounts) -> Iterator[str]:
 
 
 async def _show_report(options: ReportOptions, desired: Desired, hosts: Hosts) -> Answer:
-    text = await report_text(options.stack, options.lines, desired, hosts)
-    return Answer(_report_json(text) if options.json else text)
-
-
-def _report_json(text: str) -> str:
-    """Return the report as JSON by section title. Placeholders are consistent across sections."""
-    _, *pieces = HEADING.split(text)
-    parts = zip(pieces[::2], map(str.strip, pieces[1::2]), strict=True)
-    return json.dumps(dict(parts), indent=2)
+    if options.json:
+        sections = await _read_sections(options.stack, options.lines, desired, hosts)
+        return Answer(json.dumps(sections, indent=2))
+    return Answer(await report_text(options.stack, options.lines, desired, hosts))
 
 
 COMMAND = Subcommand(
