@@ -20,7 +20,7 @@ def parse_client_password(written: SecretStr) -> SecretStr:
     if not re.fullmatch(f"[!-~]{{1,{LONGEST_PASSWORD}}}", password):
         raise Malformed(
             "is not a password that etcd can use",
-            f"write at most {LONGEST_PASSWORD} characters of ASCII, without blanks",
+            f"write at most {LONGEST_PASSWORD} ASCII characters, without spaces",
         )
     return SecretStr(password)
 
@@ -30,14 +30,14 @@ KeyPrefix = Annotated[
     str,
     pattern_check(
         r"[!-\[\]-~]+",
-        "is not a prefix of keys",
-        "write for example /calico/, in ASCII and without blanks and backslashes. "
+        "is not a valid prefix for etcd keys",
+        "write for example /calico/, in ASCII and without spaces or backslashes. "
         "For all keys, write `access: all`",
     ),
     pattern_check(
         r".*[^*]",
-        "ends with *, which is no wildcard for etcd",
-        "remove the *: a prefix opens all keys that begin with it",
+        "ends with *, which etcd does not treat as a wildcard",
+        "remove the *: a prefix covers all keys that start with it",
     ),
     Kind("prefix"),
 ]

@@ -36,7 +36,7 @@ def parse_login_address(text: object) -> Address:
     address = _parse_any_address(text)
     if not _is_of_one_host(address):
         raise Malformed(
-            "is not an address for a login",
+            "cannot be used for an SSH connection",
             "write the address of the host in its network, or 127.0.0.1 for a forwarded port",
         )
     return address

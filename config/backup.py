@@ -42,7 +42,7 @@ def parse_store(text: str) -> str:
     """Return the repository location without a trailing slash, or raise Malformed."""
     store = text.rstrip("/")
     if not any(form.fullmatch(store) for form in (S3, SFTP, DIRECTORY)):
-        raise Malformed("is not a store for backups", f"write {STORE_FORMS}")
+        raise Malformed("is not a valid backup store", f"write {STORE_FORMS}")
     if f"{store}/".startswith(f"{MEMBER_DIRECTORY}/"):
         raise Malformed(
             "is on the disk of the member itself, so it is lost with the member",
@@ -93,10 +93,10 @@ def parse_proxy(url: str) -> str:
     """Return the proxy URL, or raise Malformed if it is invalid or contains credentials."""
     if "@" in url:
         raise Malformed(
-            "has a login, but restic takes a proxy only from its environment, "
-            "which is no place for a password",
-            "let the proxy accept the addresses of the hosts without a login, "
-            "or run a forwarding proxy that has the login, and write its URL",
+            "contains credentials, but restic reads the proxy only from its environment, "
+            "which is not a safe place for a password",
+            "let the proxy accept the addresses of the hosts without credentials, "
+            "or run a forwarding proxy that adds the credentials, and write its URL",
         )
     if not PROXY.fullmatch(url):
         raise Malformed(
@@ -169,8 +169,8 @@ class BackupConfig(Strict):
     """Scheduled backups of the cluster."""
 
     store: Annotated[str, AfterValidator(parse_store), Kind("store")] = Field(
-        description=f"The place of the backups: {STORE_FORMS}. Do not let a lifecycle rule of the "
-        "store delete old files: that destroys all backups.",
+        description=f"The location of the backups: {STORE_FORMS}. Do not let a lifecycle rule of "
+        "the store delete old files: that destroys all backups.",
         examples=["s3:https://s3.example.org:9000/etcd-backups"],
     )
     credentials: SecretLogin | None = Field(
@@ -214,7 +214,7 @@ class BackupConfig(Strict):
         "contain credentials.",
         examples=["http://proxy.example.org:3128"],
     )
-    restic: Restic = Field(description="The program that writes the backups, for all hosts.")
+    restic: Restic = Field(description="The tool that writes the backups, for all hosts.")
     every: Annotated[Duration, AfterValidator(parse_whole_minutes)] = Field(
         default=timedelta(hours=6), description="The interval between backups."
     )

@@ -87,7 +87,9 @@ class AuthorityLifetime(Lifetime):
     generation: Annotated[
         int,
         Effect.RESTART,
-        Caution("clients without `hosts` are locked out unless they get new files in the rotation"),
+        Caution(
+            "clients without `hosts` are locked out unless they get new files during the rotation"
+        ),
     ] = Field(
         default=1,
         ge=1,
@@ -98,9 +100,7 @@ class AuthorityLifetime(Lifetime):
     revoke_former: Annotated[
         Literal["now"] | None,
         Effect.RESTART,
-        Caution(
-            "clients with a certificate of the previous authority are locked out at once", to="now"
-        ),
+        Caution("clients with a certificate from the previous CA are locked out at once", to="now"),
     ] = Field(
         default=None,
         description="`now` makes the rotation proceed without waiting for clients, for example "

@@ -59,7 +59,7 @@ ShellCommand = Annotated[
     str,
     pattern_check(
         r"[^\0]+",
-        "is empty, or has a null character",
+        "is empty, or contains a null character",
         "write a command for bash, or remove the key",
     ),
     Kind("command"),

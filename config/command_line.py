@@ -11,7 +11,7 @@ from etcd_cluster.config.urls import hide_url_secrets
 
 KEYS = frozenset(field.alias or name for name, field in Configuration.model_fields.items())
 SECRET_KEY = re.compile(r"password|private_key|credentials")
-HOW = "run these commands, with the options for this stack"
+HOW = "remove the key and set it again, with your usual options for this stack"
 
 
 def is_flat_path(key: str) -> bool:

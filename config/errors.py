@@ -1,14 +1,24 @@
 """Configuration errors and their formatting."""
 
 import json
+import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 from etcd_cluster.config.urls import HIDDEN, hide_secrets_in_text, hide_url_secrets
+from etcd_cluster.etcd.text_layout import (
+    PULUMI_MARGIN,
+    output_width,
+    paragraphs,
+    with_commands,
+    with_period,
+    wrap_line,
+)
 
 __all__ = ["HIDDEN", "LONGEST_VALUE", "InvalidConfigError", "Violation", "format_value"]
 
 LONGEST_VALUE = 80
+MARGIN = "    "  # before the problem and the fix
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -22,10 +32,22 @@ class Violation:
     commands: tuple[str, ...] = ()  # `pulumi config` commands that apply the fix to a stack file
 
     def __str__(self) -> str:
-        """Return the key and its value, the problem and the fix, then each command on a line."""
-        subject = self.key if self.value is None else f"{self.key}: {self.value}"
-        advice = hide_secrets_in_text(f"{self.problem}; {self.fix}")
-        return "\n      ".join([f"{subject}\n    {advice}", *self.commands])
+        """Return the error without wrapping its lines."""
+        return self.text(sys.maxsize)
+
+    def text(self, width: int) -> str:
+        """Return the key and its value, and below them the problem, the fix and its commands."""
+        fix = self.fix[:1].upper() + self.fix[1:]
+        sentences = [with_period(self.problem), fix if fix.endswith("?") else with_period(fix)]
+        advice = hide_secrets_in_text(paragraphs(sentences))
+        if self.commands:
+            run = with_commands("In the project directory, run", *self.commands)
+            advice = paragraphs([advice, run])
+        lines = [
+            MARGIN + line if line.startswith(" ") else wrap_line(line, MARGIN, MARGIN, width)
+            for line in advice.split("\n")
+        ]
+        return "\n".join([self.key if self.value is None else f"{self.key}: {self.value}", *lines])
 
 
 class InvalidConfigError(Exception):
@@ -35,7 +57,8 @@ class InvalidConfigError(Exception):
         self.violations = tuple(sorted(set(violations), key=lambda one: (one.key, str(one))))
         count = len(self.violations)
         errors = "1 error" if count == 1 else f"{count} errors"
-        lines = [f"  {violation}" for violation in self.violations]
+        # Wrap here, because whoever prints the message leaves indented lines as they are.
+        lines = [f"  {one.text(output_width() - PULUMI_MARGIN)}" for one in self.violations]
         super().__init__("\n".join([f"{source} has {errors}:", *lines]))
 
 

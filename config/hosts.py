@@ -35,7 +35,7 @@ from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.quantities import Gibibytes, Mebibytes
 
 MOVES_NO_VM = Caution(
-    "another `uri` moves no VM. If it names another machine, "
+    "changing `uri` does not move any VM. If it points to another machine, "
     'first follow "If a hypervisor is lost" in the manual (members.md)'
 )
 OTHER_NETWORK = Caution(

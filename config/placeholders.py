@@ -2,6 +2,8 @@
 
 import re
 
+from etcd_cluster.etcd.text_layout import with_commands
+
 PROBLEM = "is a placeholder"
 # Matches <text in brackets>, or text cut off with an ellipsis. No key with a format accepts these.
 PLACEHOLDER = re.compile(r".*(<[^<>]+>|\.\.\.|…)")
@@ -11,9 +13,11 @@ PREVIOUS_CHECKSUMS = {
     "6105d6cc76af400325e94d588ce511be5bfdbb73b437dc51eca43917d7a43e3d",
 }
 FIXES = {  # by the key
-    "sha256": "write the checksum of the file, which its publisher has in SHA256SUMS",
-    "host_key": "write what `ssh-keyscan -t ed25519 ADDRESS` prints. "
-    "`etcd-cluster init` finds the values of hosts itself",
+    "sha256": "write the checksum of the file, which its publisher lists in SHA256SUMS",
+    "host_key": with_commands(
+        "write the SSH host key, or let `etcd-cluster init` find it. To print it, run locally",
+        "ssh-keyscan -t ed25519 ADDRESS",
+    ),
 }
 
 

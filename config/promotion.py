@@ -29,7 +29,7 @@ def parse_exception_key(text: str) -> str:
     if first == "settings" and (not rest or rest[0] in Settings.model_fields):
         return ".".join([first, *rest])
     raise Malformed(
-        "is not a key that waits for another stack",
+        "is not a key whose changes wait for another stack",
         "write release, or a setting such as settings.quota",
     )
 
@@ -37,7 +37,7 @@ def parse_exception_key(text: str) -> str:
 def _extra_key(name: str) -> str:
     if name not in OPTIONS:
         fix = "write one option or one feature gate, such as settings.extra.max-learners"
-        raise Malformed("is not a key that waits for another stack", fix)
+        raise Malformed("is not a key whose changes wait for another stack", fix)
     return f"settings.extra.{name}"
 
 

@@ -12,7 +12,7 @@ from etcd_cluster.etcd.model import Strict
 class ReleaseSource(Strict):
     """The release of etcd that every member runs, and the source of its binaries."""
 
-    version: Annotated[Release, Effect.RESTART, RefusedIf("it leaves out a minor version")] = Field(
+    version: Annotated[Release, Effect.RESTART, RefusedIf("it skips a minor version")] = Field(
         description="The version of etcd.", examples=["3.6.18"]
     )
     directory: Annotated[Text | None, Effect.RESTART] = Field(

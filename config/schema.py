@@ -46,7 +46,7 @@ class PortsConfig(Strict):
     metrics: Annotated[
         Port,
         Effect.RESTART,
-        RefusedIf("another program has the port"),
+        RefusedIf("another process uses the port"),
         Caution("Prometheus and health checks need the new ports.metrics"),
     ] = Field(default=2381, description="The port for metrics and health checks, without TLS.")
 

@@ -61,11 +61,11 @@ def parse_endpoint_name(text: str) -> str:
 
 def _parse_dns_name(text: str) -> str:
     if not text.isascii():
-        raise Malformed("has letters outside of ASCII", "write the form that begins with xn--")
+        raise Malformed("contains non-ASCII letters", "write the form that starts with xn--")
     name = text.lower().removesuffix(".")
     if re.search(r"[/\[]|^[^:]*:[0-9]+$", name):
         raise Malformed(
-            "has more than a name or an address",
+            "contains more than a name or an address",
             "write it without https://, brackets, port, path and prefix length",
         )
     # Resolvers read a name that ends in a number as an address.

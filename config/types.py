@@ -89,7 +89,7 @@ Text = Annotated[
     str,
     pattern_check(
         r"\S(.*\S)?",
-        "is empty, has several lines, or begins or ends with a space",
+        "is empty, has several lines, or starts or ends with a space",
         "correct the text, or remove the key",
     ),
 ]
@@ -106,7 +106,7 @@ Directory = Annotated[
     pattern_check(
         r"(/[A-Za-z0-9_][A-Za-z0-9._-]*)+",
         "is not the absolute path of a directory",
-        "write for example /var/lib/prometheus/node-exporter, without a slash at its end",
+        "write for example /var/lib/prometheus/node-exporter, without a trailing slash",
     ),
     Kind("directory"),
 ]

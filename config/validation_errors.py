@@ -38,7 +38,7 @@ PROBLEMS_AND_FIXES = {
     ),
     "int_type": (
         "is not a whole number",
-        "write only digits, without a unit and without a zero first",
+        "write only digits, without a unit and without a leading zero",
     ),
     "bool_type": ("is neither true nor false", "write true or false"),
     "model_type": ("is not a mapping", "write keys and values below this key"),
@@ -48,7 +48,7 @@ PROBLEMS_AND_FIXES = {
     ),
     "tuple_type": (
         "is not a list",
-        "write the values in brackets, or on lines that begin with a hyphen",
+        "write the values in brackets, or on lines that start with a hyphen",
     ),
     "literal_error": ("is not a valid value", "write {expected}"),
     "union_tag_invalid": ("is not a valid value", "write {expected_tags}"),
@@ -138,7 +138,7 @@ def _problem_and_fix(detail: ErrorDetails, root: type[BaseModel]) -> tuple[str, 
     if detail["type"] in PROBLEMS_AND_FIXES:
         problem, fix = PROBLEMS_AND_FIXES[detail["type"]]
         return problem, fix.format_map(context)
-    return "cannot be used here", write_value
+    return "cannot be used here", f"write {description}"
 
 
 def _unknown_key(loc: Sequence[str | int], root: type[BaseModel]) -> tuple[str, str]:

@@ -69,8 +69,8 @@ def check_leaves_within_authority(draft: Draft) -> Iterator[Violation]:
     authority = draft.certificates.authority
     if leaf.validity <= authority.validity:
         return
-    problem = f"is longer than the validity of the authority, {format_duration(authority.validity)}"
-    fix = "write a shorter time, or raise certificates.authority.validity"
+    problem = f"is longer than the validity of the CA, {format_duration(authority.validity)}"
+    fix = "write a shorter time, or increase certificates.authority.validity"
     value = format_duration(leaf.validity)
     yield Violation(key="certificates.leaf.validity", value=value, problem=problem, fix=fix)
 

@@ -19,7 +19,7 @@ def check_every_client_has_access(draft: Draft) -> Iterator[Violation]:
     """Check that every client has `access` if authentication is on, so none is locked out."""
     if not draft.authentication:
         return
-    problem = "is missing, so with `authentication: true` this client could use no key"
+    problem = "is missing, so with `authentication: true` this client could not use any etcd key"
     for name, client in draft.clients.items():
         if client.access is None and name != ADMIN:
             yield _violation(name, "access", problem, WRITE_ACCESS)
@@ -38,10 +38,10 @@ def check_access(draft: Draft) -> Iterator[Violation]:
         if access.all and access.prefixes:
             yield _violation(name, "access", "has `all` and prefixes", "remove one of the two")
         elif not access.all and not access.prefixes:
-            yield _violation(name, "access", "gives no right", WRITE_ACCESS)
+            yield _violation(name, "access", "grants no permissions", WRITE_ACCESS)
         elif name == ADMIN and not access.all:
             fix = "remove this key, and declare another client with these prefixes"
-            yield _violation(name, "access", "limits admin, which always has all rights", fix)
+            yield _violation(name, "access", "limits admin, which always has all permissions", fix)
 
 
 def check_client_names(draft: Draft) -> Iterator[Violation]:
@@ -51,10 +51,10 @@ def check_client_names(draft: Draft) -> Iterator[Violation]:
     """
     if not draft.authentication:
         return
-    problems = {"root": "is etcd's user with all rights, which the tools on the hosts use"}
+    problems = {"root": "is etcd's user with all permissions, which the tools on the hosts use"}
     for member in draft.member_names:
         shared = f"is the common name of a certificate of the member {member}, which would get "
-        problems[member] = problems[f"{member}-tools"] = f"{shared}the rights of this client"
+        problems[member] = problems[f"{member}-tools"] = f"{shared}the permissions of this client"
     listed = draft.certificates.clients if draft.certificates else ()
     for name in {*listed, *draft.declared_clients} & problems.keys() - {ADMIN}:
         yield _name_violation(name, problems[name], draft)
@@ -175,7 +175,7 @@ def _open_prefix_warnings(accesses: Mapping[str, ClientAccess]) -> Iterator[str]
             if not prefix.endswith("/"):
                 yield (
                     f"clients.{name}.access: the prefix {prefix} does not end with /, "
-                    f"so it also opens keys such as {prefix}-other/. Write {prefix}/, "
+                    f"so it also covers keys such as {prefix}-other/. Write {prefix}/, "
                     "unless the client needs the prefix without the slash, as APISIX does"
                 )
 

@@ -10,6 +10,7 @@ from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.rules.access import check_usable_key
 from etcd_cluster.config.rules.releases import check_archive, check_download
+from etcd_cluster.etcd.text_layout import with_commands
 
 SET_SECRET = f"{set_secret_command('backup.credentials')} < FILE"
 STORE_KINDS = {"s3:": "an S3 server", "sftp:": "an SFTP server", "/": "a directory"}
@@ -23,8 +24,11 @@ STORES_OF_KEY = {
 }
 FIX_IF_MISSING = {
     "credentials": "set it as a secret",
-    "host_key": "write the line that `ssh-keyscan -t ed25519 HOST` prints for the store, "
-    "after you have compared it with the key on the console of the store",
+    "host_key": with_commands(
+        "write the server's SSH host key, after you have compared it with the key on the server's "
+        "console. To print it, run on a machine that can reach the server",
+        "ssh-keyscan -t ed25519 HOST",
+    ),
 }
 CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----.+-----END CERTIFICATE-----", re.DOTALL)
 
@@ -64,7 +68,7 @@ def check_credentials(draft: Draft) -> Iterator[Violation]:
             key=key,
             value=HIDDEN,
             problem="is not a secret: "
-            "everyone who can read the stack's file can write into the store",
+            "everyone who can read the stack's file can write to the backup store",
             fix="create new credentials, and set them as a secret",
             commands=(SET_SECRET,),
         )
@@ -75,7 +79,7 @@ def check_credentials(draft: Draft) -> Iterator[Violation]:
         yield Violation(
             key=key,
             value=HIDDEN,
-            problem="is not the login to an S3 server",
+            problem="does not have the format of S3 credentials",
             fix="write the ID of the access key, a colon, and the secret access key",
         )
 
@@ -135,8 +139,9 @@ def check_thinning(draft: Draft) -> Iterator[Violation]:
         yield Violation(
             key="backup.keep.within",
             value=None,
-            problem=f"is missing, so {min(keep.thinning)} would remove no backup of 30 days",
-            fix="write the age up to which all backups stay, for example 6h",
+            problem=f"is missing, so {min(keep.thinning)} would remove no backup "
+            "of the last 30 days",
+            fix="write the age up to which all backups are kept, for example 6h",
         )
 
 

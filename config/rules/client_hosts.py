@@ -8,6 +8,7 @@ from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd import kubeadm, paths
+from etcd_cluster.etcd.text_layout import with_commands
 
 OF_PLAIN = ("directory", "owner", "reload", "check")
 LOGIN_KEYS = ("port", "user", "host_key", "key", "identity_file", "proxy_command", "jump")
@@ -28,13 +29,13 @@ def check_keys_of_kind(draft: Draft) -> Iterator[Violation]:
                 "write kind: kubeadm, or remove this key",
             )
         if client.kind == "kubeadm":
-            problem = "has no effect, because the kind kubeadm has the paths and the restart"
+            problem = "has no effect, because the kind kubeadm defines the paths and the restart"
             for key in written:
                 yield _violation(("clients", name, key), problem, "remove this key")
         elif client.hosts and client.directory is None:
             yield _violation(
                 ("clients", name, "directory"),
-                "is missing, so the files have no place on the hosts",
+                "is missing, so the files cannot be installed on the hosts",
                 "write a directory such as /etc/patroni/etcd, or for API servers kind: kubeadm",
             )
 
@@ -52,14 +53,16 @@ def _check_login(
 ) -> Iterator[Violation]:
     name = place[-1]
     if host.address is not None and host.host_key is None:
-        fix = "write the key that `ssh-keyscan -t ed25519 ADDRESS` prints"
+        fix = with_commands(
+            "write the SSH host key. To print it, run locally", "ssh-keyscan -t ed25519 ADDRESS"
+        )
         yield _violation((*place, "host_key"), "is missing", fix)
     elif host.address is None and not is_member:
         problem = f"is missing, and no member has the name {name}"
         fix = "write the address and the host_key of this host, or remove the host"
         yield _violation((*place, "address"), problem, fix)
     elif host.address is None:
-        problem = f"has no effect, because this host has the login of the member {name}"
+        problem = f"has no effect, because this host uses the SSH settings of the member {name}"
         for key in LOGIN_KEYS:
             if key in host.model_fields_set:
                 fix = "remove this key, or write address and host_key too"

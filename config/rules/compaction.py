@@ -3,7 +3,7 @@
 from etcd_cluster.config.spec import KUBERNETES_CLIENT, ClusterSpec
 
 NOTHING_COMPACTS = (
-    "settings.auto_compaction is not set, and `clients` has no API server of Kubernetes. "
+    "settings.auto_compaction is not set, and `clients` has no Kubernetes API server. "
     "Unless another client compacts, the database grows until it is full. "
     "Write `auto_compaction: {mode: periodic, retention: 1h}` in `settings`. "
     f"If Kubernetes uses this cluster, add {KUBERNETES_CLIENT} to `clients` instead"

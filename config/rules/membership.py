@@ -15,7 +15,7 @@ def check_has_members(draft: Draft) -> Iterator[Violation]:
             key="members",
             value=None,
             problem="has no members",
-            fix="declare one, three or five members",
+            fix="declare one, three, five or seven members",
         )
 
 

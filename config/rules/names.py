@@ -70,7 +70,7 @@ def check_distinct_names(draft: Draft) -> Iterator[Violation]:
     for name in draft.member_names:
         first = first_spellings.setdefault(name.lower(), name)
         if first != name:
-            problem = f"is the same host name as {first}: upper and lower case are no difference"
+            problem = f"is the same host name as {first}: host names are not case-sensitive"
             yield _name_violation(name, problem)
 
 

@@ -1,5 +1,6 @@
 """Validation rules for the etcd release: it is supported, and its files exist with checksums."""
 
+import shlex
 from collections.abc import Iterator
 
 from etcd_cluster.config.backup import Restic
@@ -8,6 +9,7 @@ from etcd_cluster.config.files import ANOTHER_SHA512, CHECKSUMS, DAMAGED, Files,
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.urls import hide_url_secrets
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.etcd.versions import FLOORS, MINORS, is_below_floor, is_end_of_life, is_known
 
 BINARIES = ("etcd", "etcdctl", "etcdutl")
@@ -136,11 +138,13 @@ def _check_directory(release: ReleaseSource, directory: str, files: Files) -> It
         problem = "does not exist"
         fix = "correct the path, or copy the release to this path"
         if directory == LAB_RELEASE and files.exists("lab/cluster"):
-            fix = "run `make up`, which creates the files in .cache, and then `make preview`"
+            fix = with_commands(
+                "to create the files in .cache, run in the repository", "make up", "make preview"
+            )
     elif checksums is None:
         problem = f"has no {CHECKSUMS} file"
-        command = f"sha256sum {' '.join(BINARIES)} > {CHECKSUMS}"
-        fix = f"check the binaries, then run `{command}` in this directory"
+        command = f"(cd {shlex.quote(directory)} && sha256sum {' '.join(BINARIES)} > {CHECKSUMS})"
+        fix = with_commands("check the binaries, then run in the project directory", command)
     elif missing:
         problem = f"has a {CHECKSUMS} file without {', '.join(missing)}"
         fix = "add these checksums, and the binaries if they are missing too"

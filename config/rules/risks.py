@@ -33,7 +33,7 @@ def unaccepted_risks(spec: ClusterSpec) -> list[str]:
 
 def _risks(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
     if spec.backup is None:
-        yield "no_backups", f"{spec.name} has no backups, so deleted data are lost. Set `backup`"
+        yield "no_backups", f"{spec.name} has no backups, so deleted data is lost. Set `backup`"
     members_by_machine = defaultdict(list)
     for name, member in sorted(spec.members.items()):
         if isinstance(member, LibvirtMember):

@@ -90,7 +90,7 @@ def _parse_gates(value: object) -> list[tuple[str, str]]:
         gate = option_name(written)
         if gate not in gate_names():
             valid = ", ".join(name for name in OPTIONS if name in gate_names())
-            raise Malformed("has a name that is no feature gate", f"valid names are {valid}")
+            raise Malformed("has a name that is not a feature gate", f"valid names are {valid}")
         try:
             gates += parse_option(gate, is_on)
         except Malformed as error:

@@ -42,13 +42,13 @@ REASONS = {
     ("data-dir", "wal-dir"): "moves data out of /opt/etcd/data, where repairs and restores work",
     ("force-new-cluster",): "removes all other members at each start, and so splits the cluster",
     ("unsafe-no-fsync",): "loses confirmed writes if a host crashes",
-    ("strict-reconfig-check",): "stays on: it refuses changes of members that end the quorum",
-    ("enable-v2*", "v2-deprecation"): "is for the v2 API, whose data no backup has",
+    ("strict-reconfig-check",): "stays on: it refuses membership changes that would lose quorum",
+    ("enable-v2*", "v2-deprecation"): "is for the v2 API, whose data is not in any backup",
     ("auth-token",): "needs keys for JWT on each member, which this program does not install",
     ("memory-mlock",): "stops etcd when the database is larger than LimitMEMLOCK of its unit",
     ("socket-*",): "can let a second etcd listen on the ports of a member",
     ("host-whitelist",): "has no effect with TLS",
-    ("grpc-additional-server-options", "config-file"): "has no effect in the file of etcd",
+    ("grpc-additional-server-options", "config-file"): "has no effect in etcd's configuration file",
     ("logger", "log-format", "log-outputs", "*log-rotation*"): (
         "changes the log, which this program reads from the journal as JSON"
     ),

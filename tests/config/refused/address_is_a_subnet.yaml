@@ -1,3 +1,3 @@
 change: {members: {m3: {address: 10.77.0.0/24}}}
 want:
-  - {key: members.m3.address, text: "is a subnet; write the address of the host"}
+  - {key: members.m3.address, text: "is a subnet.\n    Write the address of the host"}

@@ -1,4 +1,4 @@
 # A value below `backup` is never shown, even if it is not encrypted.
 change: {backup: {store: /srv/backups, credential: plain, restic: {archive: restic.bz2}}}
 want:
-  - {key: backup.credential, text: "[secret]\n    is not a valid key; did you mean credentials?"}
+  - {key: backup.credential, text: "[secret]\n    is not a valid key.\n    Did you mean credentials?"}

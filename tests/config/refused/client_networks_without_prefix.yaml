@@ -1,3 +1,3 @@
 change: {client_networks: 203.0.113.7}
 want:
-  - {key: "client_networks[0]", text: "write 203.0.113.7/32 for this address alone, or a subnet"}
+  - {key: "client_networks[0]", text: "Write 203.0.113.7/32 for this address alone, or a subnet"}

@@ -4,4 +4,4 @@ change:
 want:
   - {key: clients.m1, text: "a certificate of the member m1"}
   - {key: clients.m2-tools, text: "a certificate of the member m2"}
-  - {key: clients.root, text: "is etcd's user with all rights"}
+  - {key: clients.root, text: "is etcd's user with all permissions"}

@@ -1,3 +1,3 @@
 change: {name: null}
 want:
-  - {key: name, text: "is missing; add this key: the name of the cluster"}
+  - {key: name, text: "is missing.\n    Add this key: the name of the cluster"}

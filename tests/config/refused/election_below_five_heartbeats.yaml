@@ -1,3 +1,3 @@
 change: {settings: {heartbeat_interval: 300ms}}
 want:
-  - {key: settings.election_timeout, text: "1s\n    is less than 5 heartbeat intervals of 300ms; write 3s (ten of them)"}
+  - {key: settings.election_timeout, text: "1s\n    is less than 5 heartbeat intervals of 300ms.\n    Write 3s (ten of them)"}

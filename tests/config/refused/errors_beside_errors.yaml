@@ -15,7 +15,7 @@ want:
   - {key: machine.memory, text: "is less than settings.quota"}
   - {key: members.m1.address, text: "is the address of the subnet"}
   - {key: members.m1.mac, text: "is not a MAC address"}
-  - {key: members.m2.hypervisor, text: "did you mean lab?"}
+  - {key: members.m2.hypervisor, text: "Did you mean lab?"}
   - {key: members.m2.memory, text: "is not a size"}
   - {key: pause_after, text: "is not a whole number"}
   - {key: ports.client, text: "is not a port"}

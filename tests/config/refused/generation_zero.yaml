@@ -1,3 +1,3 @@
 change: {certificates: {authority: {generation: 0}}}
 want:
-  - {key: certificates.authority.generation, text: "is too small; write 1 or more"}
+  - {key: certificates.authority.generation, text: "is too small.\n    Write 1 or more"}

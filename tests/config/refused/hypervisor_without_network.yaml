@@ -1,3 +1,3 @@
 change: {hypervisors: {lab: {network: null}}}
 want:
-  - {key: hypervisors.lab, text: "has neither a network nor a bridge for its VMs; set either"}
+  - {key: hypervisors.lab, text: "has neither a network nor a bridge for its VMs.\n    Set either"}

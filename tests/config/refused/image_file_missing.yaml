@@ -1,4 +1,4 @@
 absent: [.cache/image/debian-12.qcow2]
 change: {}
 want:
-  - {key: image.source, text: "does not exist; correct the path, or copy the file to this path"}
+  - {key: image.source, text: "does not exist.\n    Correct the path, or copy the file to this path"}

@@ -1,3 +1,3 @@
 change: {image: null}
 want:
-  - {key: image, text: "is missing, and m1, m2 need an image; set image.source"}
+  - {key: image, text: "is missing, and m1, m2 need an image.\n    Set image.source"}

@@ -1,3 +1,3 @@
 change: {image: {kernel: .cache/image/vmlinuz, cmdline: root=/dev/vda}}
 want:
-  - {key: image.initrd, text: "is missing, but kernel and cmdline are set; set all of kernel, initrd and cmdline, or none"}
+  - {key: image.initrd, text: "is missing, but kernel and cmdline are set.\n    Set all of kernel, initrd and cmdline, or none"}

@@ -1,3 +1,3 @@
 change: {hypervisers: {}}
 want:
-  - {key: hypervisers, text: "{}\n    is not a valid key; did you mean hypervisors?"}
+  - {key: hypervisers, text: "{}\n    is not a valid key.\n    Did you mean hypervisors?"}

@@ -1,3 +1,3 @@
 change: {settings: {snapshot-count: 5}}
 want:
-  - {key: settings.snapshot-count, text: "did you mean snapshot_count? Valid keys: auto_compaction,"}
+  - {key: settings.snapshot-count, text: "Did you mean snapshot_count? Valid keys: auto_compaction,"}

@@ -1,3 +1,3 @@
 change: {certificates: {leaf: {validity: 4000d}}}
 want:
-  - {key: certificates.leaf.validity, text: "4000d\n    is longer than the validity of the authority, 3650d"}
+  - {key: certificates.leaf.validity, text: "4000d\n    is longer than the validity of the CA, 3650d"}

@@ -1,3 +1,3 @@
 change: {limits: {boot: 0s}}
 want:
-  - {key: limits.boot, text: "\"0s\"\n    is zero; write a longer duration"}
+  - {key: limits.boot, text: "\"0s\"\n    is zero.\n    Write a longer duration"}

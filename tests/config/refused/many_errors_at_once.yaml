@@ -14,14 +14,14 @@ change:
 want:
   - {key: extra, text: "is not a valid key"}
   - {key: hypervisors.lab.uri, text: "is not the libvirt URI"}
-  - {key: limits.conect, text: "did you mean connect?"}
+  - {key: limits.conect, text: "Did you mean connect?"}
   - {key: machine.memory, text: "is less than settings.quota"}
   - {key: members, text: "survive 1 failure"}
   - {key: members.m1.mac, text: "is not a MAC address"}
   - {key: members.m2.address, text: "is also the address of m1"}
   - {key: members.m3.address, text: "is also the address of m1"}
   - {key: members.m4.address, text: "is also the address of m1"}
-  - {key: members.m4.hypervisor, text: "did you mean lab?"}
+  - {key: members.m4.hypervisor, text: "Did you mean lab?"}
   - {key: members.m4.mac, text: "is also the mac of m2"}
   - {key: name, text: "is not a valid name"}
   - {key: ports.metrics, text: "is not a port"}

@@ -1,3 +1,3 @@
 change: {members: null}
 want:
-  - {key: members, text: "is missing; add this key: the members, by name: one, three or five"}
+  - {key: members, text: "is missing.\n    Add this key: the members, by name: one, three or five"}

@@ -4,8 +4,8 @@ change:
             "*.org", "bücher.example", "0.0.0.0", "fe80::1%eth0", "", "-a.example.org"]
   members: {m1: {endpoint_name: 10.77.0.11}, m2: {endpoint_name: "*.example.org"}, m3: {endpoint_name: localhost}}
 want:
-  - {key: "certificates.names[0]", text: "write it without https://"}
-  - {key: "certificates.names[1]", text: "has more than a name or an address"}
+  - {key: "certificates.names[0]", text: "Write it without https://"}
+  - {key: "certificates.names[1]", text: "contains more than a name or an address"}
   - {key: "certificates.names[2]", text: "prefix length"}
   - {key: "certificates.names[3]", text: "is not a DNS name or an IP address"}
   - {key: "certificates.names[4]", text: "is not a DNS name or an IP address"}

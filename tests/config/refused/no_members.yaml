@@ -1,3 +1,3 @@
 change: {members: {m1: null, m2: null, m3: null}}
 want:
-  - {key: members, text: "has no members; declare one, three or five members"}
+  - {key: members, text: "has no members.\n    Declare one, three, five or seven members"}

@@ -1,3 +1,3 @@
 change: {hypervisors: {lab: {pool: 5}}}
 want:
-  - {key: hypervisors.lab.pool, text: "5\n    is not text; put the value in quotes"}
+  - {key: hypervisors.lab.pool, text: "5\n    is not text.\n    Put the value in quotes"}

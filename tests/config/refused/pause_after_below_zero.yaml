@@ -1,3 +1,3 @@
 change: {pause_after: -1}
 want:
-  - {key: pause_after, text: "is too small; write 0 or more"}
+  - {key: pause_after, text: "is too small.\n    Write 0 or more"}

@@ -1,3 +1,3 @@
 change: {pause_after: 2}
 want:
-  - {key: pause_after, text: "must be less than half of the number of members, 3; write 1 or less, or remove pause_after"}
+  - {key: pause_after, text: "must be less than half of the number of members, 3.\n    Write 1 or less, or remove pause_after"}

@@ -2,4 +2,4 @@
 secrets: [ssh]
 change: {ssh: {privatekey: plain}}
 want:
-  - {key: ssh.privatekey, text: "[secret]\n    is not a valid key; did you mean private_key?"}
+  - {key: ssh.privatekey, text: "[secret]\n    is not a valid key.\n    Did you mean private_key?"}

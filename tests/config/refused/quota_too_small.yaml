@@ -1,3 +1,3 @@
 change: {settings: {quota: 16KiB}}
 want:
-  - {key: settings.quota, text: "16KiB\n    leaves no room for data; write 1MiB or more"}
+  - {key: settings.quota, text: "16KiB\n    leaves no room for data.\n    Write 1MiB or more"}

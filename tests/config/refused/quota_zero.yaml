@@ -1,3 +1,3 @@
 change: {settings: {quota: 0GiB}}
 want:
-  - {key: settings.quota, text: "is zero; write a larger size"}
+  - {key: settings.quota, text: "is zero.\n    Write a larger size"}

@@ -1,3 +1,3 @@
 change: {release: {delivery: post}}
 want:
-  - {key: release.delivery, text: "write 'pull' or 'push'"}
+  - {key: release.delivery, text: "Write 'pull' or 'push'"}

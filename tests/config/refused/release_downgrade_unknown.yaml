@@ -1,3 +1,3 @@
 change: {release: {downgrade: 3.4}}
 want:
-  - {key: release.downgrade, text: "write '3.5' or '3.6'"}
+  - {key: release.downgrade, text: "Write '3.5' or '3.6'"}

@@ -1,3 +1,3 @@
 change: {release: {directory: null}}
 want:
-  - {key: release, text: "has neither directory nor archive nor url; set directory"}
+  - {key: release, text: "has neither directory nor archive nor url.\n    Set directory"}

@@ -1,3 +1,3 @@
 change: {restored_cluster: production}
 want:
-  - {key: restored_cluster, text: "\"production\"\n    cannot be used here; write the ID of the cluster"}
+  - {key: restored_cluster, text: "\"production\"\n    cannot be used here.\n    Write the ID of the cluster"}

@@ -1,3 +1,3 @@
 change: {members: {m3: {port: 0}}}
 want:
-  - {key: members.m3.port, text: "0\n    is too small; write 1 or more"}
+  - {key: members.m3.port, text: "0\n    is too small.\n    Write 1 or more"}

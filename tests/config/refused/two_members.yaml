@@ -1,4 +1,4 @@
 # Two members are worse than one: each failure stops both.
 change: {members: {m3: null}}
 want:
-  - {key: members, text: "survive no failure, the same as 1; declare 3 members"}
+  - {key: members, text: "survive no failure, the same as 1.\n    Declare 3 members"}
