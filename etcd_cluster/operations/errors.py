@@ -1,11 +1,13 @@
 """The exceptions that abort an operation, each with its exit code."""
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
+from itertools import groupby
+from typing import TYPE_CHECKING, TypeAlias
 
 from etcd_cluster.etcd.text_layout import NO_CHANGE, paragraphs, with_period
 from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.names import group_by_text
 
 if TYPE_CHECKING:  # slow to import
     from etcd_cluster.operations.state.faults import Fault
@@ -22,6 +24,21 @@ RETRYABLE = (
     "context deadline exceeded",
 )
 
+# A problem as paragraphs and health issues. An issue stays typed, so that it can be replaced.
+Parts: TypeAlias = "tuple[str | HealthIssue, ...]"
+
+
+def _problem_text(parts: Parts) -> str:
+    """Return each part on a new line. Consecutive issues with the same text are printed once."""
+    texts: list[str] = []
+    for _, group in groupby(filter(None, parts), lambda part: isinstance(part, str)):
+        run = list(group)
+        texts += [part for part in run if isinstance(part, str)]
+        texts += group_by_text(
+            (one.member, f"{one.detail}\n") for one in run if not isinstance(one, str)
+        )
+    return "\n".join([*(text.rstrip() for text in texts[:-1]), *texts[-1:]])
+
 
 class OperationError(Exception):
     """An error that aborts an operation. Its message is the problem followed by the fix.
@@ -31,17 +48,19 @@ class OperationError(Exception):
 
     exit_code = 1
 
-    def __init__(self, problem: str, *fix: "Way", issues: Iterable["HealthIssue"] = ()) -> None:
-        super().__init__(problem_with_fix(problem, fix))
-        self.problem = problem
-        self.fix = fix
+    def __init__(
+        self, problem: "str | Parts", *fix: "Way", issues: Iterable["HealthIssue"] = ()
+    ) -> None:
+        super().__init__()
+        self.reword(problem, *fix)
         self.issues = tuple(issues)
 
-    def reword(self, problem: str, *fix: "Way") -> None:
+    def reword(self, problem: "str | Parts", *fix: "Way") -> None:
         """Replace the problem and the fix, keeping the type of the exception."""
-        self.args = (problem_with_fix(problem, fix),)
-        self.problem = problem
+        self.parts: Parts = (problem,) if isinstance(problem, str) else problem
+        self.problem = _problem_text(self.parts)
         self.fix = fix
+        self.args = (problem_with_fix(self.problem, fix),)
 
     def note_no_change(self) -> None:
         """Say between the problem and the fix that nothing was changed."""
@@ -55,7 +74,7 @@ class RefusalError(OperationError):
 
     def __init__(
         self,
-        problem: str,
+        problem: "str | Parts",
         *fix: "Way",
         issues: Iterable["HealthIssue"] = (),
         retryable: bool = False,
@@ -104,13 +123,15 @@ class NotHealthyError(OperationError):
 
     def __init__(
         self,
-        problem: str,
+        problem: "str | Parts",
         *fix: "Way",
         issues: Iterable["HealthIssue"] = (),
         unhealthy: Iterable[str] = (),
+        heading: str = "",
     ) -> None:
         super().__init__(problem, *fix, issues=issues)
         self.unhealthy = frozenset(unhealthy)
+        self.heading = heading or self.problem  # the problem without the issues
 
 
 class ChangedError(NotHealthyError):
@@ -131,15 +152,17 @@ class ScriptError(OperationError):
     def __init__(
         self, name: str, script: str, code: int, stderr: str, fault: "Fault | None" = None
     ) -> None:
-        failed = f"{name}: {script} failed on the host (exit code {code})"
-        super().__init__(f"{failed}: {stderr or 'no error output'}")
+        failed = f"{script} failed on the host (exit code {code})"
+        self.detail = f"{failed}: {stderr or 'no error output'}"  # the message without the name
+        super().__init__(f"{name}: {self.detail}")
         self.name = name
         self.script = script
         self.code = code
         self.stderr = stderr
         self.fault = fault
         if fault and (fix := fault.fix(name)):  # str(self) keeps the fault's own advice
-            self.problem = self.problem.replace(f". {fault.advice}", "")
+            self.problem = f"{name}: {failed}: {fault.in_output(fault.problem, len(stderr))}"
+            self.parts = (self.problem,)
             self.fix = fix
 
     @property

@@ -46,9 +46,8 @@ async def _observe_ended(desired: Desired, hosts: Hosts) -> Observation:
 
 def _replace_issue(error: OperationError, better: HealthIssue) -> None:
     previous = next(issue for issue in error.issues if issue.member == better.member)
-    problem = error.problem.replace(f"\n{previous}", f"\n{better}")
-    if better.words not in problem:  # members with the same issue share a line
-        problem = f"{problem.rstrip()}\n{better}\n"
+    parts = error.parts if previous in error.parts else (*error.parts, previous)
+    problem = tuple(better if part == previous else part for part in parts)
     vague = repair_action(error.issues)
     error.issues = tuple(better if issue is previous else issue for issue in error.issues)
     error.reword(problem, *with_other_action(error.fix, vague, repair_action(error.issues)))

@@ -156,12 +156,12 @@ async def _with_fix_of_next_run(
         obstacle = next_plan if isinstance(next_plan, Refusal) else refuse_damaged(seen, desired)
         if obstacle:
             refusal = obstacle.error()
-            problem = f"{error.problem.rstrip()}\n{refusal.problem}"
+            problem = (*error.parts, *refusal.parts)
             return NotHealthyError(problem, *refusal.fix, issues=refusal.issues)
     restore = restore_ways(seen, desired) if seen.identities else ()
     if not restore:
         return error
-    return NotHealthyError(error.problem, *error.fix, *restore, issues=error.issues)
+    return NotHealthyError(error.parts, *error.fix, *restore, issues=error.issues)
 
 
 async def follow_plan(

@@ -6,6 +6,7 @@ Each change on a host is atomic, so the next run can continue an interrupted one
 import secrets
 
 from etcd_cluster.etcd.render import render_initial
+from etcd_cluster.etcd.text_layout import with_period
 from etcd_cluster.operations.apply.accounts import apply_account_step
 from etcd_cluster.operations.apply.leader import disarm_alarms, move_leader
 from etcd_cluster.operations.apply.maintenance import MaintenanceStep, apply_maintenance_step
@@ -123,8 +124,7 @@ async def _raise_if_packets_are_lost(
     """Raise an error about the MTU instead of `error` if large packets are being lost."""
     losses = await find_packet_losses(desired, hosts)
     if losses:
-        heading = error.problem.partition("\n")[0].rstrip(".:")
-        problem = f"{heading}.\nBetween the hosts, {describe_losses(losses)}."
+        problem = f"{with_period(error.heading)}\nBetween the hosts, {describe_losses(losses)}."
         raise NotHealthyError(problem, way(lower_mtu_action(losses), AGAIN)) from None
 
 

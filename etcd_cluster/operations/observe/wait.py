@@ -32,8 +32,7 @@ CONTINUES = "The run continues from the current state."
 QUIET = 3.0  # seconds until the first progress line
 EVERY = 10.0  # seconds between two progress lines
 SAME = 60.0  # seconds between two progress lines while nothing changes
-# The parts that are ignored when reasons are compared.
-CHANGING = re.compile(r"unit \S+, result \S+,|\d+")
+NUMBER = re.compile(r"\d+")  # ignored when reasons are compared
 
 
 async def wait_healthy(
@@ -141,10 +140,11 @@ def _raise_if_hopeless(issues: tuple[HealthIssue, ...], first_restarts: dict[str
 
 
 def _not_healthy_error(problem: str, issues: tuple[HealthIssue, ...]) -> NotHealthyError:
-    details = "".join(f"{issue}\n" for issue in issues)
     fix = way(repair_action(issues), AGAIN, note=CONTINUES)
     unhealthy = [issue.member for issue in issues]
-    return NotHealthyError(f"{problem}:\n{details}", fix, issues=issues, unhealthy=unhealthy)
+    return NotHealthyError(
+        (f"{problem}:", *issues), fix, issues=issues, unhealthy=unhealthy, heading=problem
+    )
 
 
 class _Progress:
@@ -180,4 +180,4 @@ class _Progress:
     def _reason(self, issue: HealthIssue) -> tuple[str, str]:
         if self._numbers_count:
             return issue.member, issue.words
-        return issue.member, CHANGING.sub("", issue.words)
+        return issue.member, NUMBER.sub("", issue.topic or issue.words)

@@ -4,11 +4,9 @@ import json
 from typing import ClassVar
 
 from etcd_cluster.operations.errors import OperationError, RefusalError
-from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import HealthIssue
-from etcd_cluster.operations.state.names import group_by_text
 
 
 class Step(Record):
@@ -232,20 +230,19 @@ class Refusal(Record):
     @property
     def words(self) -> str:
         """The full message: the problem, the health issues and the fix."""
-        return problem_with_fix(self._reason, self.fix)
+        return self.text()
 
-    @property
-    def _reason(self) -> str:
-        if not self.issues:
-            return self.problem
-        texts = [
-            (issue.member, str(issue).removeprefix(f"{issue.member}: ")) for issue in self.issues
-        ]
-        return "\n".join([self.problem, *group_by_text(texts)]) + "\n"
+    def text(self, *, unchanged: bool = False) -> str:
+        """Return the full message. With `unchanged`, say before the fix that nothing changed."""
+        error = self.error()
+        if unchanged:
+            error.note_no_change()
+        return str(error)
 
     def error(self) -> RefusalError:
         """Return the exception that makes a command fail with this refusal."""
-        return RefusalError(self._reason, *self.fix, issues=self.issues, retryable=self.retryable)
+        parts = (self.problem, *self.issues)
+        return RefusalError(parts, *self.fix, issues=self.issues, retryable=self.retryable)
 
     def __str__(self) -> str:
         """Return the full message."""

@@ -7,6 +7,8 @@ import re
 import shlex
 from collections.abc import Sequence
 
+from pydantic import Field
+
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import (
@@ -62,6 +64,8 @@ class Cause(Record):
 
     words: str
     fix: Fix = ()  # none: the member waits for others, or the plan repairs it
+    # Identifies the cause if `words` contains the state of the unit, which keeps changing.
+    topic: str = Field(default="", exclude=True)
 
 
 def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
@@ -276,7 +280,7 @@ def unknown_cause(host: ObservedHost, seen: Observation) -> Cause:
         error = "the journal is empty for this start"
     detail = f"; {error}" if error else ""
     problem = f"etcd does not answer clients ({host.unit}{detail})"
-    return Cause(words=problem, fix=_unknown_cause_fix(host, seen))
+    return Cause(words=problem, fix=_unknown_cause_fix(host, seen), topic=f"silent{detail}")
 
 
 def _unknown_cause_fix(host: ObservedHost, seen: Observation) -> Fix:

@@ -5,7 +5,7 @@ A script calls `fault CODE KIND NAME=VALUE...` of shell/for_commands.sh, which p
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from string import Formatter
 from typing import NamedTuple
 from urllib.parse import unquote
@@ -30,17 +30,17 @@ class Sentence(NamedTuple):
     advice: str = ""
 
 
-_AGAIN = "then run {typed} again"
+_AGAIN = "{again}"  # ", then run ... again", unless the caller says that itself
 _SPACE = "{needed:MiB} in {path}, but only {free:MiB} are free"
 _NO_COPY = "etcd did not start with a copy of the data of {member}"
 _OTHER_SOURCE = "Use another member or a backup"
 _ATTACH = (
-    f"Attach its disk and mount it, {_AGAIN}. If the disk is lost, mount an empty file system there"
+    f"Attach its disk and mount it{_AGAIN}. If the disk is lost, mount an empty file system there"
 )
 
 SENTENCES = {
     # Locks
-    "host_locked": Sentence("another run changes this host", f"Wait until that run ends, {_AGAIN}"),
+    "host_locked": Sentence("another run changes this host", f"Wait until that run ends{_AGAIN}"),
     "lock_lost": Sentence("this run has lost its lock to {run}", "Run {typed} again"),
     "directory_locked": Sentence(
         "another run writes to {path}", "Wait until it ends, then try again"
@@ -54,36 +54,36 @@ SENTENCES = {
         "Restore the previous configuration, then run 'pulumi up'",
     ),
     "foreign_file": Sentence(
-        "{path} exists, but this program did not create it", f"Move it away, {_AGAIN}"
+        "{path} exists, but this program did not create it", f"Move it away{_AGAIN}"
     ),
     "directory_replaced": Sentence(
-        "another program has replaced {path}", f"Find out which one, {_AGAIN}"
+        "another program has replaced {path}", f"Find out which one{_AGAIN}"
     ),
     "foreign_link": Sentence(
         "{path} is a symbolic link in a directory that another user than root can write, "
         "so root does not follow it",
         "Let only root own and write that directory, remove the link, "
-        f"or put the real file or directory in its place, {_AGAIN}",
+        f"or put the real file or directory in its place{_AGAIN}",
     ),
-    "link_loop": Sentence("the symbolic links in {path} form a loop", f"Correct them, {_AGAIN}"),
+    "link_loop": Sentence("the symbolic links in {path} form a loop", f"Correct them{_AGAIN}"),
     "not_mounted": Sentence("{path} cannot be mounted", _ATTACH),
     "mount_failed": Sentence("{path} cannot be mounted ({output})", _ATTACH),
     "database_in_use": Sentence("the etcd that uses {path} has not ended"),
     # The firewall
-    "no_nft": Sentence(f"nft is not installed: install the package nftables, {_AGAIN}"),
-    "firewall_rejected": Sentence("nft rejects {path}", f"Repair nftables on this host, {_AGAIN}"),
+    "no_nft": Sentence(f"nft is not installed: install the package nftables{_AGAIN}"),
+    "firewall_rejected": Sentence("nft rejects {path}", f"Repair nftables on this host{_AGAIN}"),
     "host_firewall_failed": Sentence(
-        "{program} cannot change the rules for etcd ({output})", f"Repair it on this host, {_AGAIN}"
+        "{program} cannot change the rules for etcd ({output})", f"Repair it on this host{_AGAIN}"
     ),
     "half_a_hosts_block": Sentence(
         "{path} has only one of the lines '{begin}' and '{end}'",
-        f"Delete the rest of this block, {_AGAIN}",
+        f"Delete the rest of this block{_AGAIN}",
     ),
-    "read_only_hosts": Sentence("{path} is mounted read-only", f"Mount it writable, {_AGAIN}"),
+    "read_only_hosts": Sentence("{path} is mounted read-only", f"Mount it writable{_AGAIN}"),
     # The hosts of clients
     "no_owner": Sentence("this host has no user {user}"),
     "manifest_changed": Sentence("another program has just changed {path}"),
-    "api_server_runs": Sentence("the API server does not end", f"Stop it, {_AGAIN}"),
+    "api_server_runs": Sentence("the API server does not end", f"Stop it{_AGAIN}"),
     # The member
     "etcd_error": Sentence("{output}"),
     "unexpected_data": Sentence(
@@ -104,26 +104,22 @@ SENTENCES = {
         "then the check needs less memory. After that, upgrade again",
     ),
     # A defragmentation. The timer, etcd/defrag/run, has the same words.
-    "no_space_for_defrag": Sentence(
-        f"a defragmentation needs {_SPACE}", f"Free up space, {_AGAIN}"
-    ),
+    "no_space_for_defrag": Sentence(f"a defragmentation needs {_SPACE}", f"Free up space{_AGAIN}"),
     "defrag_too_slow": Sentence(
         "the defragmentation did not end within {seconds} s, and etcd may still continue it",
-        f"Check the load of the disk, {_AGAIN}",
+        f"Check the load of the disk{_AGAIN}",
     ),
-    "defrag_failed": Sentence(
-        "etcd reports: {output}", f"Check the journal of the member, {_AGAIN}"
-    ),
+    "defrag_failed": Sentence("etcd reports: {output}", f"Check the journal of the member{_AGAIN}"),
     "defrag_not_synced": Sentence(
-        "the new database may not be on the disk yet: {output}", f"Check the disk, {_AGAIN}"
+        "the new database may not be on the disk yet: {output}", f"Check the disk{_AGAIN}"
     ),
     # A snapshot of a member
     "no_space_for_snapshot": Sentence(
-        f"a snapshot needs {_SPACE}", f"Free up space, for example delete old snapshots, {_AGAIN}"
+        f"a snapshot needs {_SPACE}", f"Free up space, for example delete old snapshots{_AGAIN}"
     ),
     "new_snapshot_damaged": Sentence(
         "the checksum of the new snapshot is wrong",
-        f"Check the disk and the memory of this host, {_AGAIN}",
+        f"Check the disk and the memory of this host{_AGAIN}",
     ),
     "sandbox_failed": Sentence(
         "etcd does not start with this snapshot: {output}",
@@ -132,7 +128,7 @@ SENTENCES = {
     # A snapshot of a copy of its data
     "etcd_may_serve": Sentence(
         "etcd on {member} runs and may still serve clients, so it is not stopped",
-        f"If it hangs, run 'systemctl stop etcd' on this host, {_AGAIN}",
+        f"If it hangs, run 'systemctl stop etcd' on this host{_AGAIN}",
     ),
     "no_data": Sentence("{path} has no data of a member", _OTHER_SOURCE),
     "no_namespaces": Sentence(
@@ -141,14 +137,14 @@ SENTENCES = {
         _OTHER_SOURCE,
     ),
     "no_space_for_copy": Sentence(
-        f"a copy of the data of {{member}} needs {_SPACE}", f"Free up space, {_AGAIN}"
+        f"a copy of the data of {{member}} needs {_SPACE}", f"Free up space{_AGAIN}"
     ),
     "copy_failed": Sentence(f"{_NO_COPY}: {{output}}", _OTHER_SOURCE),
     "copy_too_slow": Sentence(f"{_NO_COPY}: it did not end within {{seconds}} s", _OTHER_SOURCE),
     "copy_out_of_memory": Sentence(f"{_NO_COPY}: this host has too little memory", _OTHER_SOURCE),
     "data_damaged": Sentence("the data of {member} are damaged", _OTHER_SOURCE),
     # The preparation of a restore
-    "no_space_for_upload": Sentence(f"a restore needs {_SPACE}", f"Free up space, {_AGAIN}"),
+    "no_space_for_upload": Sentence(f"a restore needs {_SPACE}", f"Free up space{_AGAIN}"),
     "upload_damaged": Sentence(
         "{path} did not arrive on this host as it was sent: its checksum is wrong",
         "Run {typed} again",
@@ -160,13 +156,13 @@ SENTENCES = {
     "other_snapshot": Sentence("{path} is not the snapshot of this restore", "Run {typed} again"),
     "no_space_for_restore": Sentence(
         f"the restored data need {_SPACE}",
-        f"Free up space, for example delete archived data ({{path}}/left-*), {_AGAIN}",
+        f"Free up space, for example delete archived data ({{path}}/left-*){_AGAIN}",
     ),
     "snapshot_damaged": Sentence(
         "the snapshot is damaged: its own checksum is wrong", "Choose another backup"
     ),
     "etcdutl_failed": Sentence(
-        "etcdutl cannot restore the snapshot: {output}", f"Correct this, {_AGAIN}"
+        "etcdutl cannot restore the snapshot: {output}", f"Correct this{_AGAIN}"
     ),
     "no_restored_ids": Sentence("etcdutl did not print the IDs of the restored member: {output}"),
     # A restore that begins or has begun
@@ -174,7 +170,7 @@ SENTENCES = {
     "restore_not_begun": Sentence("no restore has begun on this host"),
     "started_during_restore": Sentence("etcd was started during the restore"),
     "restored_data_deleted": Sentence("{path} does not exist any more"),
-    "previous_data_exist": Sentence("{path} exists already", f"Move it away, {_AGAIN}"),
+    "previous_data_exist": Sentence("{path} exists already", f"Move it away{_AGAIN}"),
     # A restore that is given up
     "abort_begun": Sentence("the restore is being given up"),
     "abort_impossible": Sentence("the restore cannot be given up on this host any more"),
@@ -199,6 +195,8 @@ class Fault:
 
     kind: str
     values: Mapping[str, str] = field(default_factory=dict)
+    before: str = field(default="", compare=False)  # the other error output of the script
+    after: str = field(default="", compare=False)
 
     @property
     def advice(self) -> str:
@@ -232,16 +230,29 @@ class Fault:
 
     def __str__(self) -> str:
         """Return the problem, then the advice."""
-        return f"{self.problem}. {self.advice}" if self.advice else self.problem
+        return self.text()
 
-    def _with_values(self, text: str) -> str:
-        return _ValueFormatter().format(text, **{**self.values, "typed": typed_command()})
+    def text(self, *, again: bool = True) -> str:
+        """Return the problem, then the advice. Without `again`, omit "then run ... again"."""
+        return self._with_values(". ".join(filter(None, SENTENCES[self.kind])), again=again)
+
+    def in_output(self, message: str, length: int) -> str:
+        """Return the last `length` characters of the error output, with `message` for the fault."""
+        return f"{self.before}{message}{self.after}".strip()[-length:]
+
+    def _with_values(self, text: str, *, again: bool = True) -> str:
+        typed = typed_command()
+        own = {"typed": typed, "again": f", then run {typed} again" if again else ""}
+        return _ValueFormatter().format(text, **{**self.values, **own})
 
 
 def reported_fault(stderr: str) -> Fault | None:
     """Return the fault in a script's stderr, or None."""
     line = _FAULT.search(stderr)
-    return _parse_fault(line) if line else None
+    if line is None:
+        return None
+    before, after = stderr[: line.start()], with_sentences(stderr[line.end() :])
+    return replace(_parse_fault(line), before=before, after=after)
 
 
 def with_sentences(stderr: str) -> str:

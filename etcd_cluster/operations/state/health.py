@@ -47,6 +47,7 @@ class HealthIssue(Record):
     has_ended: bool = Field(default=False, exclude=True)  # etcd crashed and is still down
     final: bool = False  # waiting does not help
     has_other_host_key: bool = Field(default=False, exclude=True)  # so its host is unreachable
+    topic: str = Field(default="", exclude=True)  # see Cause
 
     @property
     def headline(self) -> str:
@@ -58,8 +59,13 @@ class HealthIssue(Record):
         return copy_with(self, journal="")
 
     def __str__(self) -> str:
-        """Return the headline with the fix, and below it the last lines of the journal."""
-        lines = [problem_with_fix(self.headline, self.fix)]
+        """Return the member and the detail."""
+        return f"{self.member}: {self.detail}"
+
+    @property
+    def detail(self) -> str:
+        """The reason with the fix, and below it the last lines of the journal."""
+        lines = [problem_with_fix(self.words, self.fix)]
         if self.journal:
             lines.append(with_commands("The last lines of its journal", *self.journal.splitlines()))
         return paragraphs(lines)
@@ -95,6 +101,7 @@ def issue_of(host: ObservedHost, cause: Cause, *, final: bool = False) -> Health
         member=host.name,
         words=cause.words,
         fix=cause.fix,
+        topic=cause.topic,
         journal=host.journal,
         restarts=host.unit.restarts,
         has_ended=not host.status and (host.unit.has_failed or host.unit.restarts > 0),

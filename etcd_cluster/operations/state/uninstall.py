@@ -6,7 +6,7 @@ from etcd_cluster.etcd import paths
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.faults import with_sentences
+from etcd_cluster.operations.state.faults import reported_fault
 from etcd_cluster.operations.state.fixes import Action, ByHand, OnHost, Way, way
 
 STOP_UNITS = (
@@ -47,7 +47,9 @@ def failed_parts_warnings(name: str, failures: Sequence[str], desired: Desired) 
     errors = {}
     for failure in failures:
         part, _, printed = failure.partition(" ")
-        errors[part] = with_sentences(printed).partition(". ")[0] or "no error output"
+        fault = reported_fault(printed)
+        error = f"{fault.before}{fault.problem}" if fault else printed.partition(". ")[0]
+        errors[part] = error or "no error output"
     serious = [error for part, error in errors.items() if part not in LEFTOVERS]
     if serious:
         keys = "are still on the host" if "keys" in errors else "were deleted"

@@ -167,10 +167,10 @@ async def _fail_after_giving_back(
 
 def _final_error(name: str, former: FormerEtcd, error: NotHealthyError) -> NotHealthyError:
     problem = (
-        f"{error.problem}{name} is not given back, because etcd {minor_version(former.version)} "
+        f"{name} is not given back, because etcd {minor_version(former.version)} "
         "may not be able to read its data any more. Its host has a snapshot from just before."
     )
-    return NotHealthyError(problem, *error.fix, issues=error.issues)
+    return NotHealthyError((*error.parts, problem), *error.fix, issues=error.issues)
 
 
 def _former_variables(former: FormerEtcd, desired: Desired) -> dict[str, str]:

@@ -85,7 +85,7 @@ async def _not_promoted_error(
         outlook = "etcd does not run"
     else:
         outlook = f"This did not change within {desired.limits.described('step')}"
-    heading = f"{name} cannot be promoted to a voter: {reason}. {outlook}.\n"
+    heading = f"{name} cannot be promoted to a voter: {reason}. {outlook}."
     issues = health_issues(seen, with_joined_members(seen, desired, name))
     issue = next((issue for issue in issues if issue.member == name), None)
     if issue is None:
@@ -93,4 +93,4 @@ async def _not_promoted_error(
     if not issue.fix:
         issue = copy_with(issue, fix=(way(repair_action([issue])),))
     fix = way(repair_action([issue]), AGAIN)
-    return NotHealthyError(f"{heading}{issue}\n", fix, issues=[issue])
+    return NotHealthyError((heading, issue), fix, issues=[issue], heading=heading)

@@ -104,9 +104,11 @@ async def _roll_back(
     if file_set is None or name not in failure.unhealthy:
         raise failure
     if obstacle := rollback_obstacle(await observe(desired, hosts), name, release):
-        problem = f"{failure.problem}{obstacle}"
         raise NotHealthyError(
-            problem, *failure.fix, issues=failure.issues, unhealthy=failure.unhealthy
+            (*failure.parts, obstacle),
+            *failure.fix,
+            issues=failure.issues,
+            unhealthy=failure.unhealthy,
         ) from None
 
     print_progress(
@@ -115,10 +117,8 @@ async def _roll_back(
     variables = {"REVISION": file_set, "RESTARTED": "yes" if step.restarted else "no"}
     await hosts.run(name, Script("rollback", variables))
 
-    report = (
-        f"{name} was not healthy with its new file set:\n{failure.problem}"
-        f"{name} was rolled back to file set {file_set} and"
-    )
+    cause = (f"{name} was not healthy with its new file set:", *failure.parts)
+    report = f"{name} was rolled back to file set {file_set} and"
     about_others = "" if is_alone else ABOUT_OTHERS
     try:
         await wait_healthy(desired, hosts, "step")
@@ -130,10 +130,10 @@ async def _roll_back(
             result = "is still not healthy"
         else:
             result = "is healthy again, but other members are not"
-        problem = f"{report} {result}:\n{error.problem}{about_others}"
-        raise NotHealthyError(problem, *error.fix, issues=error.issues) from None
+        parts = (*cause, f"{report} {result}:", *error.parts, about_others)
+        raise NotHealthyError(parts, *error.fix, issues=error.issues) from None
     problem = f"{report} is healthy again. {about_others}".rstrip()
-    raise NotHealthyError(problem, *AFTER_FAILED_CHANGE) from None
+    raise NotHealthyError((*cause, problem), *AFTER_FAILED_CHANGE) from None
 
 
 async def _is_release_too_old(

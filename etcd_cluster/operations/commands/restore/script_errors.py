@@ -11,9 +11,9 @@ def with_fix(error: ScriptError, other_sources: Fix) -> OperationError:
     if error.fault is None:
         return error
     fix = _fix_in_restore(error.name, error.fault, other_sources)
-    problem, advice, _ = error.stderr.rpartition(f". {error.fault.advice}")
-    if fix is None or not advice:
+    if fix is None:
         return error
+    problem = error.fault.in_output(error.fault.problem, len(error.stderr))
     return OperationError(f"{error.name}: {problem}", *fix)
 
 

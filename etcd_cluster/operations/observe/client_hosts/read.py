@@ -5,7 +5,6 @@ from collections.abc import Sequence
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
-from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.observe.roster import observe_roster
 from etcd_cluster.operations.observe.vms import with_vm_states
@@ -101,9 +100,9 @@ async def observe_client(
     except UnreachableError as error:
         reason = error.reason
     except ScriptError as error:
-        problem = error.reason.removesuffix(
-            f", then run {typed_command()} again"
-        )  # the fix already says this
+        problem = error.reason
+        if fault := error.fault:  # the fix already says to run the command again
+            problem = fault.in_output(fault.text(again=False), len(problem))
         reason = f"its files cannot be read: {problem}"
         return ObservedClientHost(name=target.name, unreachable=reason, is_unreadable=True)
     except TimeoutError:

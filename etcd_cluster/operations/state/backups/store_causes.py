@@ -8,7 +8,8 @@ as a file, in which `cause_of` in shell/restic.sh finds the first matching patte
 from dataclasses import dataclass
 
 from etcd_cluster.etcd import paths
-from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, Wait, Way, way
+from etcd_cluster.etcd.text_layout import sentence, with_commands
+from etcd_cluster.operations.state.fixes import UP, Action, ByHand, Fix, Wait, Way, way
 
 BIN = paths.ROOT / "backup/bin"
 
@@ -26,7 +27,15 @@ class StoreCause:
     @property
     def advice(self) -> str:
         """The fix as hosts print it: on one line, without the final period."""
-        return " ".join(map(str, self.fix)).removesuffix(".")
+        return " ".join(map(_one_line, self.fix)).removesuffix(".")
+
+
+def _one_line(option: Way) -> str:
+    """Return an option as in bin/causes. Hosts store this text, so it must not change."""
+    *first, last = (ON_ONE_LINE.get(action, str(action)) for action in option.actions)
+    steps = f"{', '.join(first)}, then {last}" if first else last
+    text = sentence(f"If {option.when}, {steps}" if option.when else steps)
+    return f"{text} {option.note}" if option.note else text
 
 
 def _by_hand(task: str, words: str, when: str = "", note: str = "") -> Way:
@@ -42,6 +51,7 @@ def _correct_clock(when: str = "") -> Way:
     return _by_hand("correct_clock", "correct the clock of the host, or that of the store", when)
 
 
+ON_A_HOST = "on the host of a member, run as root"
 NEW_PATH = "a new path"
 MOUNT = _by_hand("mount_store", "mount the directory of the store on the host")
 WRONG_PLACE = _set_key("store", "the right address", "the address is wrong")
@@ -49,9 +59,15 @@ PUT_BACK = _by_hand("put_back_store_files", "put the files back", "you have a co
 NO_COPY = _set_key("store", NEW_PATH, "you have no copy")
 UNLOCK = _by_hand(
     "unlock_store",
-    f"run '{BIN}/unlock' on the host of a member",
+    with_commands(ON_A_HOST, f"{BIN}/unlock"),
     "no restic uses the store on any machine",
 )
+REPAIR = _by_hand("repair_store", with_commands(ON_A_HOST, f"{BIN}/repair"))
+ON_ONE_LINE: dict[Action, str] = {
+    UP: "run 'pulumi up'",
+    UNLOCK.actions[0]: f"run '{BIN}/unlock' on the host of a member",
+    REPAIR.actions[0]: f"run '{BIN}/repair' on the host of a member",
+}
 # `config` and keys/ are the oldest files, so such a rule deletes them first.
 EXPIRED = way(
     ByHand(task="remove_expiry_rule", words="remove that rule"),
@@ -123,7 +139,7 @@ CAUSES = (
         "damaged",
         "verification failed$|invalid data returned",
         "the backup store has a damaged file",
-        (_by_hand("repair_store", f"run '{BIN}/repair' on the host of a member"),),
+        (REPAIR,),
     ),
     StoreCause(
         "host_key",
