@@ -21,7 +21,7 @@ from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.invocation import PROGRAM
 
 MANUAL_FOLDERS = (PACKAGE_FOLDER / "docs", PACKAGE_FOLDER.parent / "docs")  # in a wheel, a checkout
-PAGE_LINK = re.compile(r"\]\([\w-]+\.md[#)]")
+PAGE_LINK = re.compile(r"\]\((docs/|\.\./(?=CHANGELOG))?[\w-]+\.md[#)]")
 OPEN_LINKS = f"To open a link to NAME.md, run '{PROGRAM} help NAME'."
 SIMILAR = 0.4  # the minimum similarity (0 to 1) for a topic to be suggested
 
@@ -57,6 +57,8 @@ def manual_pages() -> dict[str, Path]:
     for folder in MANUAL_FOLDERS:
         if folder.is_dir():
             pages = {path.stem: path for path in folder.glob("*.md")}
+            if (changelog := folder.parent / "CHANGELOG.md").is_file():
+                pages["changelog"] = changelog
             return dict(sorted(pages.items()))
     raise OperationError(f"the manual is not in {MANUAL_FOLDERS[0]}. Install {PROGRAM} again")
 
@@ -64,7 +66,7 @@ def manual_pages() -> dict[str, Path]:
 def topic_name(typed: str) -> str:
     """Return the topic name for user input, such as 'recovery' for 'docs/Recovery.md#restore'."""
     path = typed.lower().partition("#")[0].strip()
-    name = path.removeprefix("./").removeprefix("docs/").removesuffix(".md")
+    name = path.removeprefix("../").removeprefix("./").removeprefix("docs/").removesuffix(".md")
     return re.sub(r"[\s_]+", "-", name)
 
 
@@ -95,7 +97,8 @@ def _page_text(topic: str, path: Path) -> str:
 
 
 def _unknown_topic_error(topic: str, pages: Collection[str]) -> InvalidInputError:
-    names = [*pages, *MODULES]
+    commands = [name for name in MODULES if load_command(name).group is not CommandGroup.PULUMI]
+    names = [*pages, *commands]
     nearest = [name for name in names if name.startswith(topic)]
     if not nearest:
         nearest = difflib.get_close_matches(topic, names, n=1, cutoff=SIMILAR)
