@@ -120,15 +120,15 @@ async def _host_with_root(accounts: Accounts, desired: Desired, hosts: Hosts) ->
 
 def _undone_error(error: ScriptError | UnreachableError) -> OperationError:
     if not isinstance(error, ScriptError) or not is_denial(error.stderr):
-        return ChangedError(f"authentication is off again, because a test has failed: {error}")
+        return ChangedError(f"authentication is off again, because a test failed: {error}")
     return OperationError(
         f"with authentication, etcd denies the tools certificate on the host of {error.name}, "
         "which backups and changes need. So authentication is off again, "
-        "and every client can use all keys.",
+        "and every client can use all etcd keys.",
         _reinstall_way((error.name,)),
     )
 
 
 def _reinstall_way(names: tuple[str, ...]) -> Way:
-    note = "These files were changed on the host, and that installs them again."
+    note = "These files were changed on the host, and 'pulumi up' installs them again."
     return way(MoveAway(members=names, paths=TOOLS_FILES), UP, note=note)

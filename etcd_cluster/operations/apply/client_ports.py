@@ -14,7 +14,7 @@ from etcd_cluster.operations.state.finding import ClusterFinding
 from etcd_cluster.operations.state.links import client_port_findings
 from etcd_cluster.operations.state.observed import Observation
 
-WORSE = "a host has got worse during this run, so no further member is interrupted."
+WORSE = "the state of a host got worse during this run, so no more members are interrupted."
 
 
 class PortWatch:

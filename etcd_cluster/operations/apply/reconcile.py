@@ -262,7 +262,7 @@ async def _do_steps(
             # Never repeat a step without a new observation: it may have succeeded.
             seen = await _observe_after_pause(desired, hosts)
     raise NotHealthyError(
-        f"{desired.cluster}: the plan is not empty after more steps than a change needs. "
+        f"{desired.cluster}: the plan is not empty after more steps than a change needs.\n"
         f"Run {typed_command()} again, and report this bug."
     )
 

@@ -49,4 +49,4 @@ def _script_problem(error: ScriptError) -> str:
 
 
 def _not_checked(reason: str) -> str:
-    return f"the store was not checked: {reason}. '{PROGRAM} backups' tries for longer"
+    return f"the store was not checked: {reason}. '{PROGRAM} backups' waits longer"

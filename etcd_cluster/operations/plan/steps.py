@@ -12,14 +12,16 @@ from etcd_cluster.operations.state.health import HealthIssue
 class Step(Record):
     """One change to a running cluster, with the affected members and an optional reason."""
 
-    template: ClassVar[str]  # format of the description; `names` lists all members
+    template: ClassVar[str]  # format of the description; `names` and `names_are` list the members
     members: tuple[str, ...]
     reason: str = ""
 
     @property
     def action(self) -> str:
         """The description of the step, without the reason."""
-        return self.template.format(names=", ".join(self.members), step=self)
+        first, last = ", ".join(self.members[:-1]), "".join(self.members[-1:])
+        names_are = f"{first} and {last} are" if first else f"{last} is"
+        return self.template.format(names=", ".join(self.members), names_are=names_are, step=self)
 
     @property
     def texts(self) -> tuple[str, ...]:
@@ -51,7 +53,7 @@ class EnableUnits(Step):
 class RepairOwner(Step):
     """Makes the etcd user the owner of the files of running members. Restarts nothing."""
 
-    template = "give the user etcd its files on {names}"
+    template = "make the user etcd the owner of its files on {names}"
 
 
 class Bootstrap(Step):
@@ -90,7 +92,7 @@ class RecordMembers(Step):
     From then on, their initial cluster state is `existing`.
     """
 
-    template = "record {names} after a health check"
+    template = "wait until {names_are} healthy"
 
 
 class WaitHealthy(Step):
@@ -122,14 +124,14 @@ class CancelDowngrade(Step):
 class FinishVersionChange(Step):
     """Waits until etcd has migrated the data of all members to the minor version that they run."""
 
-    template = "wait until all data have the version {step.minor}"
+    template = "wait until all data has the version {step.minor}"
     minor: str
 
 
 class Pause(Step):
     """Stops the run so that the user can check the changed members and increase `pause_after`."""
 
-    template = "pause: {names} wait until pause_after is raised or removed"
+    template = "pause: {names} wait until pause_after is increased or removed"
 
 
 class Roll(Interruption):
@@ -208,7 +210,7 @@ class PromoteLearner(Step):
 class RecordNewMember(Step):
     """Waits until the cluster with the new voter is healthy, then writes its identity."""
 
-    template = "record {names} after a health check"
+    template = "wait until {names_are} healthy"
 
 
 class ReplaceMember(Step):

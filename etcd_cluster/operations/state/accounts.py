@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 
 from pydantic import Field
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.state.desired import Desired, DesiredUser, Record
 from etcd_cluster.operations.state.fixes import UP, ByHand, SetKey, way
@@ -29,12 +30,13 @@ DENIALS = (
 )
 PAGE = manual_page("access")
 OPEN_WATCHES = (
-    "a watch that is open keeps receiving values, also after its client has lost the right to "
+    "a watch that is open keeps receiving values, even after its client has lost permission to "
     "read them. It ends when the client reconnects, or when the members restart"
 )
 DISABLE_AS_ROOT = way(
     ByHand(
-        task="disable_auth", words="run 'etcdctl --user root auth disable' on the host of a member"
+        task="disable_auth",
+        words=with_commands("on the host of a member, run", "etcdctl --user root auth disable"),
     ),
     when="you have the password of etcd's user root",
 )

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from pydantic import Field
 
 from etcd_cluster.etcd import paths
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
@@ -54,7 +55,7 @@ ERROR = re.compile("^(?:error|fatal|panic): .*", re.MULTILINE)
 EXIT = re.compile("^etcd.service: (?:Main|Control) process exited, .*", re.MULTILINE)
 EMPTY_LOG = "member/wal is empty"  # from guard.sh, which runs as the user etcd
 DATA = f"{paths.ROOT}/data"
-KERNEL_LOG = "'journalctl --dmesg' on the host shows the errors of the disk."
+KERNEL_LOG = with_commands("To see the errors of the disk, run on the host", "journalctl --dmesg")
 UNITS = "/etc/systemd/"
 RESTART_FROZEN = "systemctl kill --signal=KILL etcd; systemctl restart --no-block etcd"
 
@@ -74,7 +75,7 @@ def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
         return None
     if host.defragmenting:
         wait = Wait(until="the defragmentation ends")
-        return Cause(words="etcd defragments its database", fix=(way(wait),))
+        return Cause(words="etcd is defragmenting its database", fix=(way(wait),))
     return (
         mount_cause(host)
         or read_only_cause(host)
@@ -129,7 +130,7 @@ def damage_cause(host: ObservedHost, seen: Observation) -> Cause | None:
     error = _last_damage_error(host)
     if not error:
         return None
-    problem = f"etcd cannot start, because the data of {host.name} are damaged ({error})"
+    problem = f"etcd cannot start, because the data of {host.name} is damaged ({error})"
     # Only a restore, or finishing one, helps here. That is not a fix for a single member.
     if not seen.has_quorum or host.has_begun_restore:
         return Cause(words=problem)
@@ -203,7 +204,9 @@ def open_files_way(name: str, files: Sequence[str]) -> Way:
 
 def _lock_cause(host: ObservedHost, error: str) -> Cause | None:
     if "file already locked" in error:
-        words = f"stop the program that 'lslocks' shows with a file of {DATA}"
+        words = with_commands(
+            f"on the host, stop the process that locks a file in {DATA}. To find it, run", "lslocks"
+        )
         problem = "etcd cannot start, because another program has locked its data"
         return _cause_with_fix(problem, by_hand_on(host.name, "free_data", words))
     return None
@@ -233,31 +236,29 @@ def changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
 def _memory_cause(host: ObservedHost, error: str) -> Cause | None:
     if host.unit.result == "oom-kill" or "out of memory" in error:
         add_memory = by_hand_on(host.name, "add_memory", "add memory, or stop other programs")
-        return _cause_with_fix("etcd ends, because the host has too little memory", add_memory)
+        return _cause_with_fix("etcd exits because the host has too little memory", add_memory)
     return None
 
 
 def _disk_cause(host: ObservedHost, error: str) -> Cause | None:
     if "no space left on device" in error:
         free = size_text(host.disk_free)
-        problem = f"etcd ends, because the disk of {DATA} is full ({free} free)"
+        problem = f"etcd exits because the disk of {DATA} is full ({free} free)"
         return _cause_with_fix(problem, FreeSpace(member=host.name, path=DATA))
     if "read-only file system" in error:
         mount = by_hand_on(host.name, "mount_for_writing", "mount it for writing")
-        return _cause_with_fix(f"etcd ends, because {DATA} is read-only", mount, note=KERNEL_LOG)
+        return _cause_with_fix(f"etcd exits because {DATA} is read-only", mount, note=KERNEL_LOG)
     if "input/output error" in error:
         repair = by_hand_on(host.name, "repair_disk", "repair or replace the disk")
-        return _cause_with_fix("etcd ends, because a disk reports errors", repair, note=KERNEL_LOG)
+        return _cause_with_fix("etcd exits because a disk reports errors", repair, note=KERNEL_LOG)
     return None
 
 
 def _network_cause(host: ObservedHost, error: str) -> Cause | None:
     if port := re.search(r"listen tcp \S*:(\d+): bind: address already in use", error):
         problem = f"etcd cannot start, because another program uses the port {port[1]}"
-        stop = by_hand_on(
-            host.name, "free_port", "stop the program that 'ss -ltnp' shows on the host"
-        )
-        return _cause_with_fix(problem, stop)
+        words = with_commands("on the host, stop that program. To find it, run as root", "ss -ltnp")
+        return _cause_with_fix(problem, by_hand_on(host.name, "free_port", words))
     if address := re.search(r"listen tcp (\S+):\d+: bind: cannot assign requested address", error):
         problem = f"etcd cannot start, because the host does not have the address {address[1]}"
         return _cause_with_fix(problem, by_hand_on(host.name, "add_address", "add the address"))
@@ -301,17 +302,21 @@ def _journal_fix(host: ObservedHost, seen: Observation) -> Fix:
     """Return the fix for a crash whose cause only the journal can show."""
     if not host.journal:
         return (_empty_journal_way(host.name),)
-    instruction = "remove the cause that 'journalctl -u etcd' shows on the host"
-    read = way(by_hand_on(host.name, "read_journal", instruction), UP)
+    read = way(by_hand_on(host.name, "read_journal", read_journal_text("the host")), UP)
     # Damaged data can crash etcd in more ways than DAMAGE lists.
     if seen.has_quorum and last_error(host).startswith(("panic:", "fatal error:")):
         return (read, _rebuild_way(host.name, when="the journal shows no fault of the host"))
     return (read,)
 
 
+def read_journal_text(hosts: str) -> str:
+    """Return the instruction to look for the cause in the journal of etcd on these hosts."""
+    return with_commands(f"on {hosts}, fix the cause that the journal shows", "journalctl -u etcd")
+
+
 def _empty_journal_way(name: str) -> Way:
     """Return the fix that enables the journal, so that it records the next crash."""
-    return way(*keep_journal_actions(name), Wait(until="etcd has ended once more"), AGAIN)
+    return way(*keep_journal_actions(name), Wait(until="etcd has exited again"), AGAIN)
 
 
 def keep_journal_actions(name: str) -> tuple[Action, ...]:

@@ -40,12 +40,14 @@ _ATTACH = (
 
 SENTENCES = {
     # Locks
-    "host_locked": Sentence("another run changes this host", f"Wait until that run ends{_AGAIN}"),
+    "host_locked": Sentence(
+        "another run is changing this host", f"Wait until that run ends{_AGAIN}"
+    ),
     "lock_lost": Sentence("this run has lost its lock to {run}", "Run {typed} again"),
     "directory_locked": Sentence(
-        "another run writes to {path}", "Wait until it ends, then try again"
+        "another run is writing to {path}", "Wait until it ends, then try again"
     ),
-    "maintenance_begun": Sentence("a backup or a drill has begun on this host"),
+    "maintenance_begun": Sentence("a backup or a drill has started on this host"),
     # Files
     "not_uploaded": Sentence("{path} does not exist", "Run 'pulumi up', which uploads it"),
     "not_installed": Sentence("{path} does not exist", "Run 'pulumi up', which installs it"),
@@ -60,7 +62,7 @@ SENTENCES = {
         "another program has replaced {path}", f"Find out which one{_AGAIN}"
     ),
     "foreign_link": Sentence(
-        "{path} is a symbolic link in a directory that another user than root can write, "
+        "{path} is a symbolic link in a directory that users other than root can write to, "
         "so root does not follow it",
         "Let only root own and write that directory, remove the link, "
         f"or put the real file or directory in its place{_AGAIN}",
@@ -68,7 +70,7 @@ SENTENCES = {
     "link_loop": Sentence("the symbolic links in {path} form a loop", f"Correct them{_AGAIN}"),
     "not_mounted": Sentence("{path} cannot be mounted", _ATTACH),
     "mount_failed": Sentence("{path} cannot be mounted ({output})", _ATTACH),
-    "database_in_use": Sentence("the etcd that uses {path} has not ended"),
+    "database_in_use": Sentence("the etcd that uses {path} has not exited"),
     # The firewall
     "no_nft": Sentence(f"nft is not installed: install the package nftables{_AGAIN}"),
     "firewall_rejected": Sentence("nft rejects {path}", f"Repair nftables on this host{_AGAIN}"),
@@ -83,7 +85,7 @@ SENTENCES = {
     # The hosts of clients
     "no_owner": Sentence("this host has no user {user}"),
     "manifest_changed": Sentence("another program has just changed {path}"),
-    "api_server_runs": Sentence("the API server does not end", f"Stop it{_AGAIN}"),
+    "api_server_runs": Sentence("the API server does not stop", f"Stop it{_AGAIN}"),
     # The member
     "etcd_error": Sentence("{output}"),
     "unexpected_data": Sentence(
@@ -140,9 +142,9 @@ SENTENCES = {
         f"a copy of the data of {{member}} needs {_SPACE}", f"Free up space{_AGAIN}"
     ),
     "copy_failed": Sentence(f"{_NO_COPY}: {{output}}", _OTHER_SOURCE),
-    "copy_too_slow": Sentence(f"{_NO_COPY}: it did not end within {{seconds}} s", _OTHER_SOURCE),
+    "copy_too_slow": Sentence(f"{_NO_COPY}: it did not finish within {{seconds}} s", _OTHER_SOURCE),
     "copy_out_of_memory": Sentence(f"{_NO_COPY}: this host has too little memory", _OTHER_SOURCE),
-    "data_damaged": Sentence("the data of {member} are damaged", _OTHER_SOURCE),
+    "data_damaged": Sentence("the data of {member} is damaged", _OTHER_SOURCE),
     # The preparation of a restore
     "no_space_for_upload": Sentence(f"a restore needs {_SPACE}", f"Free up space{_AGAIN}"),
     "upload_damaged": Sentence(
@@ -150,12 +152,12 @@ SENTENCES = {
         "Run {typed} again",
     ),
     "other_restore": Sentence(
-        "another restore has begun on this host",
+        "another restore has started on this host",
         "Run the command of that restore again: it continues",
     ),
     "other_snapshot": Sentence("{path} is not the snapshot of this restore", "Run {typed} again"),
     "no_space_for_restore": Sentence(
-        f"the restored data need {_SPACE}",
+        f"the restored data needs {_SPACE}",
         f"Free up space, for example delete archived data ({{path}}/left-*){_AGAIN}",
     ),
     "snapshot_damaged": Sentence(
@@ -167,16 +169,16 @@ SENTENCES = {
     "no_restored_ids": Sentence("etcdutl did not print the IDs of the restored member: {output}"),
     # A restore that begins or has begun
     "restore_not_prepared": Sentence("the restore is not prepared on this host any more"),
-    "restore_not_begun": Sentence("no restore has begun on this host"),
+    "restore_not_begun": Sentence("no restore has started on this host"),
     "started_during_restore": Sentence("etcd was started during the restore"),
     "restored_data_deleted": Sentence("{path} does not exist any more"),
     "previous_data_exist": Sentence("{path} exists already", f"Move it away{_AGAIN}"),
-    # A restore that is given up
-    "abort_begun": Sentence("the restore is being given up"),
-    "abort_impossible": Sentence("the restore cannot be given up on this host any more"),
-    "abort_not_begun": Sentence("the restore is not being given up on this host"),
-    "started_during_abort": Sentence("etcd was started while the restore is given up"),
-    "previous_data_not_back": Sentence("the previous data are not back on this host"),
+    # A restore that is aborted
+    "abort_begun": Sentence("the restore is being aborted"),
+    "abort_impossible": Sentence("the restore cannot be aborted on this host any more"),
+    "abort_not_begun": Sentence("the restore is not being aborted on this host"),
+    "started_during_abort": Sentence("etcd was started while the restore was being aborted"),
+    "previous_data_not_back": Sentence("the previous data is not back on this host"),
 }
 
 # In a value, blanks, line breaks and % are escaped as in a URL. An unknown kind does not match.
@@ -208,7 +210,7 @@ class Fault:
         fix: Fix = ()
         match self.kind:
             case kind if kind.startswith("no_space_"):
-                note = "Archived data are in /opt/etcd/data/left-* and before-*."
+                note = "Archived data is in /opt/etcd/data/left-* and before-*."
                 fix = (way(FreeSpace(member=member, path=self.values["path"]), AGAIN, note=note),)
             case "mount_failed" | "not_mounted":
                 fix = mount_fix(member, self.values["path"], AGAIN)

@@ -17,6 +17,7 @@ from etcd_cluster.operations.state.causes import (
     damage_cause,
     frozen_cause,
     known_cause,
+    read_journal_text,
     unknown_cause,
 )
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
@@ -167,7 +168,7 @@ def repair_action(issues: Iterable[HealthIssue]) -> Repair | ByHand:
     members = sorted({issue.member for issue in issues})
     return ByHand(
         task="read_journal",
-        words=f"remove the cause that 'journalctl -u etcd' shows on {', '.join(members)}",
+        words=read_journal_text(", ".join(members)),
         members=tuple(members),
     )
 
@@ -215,7 +216,7 @@ def _cause(
 ) -> Cause | None:
     """Return the first reason why the member is not healthy; None if it is."""
     if host.name in unrestored_hosts(seen):
-        return Cause(words="its data are from before the restore of this cluster")
+        return Cause(words="its data is from before the restore of this cluster")
     if problem := _certificate_problem(host):
         return Cause(words=problem)
     if host.status is None:

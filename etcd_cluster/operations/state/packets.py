@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Mapping
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import ByHand
 
@@ -40,9 +41,10 @@ def describe_losses(losses: Collection[PacketLoss]) -> str:
 def lower_mtu_action(losses: Collection[PacketLoss]) -> ByHand:
     """Return the manual task that corrects the MTU on the affected hosts."""
     names = sorted({name for loss in losses for name in (loss.source, loss.target)})
-    instruction = (
+    instruction = with_commands(
         f"set the MTU of the network interface on {', '.join(names)} "
-        "to the size that the network carries "
-        "('ping -M do -s SIZE ADDRESS' tests SIZE + 28 bytes), or raise the MTU of the network"
+        "to the size that the network carries, or increase the MTU of the network. "
+        "To test packets of SIZE + 28 bytes, run on a host",
+        "ping -M do -s SIZE ADDRESS",
     )
     return ByHand(task="lower_mtu", words=instruction, members=tuple(names))

@@ -6,8 +6,9 @@ Each finding clears when its time window passes without a new event.
 from collections import Counter
 from collections.abc import Iterator
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.state.causes import KERNEL_LOG, Cause, by_hand_on
+from etcd_cluster.operations.state.causes import KERNEL_LOG, Cause, by_hand_on, read_journal_text
 from etcd_cluster.operations.state.finding import ClusterFinding
 from etcd_cluster.operations.state.fixes import ByHand, Way, way
 from etcd_cluster.operations.state.inspection import ProcessEnd
@@ -42,7 +43,7 @@ def _ends_cause(host: ObservedHost, seen: Observation) -> Cause | None:
     last = next(end for end in reversed(ends) if _end_text(end) == reason)
     ago = duration_text(max(0, host.clock - ends[-1].time))
     often = f"{len(ends)} times in the last hour, last {ago} ago" if ends[1:] else f"{ago} ago"
-    words = f"etcd has ended {often}, and systemd has started it again: {reason}"
+    words = f"etcd exited {often}, and systemd restarted it: {reason}"
     return Cause(words=words, fix=(_end_way(host.name, last),))
 
 
@@ -52,9 +53,9 @@ def _end_text(end: ProcessEnd) -> str:
     if end.error:
         return f"etcd reported {end.error}"
     if end.result == "success":
-        return "another program has told it to stop"
+        return "another program told it to stop"
     if end.result == "exit-code":
-        return f"it ended with exit code {end.status}"
+        return f"it exited with code {end.status}"
     return f"it was killed by the signal {end.status}"
 
 
@@ -66,12 +67,13 @@ def _end_way(name: str, end: ProcessEnd) -> Way:
     if _lacks_memory(end):
         return way(by_hand_on(name, "add_memory", "add memory, or stop other programs"))
     if end.status == "KILL":
-        words = "check whether 'journalctl --dmesg' on the host reports too little memory"
+        words = with_commands(
+            "on the host, check whether the kernel reports too little memory", "journalctl --dmesg"
+        )
         return way(
             by_hand_on(name, "find_killer", words), note="If not, a program has killed etcd."
         )
-    words = "remove the cause that 'journalctl -u etcd' shows on the host"
-    return way(by_hand_on(name, "read_journal", words))
+    return way(by_hand_on(name, "read_journal", read_journal_text("the host")))
 
 
 def slow_disk_cause(host: ObservedHost, seen: Observation) -> Cause | None:

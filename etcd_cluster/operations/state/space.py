@@ -2,8 +2,10 @@
 
 from collections.abc import Iterator
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.units import size_text
 
@@ -26,13 +28,14 @@ def space_warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
 
 
 def _defrag_warnings(seen: Observation, desired: Desired) -> Iterator[str]:
-    for host in seen.hosts:
-        if host.defrag_problem:
-            yield (
-                f"{host.name}: the last automatic defragmentation was not done: "
-                f"{host.defrag_problem}. "
-                f"To defragment now, run: {command_line('defrag', desired.stack)}"
-            )
+    problems = group_by_text(
+        (host.name, f"the last automatic defragmentation was not done: {host.defrag_problem}")
+        for host in seen.hosts
+        if host.defrag_problem
+    )
+    for problem in problems:
+        lead = f"{problem}.\nTo defragment now, run in the project directory"
+        yield with_commands(lead, command_line("defrag", desired.stack))
 
 
 def _quota_warnings(seen: Observation, desired: Desired) -> Iterator[str]:
@@ -44,11 +47,11 @@ def _quota_warnings(seen: Observation, desired: Desired) -> Iterator[str]:
     name = max(sizes, key=lambda member: sizes[member])
     largest = sizes[name]
     if largest >= NEAR_QUOTA * quota:
-        yield (
-            f"the database of {name} has {size_text(largest)}, "
+        yield with_commands(
+            f"the database of {name} uses {size_text(largest)}, "
             f"which is {100 * largest // quota} % of settings.quota. "
-            "A full database accepts no writes. "
-            f"To make it smaller, run: {command_line('free-space', desired.stack)}"
+            "A full database accepts no writes.\nTo make it smaller, run in the project directory",
+            command_line("free-space", desired.stack),
         )
 
 
@@ -60,5 +63,5 @@ def _disk_warnings(seen: Observation, desired: Desired) -> Iterator[str]:
             yield (
                 f"{host.name}: only {size_text(host.disk_free)} of {size_text(host.disk_size)} "
                 "are free on the disk of /opt/etcd/data. "
-                "etcd ends when the disk is full: free up space there"
+                "etcd exits when the disk is full: free up space there"
             )

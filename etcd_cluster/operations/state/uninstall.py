@@ -55,7 +55,7 @@ def failed_parts_warnings(name: str, failures: Sequence[str], desired: Desired) 
         keys = "are still on the host" if "keys" in errors else "were deleted"
         problem = (
             f"{name}: etcd was not uninstalled from this host completely: "
-            f"{serious[0].rstrip('.')}. The keys of {name} {keys}"
+            f"{serious[0].rstrip('.')}. The private keys of {name} {keys}"
         )
         yield problem_with_fix(problem, [uninstall_by_hand_way(name, desired, REPAIRED)])
     for part, error in errors.items():
@@ -65,7 +65,9 @@ def failed_parts_warnings(name: str, failures: Sequence[str], desired: Desired) 
 
 def kept_data_note(name: str, address: str, archive: str, *, is_destroyed: bool) -> str:
     """Return a note on where the data was kept, with a recovery hint after `pulumi destroy`."""
-    note = f"{name}: its data stay on {address} in {archive}"
+    note = f"{name}: its data stays on {address} in {archive}"
     if is_destroyed:
-        return f"{note}. {manual_page('troubleshooting')} has the way back"
+        return (
+            f"{note}. {manual_page('troubleshooting')} explains how to recover the cluster from it"
+        )
     return note

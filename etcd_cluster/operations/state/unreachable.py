@@ -26,8 +26,8 @@ from etcd_cluster.operations.state.vms import VmState
 RECORD_LOGIN = way(
     UP_WITHOUT_PREVIEW,
     AGAIN,
-    when="the program has a newer login than the last run had",
-    note="Without quorum, Pulumi records the login and then refuses to go on.",
+    when="the program has newer SSH credentials than the last run had",
+    note="Without quorum, Pulumi records the credentials and then refuses to continue.",
 )
 
 
@@ -102,7 +102,7 @@ def fix_before_new_cluster(seen: Observation, desired: Desired) -> Fix:
     if not away:
         return ()
     note = (
-        "When every host answers, the refusal has the steps that keep the data. "
+        "When every host answers, the refusal lists the steps that keep the data. "
         "Do not stop etcd before that."
     )
     bring_back = copy_with(bring_back_way(seen, desired, away), note=note)

@@ -47,7 +47,7 @@ async def compare_data(seen: Observation, desired: Desired, hosts: Hosts) -> Non
             raise
         hashes = await _read_hashes(formers, 0, desired, hosts)  # nothing was written since then
     if len({covered for covered, _ in hashes.values()}) > 1:
-        raise ChangedError("the members were not at one revision when their data were compared")
+        raise ChangedError("the members were not at one revision when their data was compared")
     if len({checksum for _, checksum in hashes.values()}) > 1:
         checksums = ", ".join(f"{name} {checksum}" for name, (_, checksum) in hashes.items())
         raise RefusalError(

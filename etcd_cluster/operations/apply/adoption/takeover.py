@@ -25,7 +25,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd, adopted_token
 from etcd_cluster.operations.state.adoption.stages import is_former_running, unfinished_takeover
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, ByHand, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, OnHost, way
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.member_list import without_members
 from etcd_cluster.operations.state.observed import Identity, Observation
@@ -126,15 +126,20 @@ async def _finish(
     }
     output = (await hosts.run(name, Script("adoption_finish", variables))).strip()
     if output and package:
-        print_progress(
+        problem = (
             f"{name}: the package {package} was not removed, and its next upgrade restarts the "
-            f"member. Run 'apt-get remove {package}' on the host. dpkg has printed: {output}"
+            f"member. dpkg printed: {output}"
         )
+        command = f"apt-get remove {package}"
     elif output:
-        print_progress(
+        problem = (
             f"{name}: an upgrade of the package {output} can restart the member, and its removal "
-            f"can stop it. Run 'rpm --erase --noscripts {output}' on the host"
+            "can stop it."
         )
+        command = f"rpm --erase --noscripts {output}"
+    else:
+        return
+    print_progress(f"{problem}\n{way(OnHost(members=(name,), command=command))}")
 
 
 async def _give_back(name: str, former: FormerEtcd, desired: Desired, hosts: Hosts) -> None:
@@ -157,10 +162,10 @@ async def _fail_after_giving_back(
     except NotHealthyError as error:
         reasons = "".join(f"{issue.headline}\n" for issue in error.issues)
         repair = ByHand(task="repair_former", words="repair these members", members=(name,))
-        others = way(UP, when="that is not possible", note="Its refusal has the other ways.")
+        others = way(UP, when="that is not possible", note="Its refusal lists the other options.")
         raise NotHealthyError(f"{report}, but:\n{reasons}", way(repair, UP), others) from None
     about_others = (
-        "Members that were taken over before stay so. The remaining ones were not changed."
+        "Members that were taken over before stay adopted. The remaining ones were not changed."
     )
     raise NotHealthyError(f"{report}, and is healthy again. {about_others}", REMOVE_CAUSE) from None
 

@@ -108,7 +108,7 @@ def _why_not_ready(host: ObservedClientHost, ending: Iterable[str]) -> str:
     if server is None:
         return "the manifest of the API server does not exist any more"
     if not server.processes:
-        return "no API server runs ('journalctl -u kubelet' has more)"
+        return "no API server runs ('journalctl -u kubelet' shows details)"
     has_previous_flags = bool(server.flags) and not server.runs_manifest
     if has_previous_flags or not set(ending).isdisjoint(server.processes):
         return "the kubelet has not restarted the API server"
@@ -144,6 +144,6 @@ async def _run_command(target: ClientTarget, command: str, seconds: float, hosts
     code, _, output = (await hosts.run(target.name, script, limit + SPARE)).partition("\n")
     if code == "0":
         return ""
-    ending = f"did not end within {limit} s" if code in TIMED_OUT else f"has the exit code {code}"
+    ending = f"did not finish within {limit} s" if code in TIMED_OUT else f"exited with code {code}"
     lines = "".join(f"\n  {line}" for line in output.strip().splitlines())
-    return f"{ending}{lines and ', and this output:'}{lines}"
+    return f"{ending}{lines and ', with this output:'}{lines}"

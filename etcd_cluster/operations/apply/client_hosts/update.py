@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable, Collection
 from dataclasses import dataclass
 
 from etcd_cluster.etcd import kubeadm
+from etcd_cluster.etcd.text_layout import with_period
 from etcd_cluster.operations.apply.client_hosts import checks
 from etcd_cluster.operations.apply.client_hosts.checks import ClientFailedError
 from etcd_cluster.operations.apply.client_hosts.kubeadm_config import update_kubeadm_config
@@ -134,7 +135,8 @@ class _ClientChange:
             await self._write_and_check()
         except UnreachableError as error:
             # This is an error, not a warning: the change may have made the host unreachable.
-            problem = f"{error}. Its files may be changed, and were not checked. {NO_OTHER}"
+            outcome = f"Its files may have changed, and were not checked. {NO_OTHER}"
+            problem = f"{with_period(str(error))}\n{outcome}"
             bring_back = way(repair_action(self.target, "host"), UP)
             raise OperationError(problem, bring_back, remove_host_way(self.target)) from None
 
@@ -193,7 +195,7 @@ class _ClientChange:
         staying = PASSWORD if self.keeps_password else ""
         now = await checks.observe_reachable(self.target, self.desired, self.hosts)
         files = (await self._run(client_script("undo", self.target, STAY=staying))).split()
-        result = "Its files are the same as before"
+        result = "Its files are the same as before."
         if files:
             print_progress(f"{name} has its previous files again")
             result = await self._check_previous_files(files, now)
@@ -202,23 +204,25 @@ class _ClientChange:
             and has_other_password(self.before, self.target)
             and not has_other_password(now, self.target)
         ):
-            result += ". Only its password stays new, because etcd does not accept the previous one"
+            result += (
+                "\nOnly its password stays new, because etcd does not accept the previous one."
+            )
         added = ", ".join(file for file in self._missing_files() if file in now.files)
         if added and self.before.files:
-            result += f". It keeps the new {added}, which it did not have"
+            result += f"\nIt keeps the new {added}, which it did not have."
         elif added:
-            result = f"It had no files before, so it keeps the new ones: {added}"
+            result = f"It had no files before, so it keeps the new ones: {added}."
         # Otherwise the next run must repeat `reload`, although no file changes then.
         if files or now.api_server or not now.needs_reload:
             await self._run(client_script("finish", self.target))
-        return OperationError(f"{name}: {reason}\n{result}. {NO_OTHER}", *self._fix())
+        return OperationError(f"{name}: {reason}\n{result}\n{NO_OTHER}", *self._fix())
 
     async def _check_previous_files(self, files: Collection[str], host: ObservedClientHost) -> str:
         try:
             await self._reload_and_check(files, host)
         except ClientFailedError as failure:
             return f"It has its previous files again, but does not work with them either: {failure}"
-        return "It has its previous files again, and works with them"
+        return "It has its previous files again, and works with them."
 
     def _fix(self) -> Fix:
         client = self.target.client
@@ -227,12 +231,12 @@ class _ClientChange:
             correct = ByHand(task="correct_client", words=f"correct {client_key(client.name)}")
             ways.append(way(correct, UP, when="its owner, reload, check or timeout is wrong"))
         elif self.step.reload and client.timeout < RESTART_SECONDS:
-            words = f"raise {client_key(client.name)}.timeout to {RESTART_SECONDS}s or more"
+            words = f"increase {client_key(client.name)}.timeout to {RESTART_SECONDS}s or more"
             wait_longer = ByHand(task="correct_client", words=words)
             ways.append(way(wait_longer, UP, when="the restart has only taken longer"))
         if self.drops_member and self.step.keeps_certificates:
-            note = "That run brings them. Change the members after it."
-            when = "it needs new certificates, which this step does not bring"
+            note = "That run installs them. Change the members after it."
+            when = "it needs new certificates, which this step does not install"
             ways.append(way(PREVIOUS_MEMBERS, UP, when=when, note=note))
         return (*ways, remove_host_way(self.target, "you keep its files current yourself"))
 

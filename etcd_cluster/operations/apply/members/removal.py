@@ -73,6 +73,6 @@ async def _try_to_stop(
         await hosts.lock([name])
         await hosts.run(name, Script("stop", {"PEER_URL": entry.peer_url}))
     except OperationError as error:
-        print_progress(f"{error}; {name} is removed while it runs")
+        print_progress(f"{error}\n{name} is removed while it runs")
         return False
     return True

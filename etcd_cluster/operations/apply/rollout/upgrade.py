@@ -49,7 +49,7 @@ async def _refuse_v2_data(names: list[str], hosts: Hosts) -> None:
             f"{error.name}: etcd 3.6 cannot read the data of this member: {error.stderr}\n"
             "No member was upgraded.",
             way(ByHand(task="remove_v2_data", words=REMOVE_V2, members=(error.name,)), AGAIN),
-            way(RevertKeys(keys=("release",)), UP, when="you still need these data"),
+            way(RevertKeys(keys=("release",)), UP, when="you still need this data"),
         ) from None
 
 

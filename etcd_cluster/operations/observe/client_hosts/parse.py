@@ -82,7 +82,7 @@ def _parse_record(text: str) -> ClientRecord:
 
 def _parse_api_server(values: Values) -> ApiServer:
     manifest = _text(values, "manifest")
-    problem = "" if values["readyz"] else "curl is not installed, which asks /readyz"
+    problem = "" if values["readyz"] else "curl is not installed, but is needed to query /readyz"
     flags: dict[str, str] = {}
     paths: dict[str, str] = {}
     try:

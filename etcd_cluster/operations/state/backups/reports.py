@@ -11,6 +11,7 @@ from typing import Literal
 from pydantic import AwareDatetime, BaseModel, ConfigDict, Field, TypeAdapter, ValidationError
 
 from etcd_cluster.etcd.quantities import format_duration
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.state.backups.store_causes import cause_named_in
 from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.names import group_by_text
@@ -27,9 +28,9 @@ READ_ONLY = (
     "If it needs them, set a backup.store that no other cluster uses, remove backup.read_only, "
     "and run 'pulumi up'"
 )
-UNREADABLE = (
-    "the host does not report its backups. "
-    "Run '/opt/etcd/backup/bin/state' on the host: it prints the reason"
+UNREADABLE = with_commands(
+    "the host does not report its backups. To see the reason, run as root on the host",
+    "/opt/etcd/backup/bin/state",
 )
 
 
@@ -299,9 +300,10 @@ def _drill_warnings(name: str, drill: Drill, now: datetime) -> Iterator[str]:
         backup = f" of backup {drill.id[:SHORT_ID_LENGTH]}" if drill.id else ""
         yield f"{name}: the last drill{backup} failed {age} ago: {drill.reason or 'no reason'}"
     elif now - drill.time > DRILL_LATE:
-        yield (
+        yield with_commands(
             f"the last drill was {age} ago, but one is due every week. "
-            "Run 'journalctl -u etcd-drill' on the hosts: it prints the reason"
+            "To see the reason, run on the hosts",
+            "journalctl -u etcd-drill",
         )
 
 
@@ -309,11 +311,12 @@ def _no_drill_warnings(reports: Reports, now: datetime) -> Iterator[str]:
     """Yield a warning if the first drill is overdue."""
     since = min((report.since for report in reports.values() if report.since), default=now)
     if now - since > FIRST_DRILL_LATE:
-        yield (
+        yield with_commands(
             "no host reports a drill, "
             f"although backups were configured {_age_text(since, now)} ago. "
             "The command 'drill' tests the newest backup now. "
-            "'journalctl -u etcd-drill' on the hosts prints why the timer ran no drill"
+            "To see why the timer ran no drill, run on the hosts",
+            "journalctl -u etcd-drill",
         )
 
 
