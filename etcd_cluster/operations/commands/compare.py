@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.stack_names import in_one_organization, is_outputs_file
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
@@ -77,7 +78,7 @@ def compare_stacks(options: CompareOptions, _stdin: str) -> Answer:
         }
         return Answer(json.dumps(differences, indent=2), code)
     both = " and ".join(names)
-    parts = [f"{both} have the same release and settings"]
+    parts = [wrap_text(f"{both} have the same release and settings")]
     if keys:
         rows = [(key, *format_pair(key, values.get(key), other_values.get(key))) for key in keys]
         parts = [draw_table(f"{both} differ:", ("key", *names), rows)]

@@ -25,7 +25,7 @@ DISCARDED = "discarded\n"  # printed by logs.sh
 
 def add_lines_option(parser: ArgumentParser) -> None:
     """Add the --lines option to `parser`."""
-    text = f"lines of each journal ({DEFAULT_LINES})"
+    text = f"the number of lines from each journal (default: {DEFAULT_LINES})"
     parser.add_argument("--lines", type=int, default=DEFAULT_LINES, help=text)
 
 

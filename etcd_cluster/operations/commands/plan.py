@@ -4,6 +4,7 @@ import asyncio
 import json
 from collections.abc import Sequence
 
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.apply.reconcile import Planner
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
@@ -70,7 +71,7 @@ def _answer(
         return Answer(plan_json(steps), code)
     planned = [f"refused: {steps.words}"] if isinstance(steps, Refusal) else map(str, steps)
     lines = [*planned, *edits] or [NOTHING_TO_CHANGE]
-    return Answer("\n".join([state, *lines]), code)
+    return Answer(wrap_text("\n".join([state, *lines])), code)
 
 
 COMMAND = Subcommand(

@@ -12,7 +12,7 @@ from importlib import import_module
 
 from pydantic import ValidationError
 
-from etcd_cluster.etcd.text_layout import paragraphs
+from etcd_cluster.etcd.text_layout import numbered_steps, paragraphs, with_commands
 from etcd_cluster.operations.commands.shared.catalog import load_command
 from etcd_cluster.operations.commands.shared.declaration import (
     NO_RESULT,
@@ -57,7 +57,7 @@ class PreDestroyOptions(CommandOptions):
         """Add the stack and version arguments. Every later release must still accept them."""
         parser.add_argument("name", metavar="STACK", help="the name of the stack, for messages")
         parser.add_argument(
-            "recorded_by", metavar="VERSION", help="the version that has changed the stack last"
+            "recorded_by", metavar="VERSION", help="the version that last changed the stack"
         )
 
 
@@ -76,8 +76,8 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
             remove_own_clients(Folders(stack, files.cluster), files.authorities)
     except OSError as error:
         raise OperationError(
-            f"{error.filename} cannot be deleted on this machine: {error.strerror}. "
-            f"Repair this, {AGAIN}"
+            f"{error.filename} cannot be deleted on this machine: {error.strerror}.\n"
+            f"Fix this, {AGAIN}"
         ) from None
     delivered = rollout_output(cluster.resources, cluster.name).client_hosts if cluster else None
     if places := own_places(files.places, delivered):
@@ -142,10 +142,10 @@ def _import_later_commands() -> None:
         for module in LATE_IMPORTS:
             import_module(f"etcd_cluster.operations.{module}")
     except ImportError as error:
-        raise OperationError(
-            f"the installation in {sys.prefix} is not complete: {error}. "
-            f"Run 'pulumi install', {AGAIN}"
-        ) from None
+        install = with_commands("in the project directory, run", "pulumi install")
+        fix = numbered_steps("To fix this", [install, "run 'pulumi destroy' again"])
+        problem = f"the installation in {sys.prefix} is not complete: {error}."
+        raise OperationError(paragraphs([problem, fix])) from None
 
 
 def _read_input() -> ClientFiles:

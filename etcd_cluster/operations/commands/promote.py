@@ -92,8 +92,9 @@ def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
     cluster_option = f" {CLUSTER_OPTION} {own.name}" if own.has_neighbours else ""
     for key, place in _encrypted_places(written, image=options.image).items():
         print_progress(
-            f"{path.name}: {place} is encrypted, so {key} was not changed. To see what differs, "
-            f"run 'etcd-cluster compare{cluster_option} --stack {stack} --with {source}'. "
+            f"{path.name}: {place} is encrypted, so {key} was not changed.\n"
+            "To see what differs, run in the project directory:\n"
+            f"  etcd-cluster compare{cluster_option} --stack {stack} --with {source}\n"
             f"Then change {key} yourself"
         )
         exceptions = (*exceptions, key)
@@ -116,8 +117,9 @@ def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
         reasons_to_wait = _reasons_to_wait(stack, own, promotion, history)
     text_file.replace_text_file(path, new_text, encoding)
     print_progress(
-        f"{path.name} was changed. "
-        f"'pulumi preview --stack {stack}' shows what this changes in the cluster"
+        f"{path.name} was changed.\n"
+        "To see what this changes in the cluster, run in the project directory:\n"
+        f"  pulumi preview --stack {stack}"
     )
     _warn_of_lower_quota(configuration, changes)
     for reason in reasons_to_wait:
@@ -156,7 +158,8 @@ def _existing_file(stack: str) -> Path:
     path = configuration_file(stack)
     if not path.exists():
         raise OperationError(
-            f"{path} does not exist. Correct --to, or create the stack: pulumi stack init {stack}"
+            f"{path} does not exist.\nCorrect --to, or create the stack in the project directory:\n"
+            f"  pulumi stack init {stack}\n"
         )
     return path
 
@@ -172,7 +175,7 @@ def _advise_on_arguments(
     preview = Pulumi(arguments=("preview", "--stack", stack))
     raise RefusalError(
         f"no file was changed, because the keys of {own.name} are arguments in the program.",
-        way(*actions, preview, note="Leave out the keys in promotion.except."),
+        way(*actions, preview, note="Skip the keys in promotion.except."),
     )
 
 

@@ -20,6 +20,7 @@ from etcd_cluster.config.parse import release_spec
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.spec import ReleaseSpec
 from etcd_cluster.config.spelling import normalize_mapping
+from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
@@ -58,7 +59,9 @@ def run_etcdctl(options: EtcdctlOptions, _stdin: str) -> Answer:
     try:
         program = shutil.which(ETCDCTL) or str(unpacked_etcdctl(_read_release(options.stack)))
     except OperationError as error:
-        raise OperationError(f"etcdctl is not on PATH, and {error}.\n{INSTALL}") from None
+        raise OperationError(
+            paragraphs([f"etcdctl is not on PATH, and {error}", INSTALL])
+        ) from None
     environment = {name: value for name, value in os.environ.items() if name not in PROXIES}
     os.execve(program, [ETCDCTL, *options.arguments], environment)  # noqa: S606
 
@@ -115,7 +118,7 @@ def _etcdctl_in(file: IO[bytes], release: ReleaseSpec) -> bytes:
                     return archive.extractfile(entry).read()  # type: ignore[union-attr]  # a file
     except tarfile.TarError:
         pass  # a Debian package
-    raise OperationError(f"{release.title} is no tar archive with etcdctl")
+    raise OperationError(f"{release.title} is not a tar archive with etcdctl")
 
 
 def _require_runnable(program: Path, release: ReleaseSpec) -> None:
@@ -124,15 +127,17 @@ def _require_runnable(program: Path, release: ReleaseSpec) -> None:
             [program, "version"], capture_output=True, check=True, start_new_session=True
         )
     except (OSError, subprocess.CalledProcessError):
-        raise OperationError(f"that of {release.title} does not run on this machine") from None
+        raise OperationError(
+            f"the etcdctl of {release.title} does not run on this machine"
+        ) from None
 
 
 COMMAND = Subcommand(
     name="run-etcdctl",
     group=CommandGroup.PULUMI,
     summary=(
-        "start the etcdctl on PATH, or else that of the release; the output `etcdctl` of a stack "
-        "has the whole command"
+        "run the etcdctl on PATH, or else the one in the release; the stack output `etcdctl` "
+        "contains the full command"
     ),
     example="production version",
     options=EtcdctlOptions,

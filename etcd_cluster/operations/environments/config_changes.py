@@ -103,7 +103,7 @@ def release_changes(
             keys += f", sha256: {sha256}"
         raise OperationError(
             f"the other stack runs etcd {version}, "
-            "but no configuration has a source of this release. "
+            "but no configuration has a source of this release.\n"
             f"Write it into the configuration yourself: {keys}, and its directory, archive or url"
         )
     kind, place = source

@@ -124,7 +124,7 @@ def reasons_to_wait(
             if reason:
                 reasons.append(reason if part is change else f"{part}: {reason}")
         if reasons:
-            texts.append("\n    ".join([str(change), *reasons]))
+            texts.append("\n    - ".join([str(change), *reasons]))
     return texts
 
 
@@ -214,7 +214,7 @@ def refusal_text(stack: str, source: str, reasons: Iterable[str], override: str)
     """Return the message for changes that have to wait."""
     other = describe_source(source)
     lines = [f"nothing was changed, because this change of {stack} has to wait for {other}:"]
-    lines += [f"  {reason}" for reason in reasons]
+    lines += [f"  - {reason}" for reason in reasons]
     if override:
         lines.append(
             "If the change cannot wait, write a new reason into promotion.override. "

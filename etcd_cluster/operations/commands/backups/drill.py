@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from pydantic import ValidationError
 
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.commands.backups.program import program_error, run_program
 from etcd_cluster.operations.commands.backups.store import observe_with_backups
 from etcd_cluster.operations.commands.shared.declaration import (
@@ -44,7 +45,9 @@ async def run_drill(options: DrillOptions, desired: Desired, hosts: Hosts) -> An
         drill = Drill.model_validate_json(result.output)
     except ValidationError:
         raise program_error(f"{name}: no backup was tested", result) from None
-    return Answer(result.output if options.json else _drill_text(drill, name), result.code)
+    return Answer(
+        result.output if options.json else wrap_text(_drill_text(drill, name)), result.code
+    )
 
 
 def _drill_text(drill: Drill, name: str) -> str:

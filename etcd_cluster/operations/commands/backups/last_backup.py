@@ -45,7 +45,7 @@ from etcd_cluster.operations.state.unreachable import bring_back_way
 WAIVER = "ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP"
 YES = {"yes", "y", "true", "on", "1"}
 WAIVE = ByHand(task="waive_last_backup", words=f"set the environment variable {WAIVER}=yes")
-REPAIR = ByHand(task="repair_last_backup", words="repair this")
+REPAIR = ByHand(task="repair_last_backup", words="fix the cause")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -76,14 +76,14 @@ async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: 
     stem = f"{folder / desired.cluster}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
     saved, problems = await _save_copies(Path(f"{stem}.db"), names, desired, seen, hosts)
     if not saved:
-        problems = [f"{desired.cluster} has no last backup: {'; '.join(problems)}"]
+        problems = [f"{desired.cluster} has no last backup: {paragraphs(problems)}\n"]
         if (names or options.required) and not _is_waived():
             raise RefusalError(problems[0], _repair_way(names, seen, desired), _waiver_way())
     try:
         saved.append(_save_page(Path(f"{stem}.md"), desired))
     except OperationError as error:
         problems.append(str(error))
-    summary = "\n".join([*problems, *saved, "'pulumi destroy' keeps these files and backups"])
+    summary = paragraphs([*problems, *saved, "'pulumi destroy' keeps these files and backups"])
     if problems:
         warn(summary)
     else:
@@ -131,7 +131,7 @@ async def _save_here(
             problems.append(str(error))
         else:
             return f"the last snapshot of {desired.cluster}, with all its secrets, is in {path}"
-    raise OperationError(f"no snapshot was saved on this machine: {'; '.join(problems)}")
+    raise OperationError(f"no snapshot was saved on this machine: {paragraphs(problems)}")
 
 
 async def _save_in_store(names: list[str], seen: Observation, hosts: Hosts) -> str:
@@ -183,7 +183,7 @@ def _waiver_way() -> Way:
 COMMAND = Subcommand(
     name="last-backup",
     group=CommandGroup.PULUMI,
-    summary="save a snapshot on this machine, and a backup in the store, before all is deleted",
+    summary="save a snapshot on this machine and a backup in the store, before anything is deleted",
     example="--required --stack production",
     options=LastBackupOptions,
     action=OnHosts(

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime
 from typing import Any
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.commands.backups.store import (
     is_store_read_only,
     observe_with_backups,
@@ -18,6 +19,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.commands.shared.tables import draw_table
+from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.backups.history import split_backups
 from etcd_cluster.operations.state.backups.reports import SHORT_ID_LENGTH, Backup, Drill
@@ -26,9 +28,10 @@ from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.units import duration_text, size_text
 
 COLUMNS = ("backup", "age", "time (UTC)", "size", "revision", "member", "etcd", "last drill")
-DELETE_OTHERS = (
-    "backup.keep does not remove these. If that cluster is gone and nobody needs its backups,\n"
-    "run '/opt/etcd/backup/bin/forget --cluster {}' on the host of a member."
+DELETE_OTHERS = with_commands(
+    "backup.keep does not remove these.\n"
+    "If that cluster is gone and nobody needs its backups, run as root on the host of a member",
+    "/opt/etcd/backup/bin/forget --cluster {}",
 )
 
 
@@ -47,13 +50,14 @@ async def list_backups(options: CommandOptions, desired: Desired, hosts: Hosts) 
     if not histories.own:
         title = f"{desired.cluster} has no backup yet"
     if not backups and not is_store_read_only(seen):
-        title += ". The command 'backup' makes one"
+        lead = f"{title}. To make one, run in the project directory"
+        title = with_commands(lead, command_line("backup", desired.stack)).rstrip()
     warnings = seen.backups.warnings if seen.backups else ()
     tables = [backup_table(title, histories.own, seen, warnings)]
     can_delete = bool(histories.own) and not is_store_read_only(seen)
     for cluster_id, others in histories.others.items():
         title = f"backups of another cluster with this name, {cluster_id}:"
-        notes = [DELETE_OTHERS.format(cluster_id)] if can_delete else []
+        notes = [DELETE_OTHERS.format(cluster_id).rstrip()] if can_delete else []
         tables.append(backup_table(title, others, seen, notes))
     return Answer("\n\n".join(tables))
 

@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 
+from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.errors import OperationError, UnreachableError
 from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.progress import print_progress
@@ -74,7 +75,7 @@ async def _follow_program(session: Session, name: str, program: str, hosts: Host
         elif hosts.clock() - reported_at > QUIET:
             reported_at = hosts.clock()
             duration = duration_text(reported_at - started_at)
-            print_progress(f"{name}: '{program}' still runs after {duration}")
+            print_progress(f"{name}: '{program}' is still running after {duration}")
         await hosts.sleep(pause)
         pause = min(PAUSE, 2 * pause)
 
@@ -83,10 +84,8 @@ async def _read_new_lines(session: Session, name: str, program: str) -> list[str
     try:
         return (await session.ask("", HEARTBEAT_TIMEOUT)).splitlines()
     except UnreachableError as error:
-        reason = (
-            f"{error.reason}. The host stops '{program}' within {HEARTBEAT_TIMEOUT} s. "
-            f"Run {typed_command()} again"
-        )
+        stops = f"The host stops '{program}' within {HEARTBEAT_TIMEOUT} s."
+        reason = paragraphs([error.reason, f"{stops} Run {typed_command()} again"])
         raise UnreachableError(name, reason) from None
 
 

@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 
 from etcd_cluster.config.files import parse_checksums
 from etcd_cluster.config.types import WEB_URL
+from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.commands.bundle.install import RELEASES, file_checksum
 from etcd_cluster.operations.commands.init import software
 from etcd_cluster.operations.commands.init.members import Keys
@@ -104,7 +105,9 @@ def _read_checksums(source: str) -> str:
 def _source_error(error: DownloadError | FileNotFoundError, option: str) -> OperationError:
     other = f"name another directory or URL with {option}"
     if isinstance(error, DownloadError):
-        return OperationError(f"{error}.\nRun the command again to continue, or {other}.")
+        return OperationError(
+            paragraphs([str(error), f"Run the command again to continue, or {other}."])
+        )
     return OperationError(f"{error.filename} does not exist.\nCopy this file there, or {other}.")
 
 
@@ -112,7 +115,7 @@ def fetch_archive(archive: BundleArchive, folder: Path) -> None:
     """Download or copy the archive to a temporary file, verify it, then rename it."""
     file = folder / archive.name
     if file.exists() and _is_whole(file, archive.sha256):
-        print_progress(f"{file.name} is there already")
+        print_progress(f"{file.name} already exists")
         return
     print_progress(f"fetching {file.name}")
     file.parent.mkdir(parents=True, exist_ok=True)

@@ -79,7 +79,7 @@ def _begin(folder: Path, manifest: bytes) -> None:
     is_same = file.is_file() and file.read_bytes() == manifest
     if not is_same and folder.exists() and any(folder.iterdir()):
         content = "a bundle for other versions or machines" if file.exists() else "other files"
-        raise RefusalError(f"{folder} has {content}. Name an empty folder, or a new one.")
+        raise RefusalError(f"{folder} contains {content}.\nName an empty folder, or a new one.")
     folder.mkdir(parents=True, exist_ok=True)
     (folder / CHECKSUMS).unlink(missing_ok=True)
     if not is_same:

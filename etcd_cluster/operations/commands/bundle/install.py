@@ -78,7 +78,7 @@ def obstacles(bundle: Path, folder: Path) -> "list[str]":
     problems = [f"{name} {problem}." for name, problem in damaged.items()]
     if damaged:
         problems.append(
-            "Copy the bundle again. If that does not help, run 'etcd-cluster bundle' again first."
+            "Copy the bundle again. If that does not help, first repeat the command that made it."
         )
     if MANIFEST in damaged or CHECKSUMS in damaged:
         return problems
@@ -95,13 +95,15 @@ def _machine_obstacle(manifest: "dict[str, Any]") -> str:
     if manifest["platform"] != own_platform():
         return (
             f"The bundle is for {manifest['platform']}, but this machine is {own_platform()}.\n"
-            f"Make another one with 'etcd-cluster bundle --platform {own_platform()}'."
+            "Make another one, on a machine with internet access:\n"
+            f"  etcd-cluster bundle --platform {own_platform()}"
         )
     if python != own_python():
         return (
             f"The bundle is for Python {python}, but this is Python {own_python()}.\n"
-            f"Run this file with python{python}. "
-            "Or make another bundle with 'etcd-cluster bundle --python VERSION'."
+            f"Run this file with python{python}.\n"
+            "Or make another bundle, on a machine with internet access:\n"
+            "  etcd-cluster bundle --python VERSION"
         )
     if importlib.util.find_spec("ensurepip") is None:
         return "This Python cannot create virtual environments. Install the package python3-venv."
@@ -123,7 +125,7 @@ def _folder_obstacle(folder: Path) -> str:
     if is_empty or _is_environment(folder):
         return ""
     return (
-        f"{folder} exists, and is no virtual environment of Python {own_python()}.\n"
+        f"{folder} exists, and is not a virtual environment of Python {own_python()}.\n"
         "Name another folder after install.py."
     )
 
@@ -192,7 +194,7 @@ def main() -> int:
         install(bundle, folder)
     except (OSError, subprocess.CalledProcessError) as error:
         reason = error if isinstance(error, OSError) else "see above"
-        _say(f"The installation failed: {reason}. Repair this, then run the command again.")
+        _say(f"The installation failed: {reason}.\nFix this, then run the command again.")
         return FAILED
     except KeyboardInterrupt:
         _say("The installation was interrupted. Run the command again to finish it.")

@@ -130,7 +130,7 @@ async def _try_member(
     name = trial.member
     await _move_leadership(name, desired, hosts)
     print_progress(
-        f"restart {name} without the previous authority, "
+        f"restart {name} without the previous CA, "
         f"then wait {seconds:.0f} s for clients that it refuses"
     )
     await hosts.run(name, _trial_script("drop_previous", desired.target(name).revision))

@@ -58,7 +58,7 @@ async def _chosen_ranges(
     if options.is_whole:
         return [KeyRange.below(b"")]
     named = {
-        f"no key that begins with {prefix!r}": KeyRange.below(os.fsencode(prefix))
+        f"no key that starts with {prefix!r}": KeyRange.below(os.fsencode(prefix))
         for prefix in options.prefixes
     }
     ranges = []

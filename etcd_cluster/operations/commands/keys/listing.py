@@ -2,6 +2,7 @@
 
 import json
 
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.commands.keys.comparison import compare_keys, summary_table
 from etcd_cluster.operations.commands.keys.options import KeyOptions
 from etcd_cluster.operations.commands.keys.source import open_source
@@ -24,14 +25,14 @@ async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answ
     lines = [f"{one.state}  {printable_key(one.key)}" for one in comparison.differences]
     lines.append(summary_table(f"{desired.cluster}, compared with {source.words}:", comparison))
     totals = comparison.totals
-    lines.append(
+    summary = (
         f"{count_text(sum(totals.values()), 'key')}: {totals['missing']} missing, "
         f"{totals['changed']} changed, {totals['same']} the same, "
-        f"{totals['leased']} left out because of a lease."
+        f"{totals['leased']} skipped because of a lease."
     )
     if not totals["missing"]:
-        lines.append(str(earlier_way(source.earlier, options.choice, desired.stack)).rstrip())
-    return Answer("\n".join(lines))
+        summary += f"\n{earlier_way(source.earlier, options.choice, desired.stack)}"
+    return Answer("\n".join([*lines, wrap_text(summary)]))
 
 
 def _comparison_json(source: str, comparison: KeyComparison) -> str:

@@ -34,7 +34,7 @@ class KeyOptions(CommandOptions):
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Add the arguments that select the source and the keys."""
         parser.add_argument(
-            "prefixes", nargs="*", metavar="PREFIX", help="the keys that begin with this text"
+            "prefixes", nargs="*", metavar="PREFIX", help="the keys that start with this text"
         )
         parser.add_argument(
             "--from",
@@ -52,7 +52,7 @@ class KeyOptions(CommandOptions):
             type=lambda typed: typed.lower().replace(",", " ").split() or [""],
             default=[],
             metavar="NAME",
-            help="this namespace of Kubernetes, with its objects",
+            help="this Kubernetes namespace, with its objects",
         )
         parser.add_argument(
             "--etcd-prefix",
@@ -64,7 +64,7 @@ class KeyOptions(CommandOptions):
             action="append",
             default=[],
             metavar="PREFIX",
-            help="leave out the keys that begin with this text",
+            help="skip the keys that start with this text",
         )
         parser.add_argument("--no-checksum", action="store_true", help=SWITCHES["--no-checksum"])
 
@@ -79,8 +79,8 @@ class KeyOptions(CommandOptions):
         if self._typed_time and self.time is None:
             return f"--from: {self.source!r} is not a valid time; write it like '2026-12-23 10:30'"
         if "" in self.without:
-            return "--without is empty, so it would leave out all keys"
-        return "etcd's revisions begin with 1" if self.revision == 0 else ""
+            return "--without is empty, so it would skip all keys"
+        return "etcd's revisions start at 1" if self.revision == 0 else ""
 
     @property
     def revision(self) -> int | None:

@@ -38,7 +38,7 @@ from etcd_cluster.operations.plan.keys.notes import LEFT_OUT, object_notes
 from etcd_cluster.operations.plan.keys.order import plan_transactions, writes_of
 from etcd_cluster.operations.plan.keys.outcome import KeyOutcome, outcome_lines
 from etcd_cluster.operations.plan.keys.races import find_races
-from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.progress import print_progress, print_step
 from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.folders import Folders
@@ -47,7 +47,6 @@ from etcd_cluster.operations.state.keys import printable_key
 from etcd_cluster.operations.state.units import size_text
 
 SHOWN_KEYS = 20  # the number of keys listed before the confirmation prompt
-WIDTH = 100
 REACTION = 5  # seconds for controllers and operators to react before the final comparison
 
 
@@ -63,10 +62,12 @@ class RestoreKeysOptions(KeyOptions):
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Add the options of `keys`, plus --overwrite, --yes and --undo."""
         super().add_arguments(parser)
-        overwrite = "also write the keys that have another value now; these values are saved first"
+        overwrite = (
+            "also write the keys that have a different value now; these values are saved first"
+        )
         parser.add_argument("--overwrite", action="store_true", help=overwrite)
-        parser.add_argument("--yes", action="store_true", help="do not ask")
-        undo = "take back what the run that has printed this file has written, or only a PREFIX"
+        parser.add_argument("--yes", action="store_true", help="do not ask for confirmation")
+        undo = "revert the writes recorded in this undo file, or only those under a PREFIX"
         parser.add_argument("--undo", metavar="FILE", help=undo)
 
     @property
@@ -75,9 +76,7 @@ class RestoreKeysOptions(KeyOptions):
         if self.undo is not None:
             is_other = self.namespaces or self.etcd_prefix or self.without or self.overwrite
             if is_other or "" in self.prefixes:
-                return (
-                    "--undo takes back all keys of its file, or those of a PREFIX: name no others"
-                )
+                return "--undo reverts all keys of its file, or those of a PREFIX: name no others"
             return ""
         if self.is_whole:
             return "name the keys with a PREFIX or with --namespace. The command `keys` lists them"
@@ -116,7 +115,7 @@ async def restore_keys(options: RestoreKeysOptions, desired: Desired, hosts: Hos
         lines.append(f"To undo this, run:\n  {_undo_line(undo, desired)}")
     elif not outcome.losses:
         lines.append(str(earlier_way(source.earlier, options.choice, desired.stack)).rstrip())
-    return Answer(wrap_text("\n".join(lines), WIDTH), code)
+    return Answer(wrap_text("\n".join(lines)), code)
 
 
 async def _put_back(
@@ -138,14 +137,14 @@ async def _put_back(
     await controllers.require_stopped()
     notes = [*object_notes(writes, doomed), *controllers.warnings]
     proposal = list(_proposal_lines(options, source, comparison, writes, desired))
-    proposal += [wrap_text(note, WIDTH) for note in notes]
+    proposal += map(wrap_text, notes)
     await confirm("\n".join(proposal), desired, source.live.session, yes=options.yes)
     if not options.yes:  # the cluster may have changed during the prompt
         await check_writes(writes, source, await observe_serving(desired, hosts), desired)
         await controllers.require_still_stopped()
 
     keys = count_text(len(writes), "key")
-    print_progress(f"writing {keys}. To undo that: {_undo_line(undo, desired)}")
+    print_step(f"writing {keys}. To undo this, run:\n  {_undo_line(undo, desired)}", "write keys")
     writer = KeyWriter(live=source.live, undo=undo)
     await write_keys(transactions, source.keys, writer, overwrites=options.overwrite)
     if objects_of(writes):
@@ -174,18 +173,18 @@ def _proposal_lines(
     if len(writes) > SHOWN_KEYS:
         yield f"  and {len(writes) - SHOWN_KEYS} more. The command `keys` lists all"
     size = size_text(sum(difference.size for difference in writes))
-    existing = "A key that exists stays."
+    existing = "Existing keys are not changed."
     if options.overwrite:
         changed = count_text(comparison.totals["changed"], "changed value")
         existing = f"It first saves, and then overwrites {changed}."
     keys = count_text(len(writes), "key")
     notes = [f"This writes {keys}, {size}. {existing} No member restarts."]
     if source.is_of_other_cluster:
-        notes.append("Warning: the backup is of another cluster.")
+        notes.append("Warning: the backup is from another cluster.")
     if options.namespaces:
         notes.append(LEFT_OUT)
     yield ""
-    yield from (wrap_text(note, WIDTH) for note in notes)
+    yield from map(wrap_text, notes)
 
 
 def _undo_line(undo: UndoFile, desired: Desired) -> str:
@@ -209,7 +208,7 @@ def _outcome_json(outcome: KeyOutcome, comparison: KeyComparison, undo: UndoFile
 COMMAND = Subcommand(
     name="restore-keys",
     group=CommandGroup.BACKUPS,
-    summary="put deleted keys back from a backup while the cluster runs; asks first",
+    summary="restore deleted keys from a backup while the cluster runs; asks first",
     example="--from latest --namespace shop --stack production",
     options=RestoreKeysOptions,
     action=OnHosts(restore_keys, locks_stack=True),

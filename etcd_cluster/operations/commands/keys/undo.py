@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.commands.keys.progress import KeyProgress
 from etcd_cluster.operations.commands.keys.question import confirm
 from etcd_cluster.operations.commands.keys.roots import Roots
@@ -27,12 +28,12 @@ async def undo_keys(
     cluster_id, entries = read_undo_file(path)
     for prefix in prefixes:
         if not any(entry.key.startswith(prefix) for entry in entries):
-            raise RefusalError(f"{path} has no key that begins with '{printable_key(prefix)}'.")
+            raise RefusalError(f"{path} has no key that starts with '{printable_key(prefix)}'.")
     entries = [entry for entry in entries if entry.key.startswith(prefixes or b"")]
     seen = await observe_serving(desired, hosts)
     if cluster_id not in seen.cluster_ids:
         raise RefusalError(
-            f"{path} is of the cluster {cluster_id}, "
+            f"{path} belongs to the cluster {cluster_id}, "
             f"but {desired.cluster} has the ID {', '.join(seen.cluster_ids)}. Correct --stack."
         )
     by_key = {entry.key: entry for entry in entries}
@@ -43,10 +44,10 @@ async def undo_keys(
         return KeyWrite(key=key, value=by_key[key].previous, previous=live)
 
     created = sum(entry.previous is None for entry in entries)
-    proposal = (
+    proposal = wrap_text(
         f"This deletes {count_text(created, 'key')}, "
-        f"and puts {count_text(len(entries) - created, 'previous value')} back. "
-        "A key that a client has changed since then stays."
+        f"and restores {count_text(len(entries) - created, 'previous value')}. "
+        "A key that a client has changed since then is kept."
     )
     async with open_live(seen, desired, hosts) as live:
         await _check_objects(entries, live, is_chosen=bool(prefixes))
@@ -54,7 +55,7 @@ async def undo_keys(
         if not yes:  # the cluster may have changed during the prompt
             await _check_objects(entries, live, is_chosen=bool(prefixes))
         writer = KeyWriter(live=live)
-        progress = KeyProgress(hosts, "took back", len(entries))
+        progress = KeyProgress(hosts, "reverted", len(entries))
         for keys in _key_batches(entries):
             await writer.write([keys], decide)
             await writer.read_back(keys, await live.read_keys(keys))

@@ -8,11 +8,11 @@ from etcd_cluster.operations.commands.maintenance.space import shrink_databases
 from etcd_cluster.operations.commands.plan import show_steps
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
-from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.plan.maintenance.planner import plan_defrag
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import Command, way
 
 
 async def defragment_members(
@@ -28,8 +28,8 @@ async def defragment_members(
     if options.json:
         return Answer(json.dumps(result.as_json, indent=2))
     if result.has_alarm:
-        free_space = command_line("free-space", desired.stack)
-        return Answer(f"{result}\n\netcd still reports the alarm NOSPACE. Run: {free_space}")
+        free_space = way(Command(arguments=("free-space",), stack=desired.stack))
+        return Answer(f"{result}\n\netcd still reports the alarm NOSPACE.\n{free_space}")
     return Answer(str(result))
 
 

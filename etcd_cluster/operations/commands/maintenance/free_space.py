@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.commands.maintenance.options import MaintenanceOptions
 from etcd_cluster.operations.commands.maintenance.space import SpaceResult, shrink_databases
 from etcd_cluster.operations.commands.plan import show_steps
@@ -25,7 +26,7 @@ from etcd_cluster.operations.state.units import size_text
 
 ROWS = 10  # the number of prefixes in the table. The JSON lists all of them
 MORE_ROOM = (
-    "Raise settings.quota and run 'pulumi up'. "
+    "Increase settings.quota and run 'pulumi up'.\n"
     "Or delete keys that you do not need, and run this command again."
 )
 
@@ -102,7 +103,7 @@ def _conclusion(result: SpaceResult) -> str:
         f"{result.desired.cluster} {accepts} writes. "
         f"Without previous values, its database needs {int(share * 100)} % of settings.quota."
     )
-    return f"{text} {MORE_ROOM}" if share >= NEAR_QUOTA else text
+    return wrap_text(f"{text}\n{MORE_ROOM}" if share >= NEAR_QUOTA else text)
 
 
 COMMAND = Subcommand(

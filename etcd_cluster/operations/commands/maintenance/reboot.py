@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.commands.maintenance.options import ChosenMembersOptions
 from etcd_cluster.operations.commands.plan import show_steps
@@ -34,7 +35,7 @@ class RebootOptions(ChosenMembersOptions):
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Add the member arguments, --dry-run and --yes."""
         super().add_arguments(parser)
-        text = "also with one or two members, which have no quorum during a reboot"
+        text = "reboot even a cluster of one or two members, which loses quorum during a reboot"
         parser.add_argument("--yes", action="store_true", help=text)
 
 
@@ -61,7 +62,7 @@ async def reboot_hosts(options: RebootOptions, desired: Desired, hosts: Hosts) -
     rebooted = [step.members[0] for step in done if isinstance(step, Reboot)]
     if options.json:
         return Answer(json.dumps({"rebooted": rebooted}, indent=2))
-    return Answer(f"The reboot of {', '.join(rebooted)} is done.")
+    return Answer(wrap_text(f"The reboot of {', '.join(rebooted)} is done."))
 
 
 def _loses_quorum(desired: Desired) -> bool:
@@ -79,7 +80,7 @@ def _advise_remaining_hosts(
     reboot_rest = Command(arguments=("reboot", *remaining, *yes), stack=desired.stack)
     rebooted = ", ".join(sorted({*names} - {*remaining}))
     fix = with_other_action(error.fix, AGAIN, reboot_rest)
-    fix = fix or (way(reboot_rest, when="the cause has ended"),)
+    fix = fix or (way(reboot_rest, when="the cause is fixed"),)
     error.reword(f"{error.problem.rstrip()}\nThe reboot of {rebooted} is done.", *fix)
 
 

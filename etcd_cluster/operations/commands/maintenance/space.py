@@ -69,7 +69,7 @@ async def shrink_databases(
     seen = await follow_plan(planner, desired, hosts, done)
     if seen.unreachable:
         warn(
-            f"these hosts are unreachable, and were left out: {seen.unreachable_text}. "
+            f"these hosts are unreachable, and were skipped: {seen.unreachable_text}\n"
             "Their databases keep their size. Run the command again when they are back"
         )
     before = {name: sizes.get(name) for name in names if name in seen.reached}

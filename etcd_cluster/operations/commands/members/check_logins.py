@@ -24,7 +24,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, Way, way
 from etcd_cluster.operations.state.subject import is_in_program
 
-REPAIR = ByHand(task="repair_login", words="repair these logins")
+REPAIR = ByHand(task="repair_login", words="fix the SSH access to these hosts")
 # Holds cluster names. Only `pulumi up` reads a program's arguments, and it needs the hosts.
 LOST = "ETCD_CLUSTER_HOSTS_LOST"
 
@@ -40,7 +40,7 @@ async def check_logins(_options: CommandOptions, desired: Desired, hosts: Hosts)
     errors = list(filter(None, results))
     repair = way(REPAIR, UP, AGAIN) if is_in_program(desired) else way(REPAIR, AGAIN)
     if refused := [str(error) for error in errors if error.exists]:
-        lines = ["not every login works, so nothing is deleted:", *refused, ""]
+        lines = ["SSH access to some hosts fails, so nothing is deleted:", *refused, ""]
         raise RefusalError("\n".join(lines), repair)
     if all(results) and _has_proxy_command(desired) and desired.cluster not in _lost_clusters():
         lines = ["no host answers, so nothing is deleted:", *map(str, errors), ""]
@@ -74,7 +74,7 @@ async def _login_error(name: str, desired: Desired, hosts: Hosts) -> Unreachable
 COMMAND = Subcommand(
     name="check-logins",
     group=CommandGroup.PULUMI,
-    summary="check that no host refuses the login, before anything is deleted",
+    summary="check that no host denies SSH access, before anything is deleted",
     example="--stack production",
     options=CommandOptions,
     action=OnHosts(

@@ -44,7 +44,7 @@ async def leave_cluster(
             raise
         # etcd can no longer use this data. If the host is removed too, `vacate` lists what remains.
         print_progress(
-            f"{name} has left the cluster, but its data were not archived: {error.reason}"
+            f"{name} has left the cluster, but its data was not archived: {error.reason}"
         )
         return
     except DeniedError as error:

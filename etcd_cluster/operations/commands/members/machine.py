@@ -53,4 +53,4 @@ async def read_healthy_urls(seen: Observation, desired: Desired, hosts: Hosts) -
 def not_stopped_text(name: str, seen: Observation) -> str:
     """Return the message that etcd was not stopped because the member's host is unreachable."""
     host = seen.unreachable_host(name)
-    return f"{name}: etcd was not stopped, because {host.problem} ({host.reason})"
+    return f"{name}: etcd was not stopped, because {host.problem}: {host.reason}"

@@ -98,7 +98,7 @@ async def _relay(request: RelayRequest, arguments: Sequence[str]) -> None:
 COMMAND = Subcommand(
     name="relay",
     group=CommandGroup.PULUMI,
-    summary="upload or install the files of a member, if Pulumi cannot log in to its host",
+    summary="upload or install the files of a member, if Pulumi cannot connect to its host",
     example="-- '~/'",
     options=RelayOptions,
     action=relay,

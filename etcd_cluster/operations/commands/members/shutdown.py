@@ -76,7 +76,7 @@ async def _try_to_stop(name: str, desired: Desired, hosts: Hosts, notes: MemberN
     if is_deleted_next and _keeps_data(name, seen, desired):
         await _refuse_loss_of_writes(name, desired, notes)
     if name in seen.why_unreachable:
-        print_progress(f"{not_stopped_text(name, seen)}. The cluster works without {name}")
+        print_progress(f"{not_stopped_text(name, seen)}\nThe cluster works without {name}")
         return
     unlinked = [other for other in desired.voters if unlinked_members(seen, other.name)]
     successor_urls = healthy_urls - {other.client_url for other in unlinked}

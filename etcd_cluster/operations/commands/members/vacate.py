@@ -32,7 +32,8 @@ from etcd_cluster.operations.state.lines import values_by_word
 from etcd_cluster.operations.state.subject import is_in_program
 
 CORRECT_LOGIN = (
-    "Correct the user and ssh.private_key in the configuration, or allow this login on the host. "
+    "Correct the user and ssh.private_key in the configuration, "
+    "or allow these SSH credentials on the host."
 )
 
 
@@ -48,7 +49,7 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
     except UnreachableError as error:
         if error.exists:
             fix = _login_fix(name, desired) if error.refused else ""
-            reason = f"{error.reason}. {fix}Then run {typed_command()} again"
+            reason = paragraphs([error.reason, fix, f"Then run {typed_command()} again"])
             raise UnreachableError(name, reason, refused=error.refused, exists=True) from None
         if not error.has_other_host_key:
             warn(_left_behind_warning(error, desired, when="the host comes back"))
@@ -80,13 +81,13 @@ def _login_fix(name: str, desired: Desired) -> str:
     if not is_in_program(desired):
         return CORRECT_LOGIN
     login = desired.target(name).host
-    fix = f"Pulumi uses the login that the stack has recorded. Allow {login.user} on the host"
+    fix = f"Pulumi uses the SSH credentials that the stack recorded. Allow {login.user} on the host"
     if login.private_key is None:
-        return f"{fix}, with a key of the SSH agent. "
+        return f"{fix}, with a key of the SSH agent."
     with suppress(asyncssh.KeyImportError):
         key = asyncssh.import_private_key(login.private_key.get_secret_value())
         return f"{fix}, with this line in authorized_keys:\n  {key.export_public_key().decode()}"
-    return f"{fix}. "
+    return f"{fix}."
 
 
 async def _run_uninstall(name: str, desired: Desired, hosts: Hosts) -> None:

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from ipaddress import ip_address
 from typing import NamedTuple
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
@@ -82,9 +83,8 @@ async def _free(vm: VmAddress) -> None:
     try:
         if await domains.is_running(vm.uri, domain):  # the user may have kept it on purpose
             stop, remove = (virsh_line(vm.uri, (verb, domain)) for verb in ("destroy", "undefine"))
-            warn(
-                f"the VM {domain} still runs. If a killed run left it, run '{stop}' and '{remove}'"
-            )
+            lead = f"the VM {domain} is still running. If a killed run left it, run on this machine"
+            warn(with_commands(lead, stop, remove).rstrip())
         else:
             owner = domains.owner_text(vm.prefix, vm.member)
             await domains.remove_own_domain(vm.uri, domain, owner)
@@ -108,7 +108,7 @@ async def _update_network(vm: VmAddress, *, keeps: bool) -> None:
         warn(
             f"{vm.address}, the address of {vm.member}, was not {'reserved' if keeps else 'freed'} "
             f"in the network {vm.network}: {error}\n"
-            f"To do this by hand, run: {virsh_line(vm.uri, by_hand)}"
+            f"To do this by hand, run on this machine:\n  {virsh_line(vm.uri, by_hand)}"
         )
 
 

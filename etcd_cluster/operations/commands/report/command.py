@@ -37,9 +37,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.version import VERSION
 
-NO_CONFIGURATION = (
-    "'pulumi config' has failed. Its error is left out, because it can quote a value."
-)
+NO_CONFIGURATION = "'pulumi config' failed. Its error is omitted, because it can quote a value."
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -159,7 +157,7 @@ COMMAND = Subcommand(
     name="report",
     group=CommandGroup.LOOK,
     summary=(
-        "print what a bug report needs, without secrets, and with other names, addresses and keys"
+        "print what a bug report needs, without secrets; names, addresses and keys are replaced"
     ),
     example="--lines 500 --stack production",
     options=ReportOptions,

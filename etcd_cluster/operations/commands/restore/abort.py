@@ -4,6 +4,7 @@ import json
 from contextlib import suppress
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.apply.reconcile import follow_plan
 from etcd_cluster.operations.commands.restore.client_hosts import finish_clients
 from etcd_cluster.operations.commands.restore.options import RestoreOptions
@@ -57,13 +58,13 @@ async def abort_restore(
         }
         return Answer(json.dumps(result, indent=2))
     text = (
-        f"The restore of {desired.cluster} is given up, "
+        f"The restore of {desired.cluster} is aborted, "
         f"and each host has what it had before: {state}."
     )
     text = "\n".join([text, *clients.lines()])
     if not is_healthy:
-        text += f"\nThis shows what to do next: {command_line('status', desired.stack)}"
-    return Answer(text)
+        text += f"\nTo see what to do next, run:\n  {command_line('status', desired.stack)}"
+    return Answer(wrap_text(text))
 
 
 def _plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:

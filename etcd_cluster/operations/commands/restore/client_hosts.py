@@ -60,7 +60,7 @@ class DeclaredServers:
             yield (
                 f"Unreachable: {', '.join(self.unreachable)}. Make sure that no API server runs "
                 "there until 'pulumi up' has updated it. If one runs during the restore, "
-                "restart it afterwards: it has data in memory that do not exist any more."
+                "restart it afterwards: it has data in memory that does not exist any more."
             )
         if self.foreign:
             yield (
@@ -92,7 +92,9 @@ class ClientsAfterRestore:
             yield f"These API servers are ready again: {', '.join(self.ready)}."
         for name, reason in self.started.items():
             if reason:
-                fix = way(UP, note="It gives the API server its current files, or names the cause.")
+                fix = way(
+                    UP, note="It gives the API server its current files, or reports the cause."
+                )
                 yield problem_with_fix(f"{name} was started, but is not ready: {reason}", [fix])
         yield from self.notes
 

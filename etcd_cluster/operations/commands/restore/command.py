@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TypeVar
 
+from etcd_cluster.etcd.text_layout import wrap_text
 from etcd_cluster.operations.commands.restore.abort import abort_restore
 from etcd_cluster.operations.commands.restore.consent import (
     ask_for_consent,
@@ -141,7 +142,7 @@ async def _restore_until_question(
     prepared = await prepare_restore(replace(options, lost=still_lost), taking_part, seen, hosts)
     if isinstance(prepared, Answer):
         return prepared
-    sys.stderr.write(f"{prepared.proposal}\n")
+    sys.stderr.write(wrap_text(f"{prepared.proposal}\n"))
     if options.yes:
         return await begin_restore(options, prepared, hosts)
     return prepared
@@ -166,7 +167,7 @@ COMMAND = Subcommand(
     name="restore",
     group=CommandGroup.BACKUPS,
     summary=(
-        "replace the data of the cluster by a backup or a snapshot; "
+        "replace the data of the cluster with a backup or a snapshot; "
         "shows what will be lost, and asks first"
     ),
     example="--from latest --stack production",

@@ -4,6 +4,7 @@ import json
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
+from etcd_cluster.etcd.text_layout import with_period, wrap_text
 from etcd_cluster.operations.apply.reconcile import Planner, follow_plan
 from etcd_cluster.operations.commands.restore.client_hosts import finish_clients
 from etcd_cluster.operations.commands.restore.options import RestoreOptions
@@ -151,7 +152,7 @@ def _unfinished_error(
     problem = f"{error.problem.rstrip()}\nThe restore is not finished."
     is_damaged = any(damage_cause(host, seen) for host in seen.hosts)
     if isinstance(error, NotHealthyError) and is_damaged and not abort_obstacle(seen):
-        note = "This gives it up: it cannot be finished with damaged data. Then restore again."
+        note = "This aborts it: it cannot be finished with damaged data. Then restore again."
         abort = way(restore_command(desired, "--abort"), note=note)
         return OperationError(problem, abort, issues=error.issues)
     ways = list(error.fix)
@@ -172,7 +173,7 @@ def _other_file_set_ways(
             UP_WITHOUT_PREVIEW,
             when="the cause is the configured file set, "
             f"with which {comma_list(untried)} never became healthy",
-            note="It uploads the files, and then refuses to go on.",
+            note="It uploads the files, and then refuses to continue.",
         )
     if kept:
         yield way(
@@ -210,11 +211,11 @@ def _client_test_error(error: ScriptError, seen: Observation, desired: Desired) 
     if "permission denied" in error.stderr:
         has_plan = desired.authentication is not None
         cause = f"The cause: {denial_text([tools_user(error.name)])}"
-        problem += problem_with_fix(cause, () if has_plan else UNLOCK)
+        problem += f"{problem_with_fix(with_period(cause), () if has_plan else UNLOCK)}\n"
     status = Command(arguments=("status",), stack=desired.stack)
     return OperationError(problem, way(status, note="It shows what to do."))
 
 
 def _result_answer(options: RestoreOptions, result: RestoreResult, text: str) -> Answer:
     code = OperationError.exit_code if result.clients.has_failed else 0
-    return Answer(json.dumps(result.as_json, indent=2) if options.json else text, code)
+    return Answer(json.dumps(result.as_json, indent=2) if options.json else wrap_text(text), code)

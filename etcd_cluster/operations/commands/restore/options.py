@@ -7,22 +7,22 @@ from etcd_cluster.operations.commands.shared.declaration import CommandOptions
 
 LATEST = "latest"  # the newest backup
 SWITCHES = {
-    "--yes": "do not ask",
-    "--again": "also if the cluster was restored from this snapshot before",
+    "--yes": "do not ask for confirmation",
+    "--again": "restore even if the cluster was restored from this snapshot before",
     "--disable-auth": (
         "turn etcd's authentication off in the restored data; its users and roles stay"
     ),
     "--no-checksum": (
-        "accept a copy of member/snap/db, which has no checksum, if its pages are in order"
+        "accept a copy of member/snap/db, which has no checksum, if its pages are intact"
     ),
     "--as-configured": (
         "start all members as the last `pulumi up` asked for, "
         "and not with their last good file sets"
     ),
     "--skip-patroni-check": (
-        "go on although Patroni runs, or may run; it can then promote a replica that lacks rows"
+        "continue even if Patroni may be running; it can then promote a replica that lacks rows"
     ),
-    "--abort": "give up a restore that is not finished, and get the previous data back",
+    "--abort": "abort an unfinished restore, and return to the previous data",
 }
 
 
@@ -48,8 +48,8 @@ class RestoreOptions(CommandOptions):
             dest="source",
             default=LATEST,
             metavar="SOURCE",
-            help="'latest', the ID of a backup, a snapshot file on this machine (also packed), "
-            "or a member that has data (default: latest)",
+            help="'latest', the ID of a backup, a snapshot file on this machine "
+            "(also compressed or archived), or a member that has data (default: latest)",
         )
         parser.add_argument(
             "--lost",
@@ -57,7 +57,7 @@ class RestoreOptions(CommandOptions):
             default=(),
             metavar="MEMBERS",
             help="members whose hosts are lost for good, such as m2,m3; "
-            "all other hosts have to answer",
+            "all other hosts must be reachable",
         )
         for switch, text in SWITCHES.items():
             parser.add_argument(switch, action="store_true", help=text)

@@ -117,14 +117,14 @@ def _open_zstd(file: IO[bytes]) -> Iterator[IO[bytes]]:
         )
     except FileNotFoundError:
         raise UnsupportedPackingError(
-            "it is packed with zstd, and the program zstd is not on PATH"
+            "it is packed with zstd, and the zstd command is not on PATH"
         ) from None
     with process:
         content = cast("IO[bytes]", process.stdout)
         yield content
         was_read = not content.read(1)  # otherwise, zstd fails only because the pipe closes
     if was_read and process.returncode:
-        raise EOFError(f"zstd ended with exit code {process.returncode}")
+        raise EOFError(f"zstd exited with code {process.returncode}")
 
 
 @contextmanager
@@ -157,7 +157,7 @@ def _list_zip(file: IO[bytes]) -> Iterator[Files]:
         if any(entry.flag_bits & ZIP_ENCRYPTED for entry in entries):
             raise UnsupportedPackingError("it has a password")
         if any(entry.compress_type not in ZIP_METHODS for entry in entries):
-            raise UnsupportedPackingError("it uses a method of zip that this program does not have")
+            raise UnsupportedPackingError("it uses a zip compression method that is not supported")
         yield [(entry.filename, partial(archive.open, entry)) for entry in entries]
 
 

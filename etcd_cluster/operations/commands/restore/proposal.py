@@ -82,14 +82,14 @@ class Proposal:
     def _loss_line(self) -> str:
         line = f"What is lost: all changes after revision {self.revision}. {self._extent_of_loss()}"
         if self.from_file:
-            line += " If the file is of another cluster, all data of this cluster are replaced."
+            line += " If the file is from another cluster, all data of this cluster is replaced."
         return line
 
     def _extent_of_loss(self) -> str:
         if self.other_cluster:
             return (
-                "The backup is of another cluster, "
-                "so all data that this cluster has now are lost too."
+                "The backup is from another cluster, "
+                "so all data that this cluster has now is lost too."
             )
         if self.rescued:
             return "The last changes can be missing, even if clients were told that they are saved."
@@ -165,13 +165,13 @@ class Proposal:
             )
         if self.blamed:
             yield (
-                f"Warning: the alarm names {self.blamed}, so its data may be the damaged ones. "
+                f"Warning: the alarm names {self.blamed}, so its data may be the damaged copy. "
                 "Use another member."
             )
         if self.sets_users:
             others = "stay" if self.keeps_other_users else "are deleted"
             yield (
-                "Authentication: it is on, with the users and rights of the configuration. "
+                "Authentication: it is on, with the users and permissions of the configuration. "
                 f"Other users of the snapshot {others}."
             )
         elif self.snapshot.auth_switch:
@@ -187,8 +187,8 @@ class Proposal:
         hosts = [f"{name} ({self.addresses[name]})" for name in self.members]
         line = (
             f"Hosts: etcd stops on {', '.join(hosts)}, and starts with the data of the "
-            "snapshot. Data that a host has now are not deleted. "
-            f"They stay in {PREVIOUS_DATA}{self.snapshot.token}."
+            "snapshot. Data that a host has now is not deleted. "
+            f"It stays in {PREVIOUS_DATA}{self.snapshot.token}."
         )
         if self.kept:
             names = ", ".join(self.kept)
@@ -217,7 +217,7 @@ class Proposal:
             )
         if self.reinstalled:
             yield (
-                f"Left out: {', '.join(self.reinstalled)}, without etcd and data. "
+                f"Skipped: {', '.join(self.reinstalled)}, without etcd and data. "
                 "After the restore, 'pulumi up' installs etcd there, and the cluster grows."
             )
 

@@ -41,8 +41,8 @@ class RestoreResult:
         lines = [
             f"{self.cluster} is restored on {names}, at revision {self.revision}.",
             (
-                f"Each host that had data keeps them in {self.previous}. "
-                "Delete them when nobody needs them any more."
+                f"Each host that had data keeps it in {self.previous}. "
+                "Delete it when nobody needs it any more."
             ),
             *self.clients.lines(),
         ]

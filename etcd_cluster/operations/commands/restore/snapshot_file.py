@@ -139,10 +139,10 @@ def _copy_with_checksum(
 
 
 def _no_checksum_refusal(path: Path) -> RefusalError:
-    has_data = "a member, a backup or a snapshot has these data"
+    has_data = "a member, a backup or a snapshot has this data"
     return RefusalError(
         f"{path} is a database of etcd without a checksum, such as a copy of member/snap/db. "
-        "Its pages are in order, but a changed value cannot be found, "
+        "Its pages are intact, but a changed value cannot be detected, "
         "and the last writes can be missing.",
         another_source("this member, backup or snapshot", has_data),
         way(Again(add=(NO_CHECKSUM,)), when="this file is all that is left", loses_data=True),
@@ -156,7 +156,7 @@ def _used_length(file: IO[bytes], path: Path) -> int:
     try:
         return check_pages(read_bytes, _length(file))
     except DamagedError as error:
-        problem = f"{path} is no complete snapshot: {error}."
+        problem = f"{path} is not a complete snapshot: {error}."
         raise InvalidInputError(problem, *_damage_fix()) from None
 
 
@@ -169,7 +169,7 @@ def _check_snapshot(file: IO[bytes], path: Path) -> str:
         if digest.digest() == checksum:
             digest.update(checksum)
             return digest.hexdigest()
-    problem = f"{path} is no complete snapshot: its checksum is wrong or missing."
+    problem = f"{path} is not a complete snapshot: its checksum is wrong or missing."
     if is_database(_first_bytes(file)):
         raise InvalidInputError(problem, *_damage_fix())
     raise _unknown_content_error(problem)
@@ -179,7 +179,7 @@ def _unknown_content_error(problem: str) -> InvalidInputError:
     programs = ", ".join(packings.SIGNATURES)
     return InvalidInputError(
         problem,
-        _unpack_by_hand(f"it is encrypted, or packed with another program than {programs}"),
+        _unpack_by_hand(f"it is encrypted, or packed with a tool other than {programs}"),
         another_source("a file of 'etcdctl snapshot save'", "it is something else"),
     )
 
@@ -219,7 +219,7 @@ def _unpack_by_hand(when: str = "") -> Way:
 
 def _damage_fix() -> Fix:
     copy = ByHand(task="copy_file", words="copy the file again")
-    return way(copy, AGAIN, when="the original is whole"), another_source(when="it is damaged too")
+    return way(copy, AGAIN, when="the original is intact"), another_source(when="it is damaged too")
 
 
 def _digest(file: IO[bytes], length: int) -> "hashlib._Hash":

@@ -177,7 +177,7 @@ async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[
     except OperationError as error:
         if not login:
             raise
-        print_progress("trying the login to the backup store that the hosts have")
+        print_progress("trying the backup store credentials that the hosts have")
         with suppress(OperationError):
             return await stored_backups(names[:1], hosts), ""
         raise error from None
@@ -221,7 +221,7 @@ def _backup_by_id(typed: str, backups: list[Backup], desired: Desired) -> Backup
     matches = [backup for backup in backups if backup.id.startswith(typed[:SHORT_ID_LENGTH])]
     if len(matches) == 1:
         return matches[0]
-    problem = "several backups whose IDs begin with" if matches else "no backup"
+    problem = "several backups whose IDs start with" if matches else "no backup"
     ways = []
     if Path(typed).is_file():
         ways.append(way(Again(add=("--from", f"./{typed}")), when="you mean the file of this name"))

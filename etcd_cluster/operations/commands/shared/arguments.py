@@ -34,8 +34,8 @@ exit codes:
   1    failed: run the command again
   2    the command line, or the desired state, is not valid
   3    refused: the message has the reason and the fix
-  4    `status`: a member is not healthy, or does not match the last `pulumi up`,
-       or something else is not well (--strict: any warning); `compare`: the stacks differ;
+  4    `status`: a member is unhealthy, or does not match the last `pulumi up`,
+       or something else needs attention (--strict: any warning); `compare`: the stacks differ;
        `init`: the stack is written, but a host or an adoption has errors;
        a change is done, but a client port is closed
   130  interrupted: run the command again"""

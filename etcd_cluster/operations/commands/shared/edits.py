@@ -41,11 +41,11 @@ class WaitingEdits:
         if self.errors:
             return [self.errors, "'pulumi up' cannot start until the configuration is corrected."]
         if self.not_checked:
-            return [f"waiting edits were not checked, because {self.not_checked}"]
+            return [f"pending edits were not checked, because {self.not_checked}"]
         if not self.keys:
             return []
         return [
-            f"edits of the configuration wait: {', '.join(self.keys)}",
+            f"pending configuration edits: {', '.join(self.keys)}",
             "'pulumi preview' shows their plan, and 'pulumi up' applies them.",
         ]
 

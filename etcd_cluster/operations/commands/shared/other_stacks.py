@@ -4,6 +4,7 @@ None of this needs the passphrase of the stack.
 """
 
 import json
+import shlex
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -61,7 +62,8 @@ def _read_outputs_file(name: str) -> Mapping[str, Any]:
         content = None
     if not isinstance(content, dict):
         raise OperationError(
-            f"{name} does not have the outputs of a stack as JSON. "
-            f"Write it where the stack can be reached: pulumi stack output --json > {name}"
+            f"{name} does not have the outputs of a stack as JSON.\n"
+            "To write it, run on a machine that can reach the stack:\n"
+            f"  pulumi stack output --json > {shlex.quote(name)}\n"
         )
     return content

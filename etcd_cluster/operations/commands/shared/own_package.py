@@ -12,6 +12,7 @@ from io import BytesIO
 from pathlib import Path
 
 import etcd_cluster
+from etcd_cluster.etcd.text_layout import numbered_steps, paragraphs, with_commands
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.invocation import PROGRAM, typed_command
 from etcd_cluster.version import VERSION
@@ -89,7 +90,6 @@ def _installed_distribution() -> metadata.Distribution:
         # Skip the metadata that a build leaves in the checkout, which has no WHEEL file.
         if found.version == VERSION and found.read_text("WHEEL"):
             return found
-    raise OperationError(
-        f"{PROGRAM} {VERSION} runs from a checkout, but is not installed. "
-        f"Run 'make venv' in the checkout, then run {typed_command()} again."
-    )
+    steps = [with_commands("in the checkout, run", "make venv"), f"run {typed_command()} again"]
+    problem = f"{PROGRAM} {VERSION} runs from a checkout, but is not installed."
+    raise OperationError(paragraphs([problem, numbered_steps("To fix this", steps)]))

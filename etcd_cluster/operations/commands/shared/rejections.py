@@ -26,7 +26,7 @@ async def warn_of_rejections(desired: Desired, hosts: Hosts) -> None:
     if clients:
         warn(
             f"these clients cannot connect to {desired.cluster} because of a certificate: "
-            f"{'; '.join(clients)}. Connections that are still open end when a member restarts. "
+            f"{'; '.join(clients)}. Connections that are still open close when a member restarts.\n"
             f"Copy the current files from {clients_folder(desired)} to these clients, then restart "
-            "them. For API servers, the output kubeadm_external_etcd names the places"
+            "them. For API servers, the output kubeadm_external_etcd lists the paths"
         )

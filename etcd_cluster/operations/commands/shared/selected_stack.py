@@ -4,6 +4,7 @@ import os
 import sys
 
 from etcd_cluster.config.stack_names import typed_name
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 
 # In Pulumi Cloud, the short name would mean a stack in the default organization of the user.
@@ -29,7 +30,8 @@ def read_selected_stack() -> str:
         raise OperationError(f"the selected stack cannot be read: {pulumi.stderr.strip()}")
     if VARIABLE in os.environ:  # Pulumi prints the same error if this names an unknown stack
         raise InvalidInputError(
-            f"{VARIABLE} is '{os.environ[VARIABLE]}', which is no stack of this project. "
+            f"{VARIABLE} is '{os.environ[VARIABLE]}', which is not a stack of this project.\n"
             f"Correct or unset {VARIABLE}, or {NAME_IT}"
         )
-    raise InvalidInputError(f"no stack is selected. Run 'pulumi stack select', or {NAME_IT}")
+    lead = f"no stack is selected.\nEither {NAME_IT}, or run in the project directory"
+    raise InvalidInputError(with_commands(lead, "pulumi stack select"))

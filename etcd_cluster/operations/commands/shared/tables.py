@@ -7,7 +7,8 @@ from rich.box import SIMPLE
 from rich.console import Console
 from rich.table import Table
 
-WIDTH = 180  # columns, if the output is not a terminal
+from etcd_cluster.etcd.text_layout import WIDTH, wrap_text
+
 GAP = 3  # between two cells
 EDGES = 2
 
@@ -25,7 +26,12 @@ def draw_table(
     notes: Iterable[str] = (),
     width: int | None = None,
 ) -> str:
-    """Return the title, the table and the notes below it as plain text."""
+    """Return the title, the table and the notes below it as plain text.
+
+    Everything is wrapped to 100 columns. A caller that sets `width` wraps title and notes itself.
+    """
+    if width is None:
+        title, notes = wrap_text(title), map(wrap_text, notes)
     grid = Table(box=SIMPLE, pad_edge=False)
     for column in columns:
         grid.add_column(column, overflow="fold")
