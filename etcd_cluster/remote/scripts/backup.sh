@@ -13,7 +13,7 @@ destination=$1 uploaded=$2 wanted=$3 plain=$4
 shift 4
 read_url
 IFS= read -r secrets ||
-  fail "the login to the backup store did not arrive; the running member was not changed"
+  fail "the credentials for the backup store did not arrive; the running member was not changed"
 backup=/opt/etcd/backup units=/etc/systemd/system
 optional="credentials ca.crt known_hosts options proxy"
 

@@ -46,8 +46,8 @@ require_readable_data() {
   grep -qF "\"$TOKEN\"" "$ROOT/identity.json" || refuse "the cluster was restored after its adoption"
   version=$(cluster_version)
   [[ -n "$version" ]] || refuse "it does not answer, so the version of its data is not known"
-  [[ "$version" == "$MINOR" ]] || refuse "the data have the version $version, which etcd $MINOR cannot read"
-  [[ "$(new_home)" -ef "$ROOT/data" ]] || refuse "its data are not in $(new_home) any more"
+  [[ "$version" == "$MINOR" ]] || refuse "the data has the version $version, which etcd $MINOR cannot read"
+  [[ "$(new_home)" -ef "$ROOT/data" ]] || refuse "its data is not in $(new_home) any more"
 }
 
 require_starter() {
