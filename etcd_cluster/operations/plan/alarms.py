@@ -5,9 +5,15 @@ from collections.abc import Collection
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.questions import outdated_members
 from etcd_cluster.operations.plan.steps import DisarmAlarms, Plan, Refusal
-from etcd_cluster.operations.state.alarms import cluster_alarms, ended_alarms, lasting_alarms
+from etcd_cluster.operations.state.alarms import (
+    cluster_alarms,
+    ended_alarms,
+    is_alarm,
+    lasting_alarms,
+)
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, Command, RaiseKey, RemoveKey, way
+from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.space import database_sizes
 from etcd_cluster.operations.state.units import size_text
@@ -18,9 +24,15 @@ def refuse_alarms(seen: Observation, desired: Desired) -> Refusal | None:
 
     The alarm makes all members unhealthy, and no fix for a single member helps.
     """
-    if alarms := lasting_alarms(seen, desired):
-        return refusals.lasting_alarms(alarms, desired.stack)
-    return None
+    alarms = lasting_alarms(seen, desired)
+    if not alarms:
+        return None
+    is_corrupt = any("CORRUPT" in alarm for alarm in cluster_alarms(seen))  # etcd's own text
+    refusal = refusals.lasting_alarms(alarms, desired.stack, is_corrupt=is_corrupt)
+    alarmed = [name for name, one in seen.statuses.items() if all(map(is_alarm, one.errors))]
+    issues = health_issues(seen, desired)
+    stated = tuple(issue for issue in issues if issue.member in alarmed and is_alarm(issue.words))
+    return refusals.IssueRefusal(problem=refusal.problem, fix=refusal.fix, stated=stated)
 
 
 def refuse_small_quota(seen: Observation, desired: Desired) -> Refusal | None:

@@ -3,12 +3,13 @@
 from collections.abc import Iterable
 
 from etcd_cluster.operations.plan.questions import members_with_data
-from etcd_cluster.operations.plan.refusals import refusal
+from etcd_cluster.operations.plan.refusals import IssueRefusal, refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.causes import mount_cause
 from etcd_cluster.operations.state.fixes import (
     Fix,
 )
+from etcd_cluster.operations.state.health import issue_of
 from etcd_cluster.operations.state.inventory import (
     INSTALL_AGAIN,
     describe_missing,
@@ -31,7 +32,8 @@ def refuse_missing_files(
     for host in hosts:
         cause = mount_cause(host)
         if cause and is_installation_hidden(host.unmounted):
-            return refusal(f"{host.name}: {cause.words}.", *cause.fix)
+            issue = issue_of(host, cause)
+            return IssueRefusal(problem=f"{issue.headline}.", fix=cause.fix, stated=(issue,))
     lacking = "; ".join(
         f"the host of {host.name} lacks {describe_missing(host.missing)}" for host in hosts
     )

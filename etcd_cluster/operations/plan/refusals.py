@@ -3,6 +3,8 @@
 from collections.abc import Collection, Iterable, Mapping
 from urllib.parse import urlsplit
 
+from pydantic import Field
+
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.versions import minor_version
@@ -51,6 +53,12 @@ KEEP_PASSWORD = ByHand(
     words="set backup.password to the password on the recovery page of that stack",
 )
 JOINS_EMPTY = "The member joins without data."
+
+
+class IssueRefusal(Refusal):
+    """A refusal whose problem already states these health issues, so `status` omits them."""
+
+    stated: tuple[HealthIssue, ...] = Field(exclude=True)
 
 
 def comma_list(names: Iterable[str]) -> str:
@@ -410,10 +418,10 @@ def unreachable_host(seen: Observation, fix: Fix, issues: Iterable[HealthIssue])
     )
 
 
-def lasting_alarms(alarms: Iterable[str], stack: str) -> Refusal:
+def lasting_alarms(alarms: Iterable[str], stack: str, *, is_corrupt: bool) -> Refusal:
     """Return the refusal for a CORRUPT alarm, which also blocks reads, or else for NOSPACE."""
     reported = "; ".join(alarms)
-    if "CORRUPT" in reported:
+    if is_corrupt:
         replace = ByHand(
             task="rebuild_corrupt_member",
             words="stop etcd on the member that differs in 'etcdctl endpoint hashkv --cluster', "
@@ -452,7 +460,10 @@ def needs_repair(issues: Iterable[HealthIssue], restore: Fix = ()) -> Refusal:
     """Return the refusal for members that cannot start, so that waiting would not help."""
     issues = tuple(issue.without_journal() for issue in issues)  # the cause is known
     if not any(issue.fix for issue in issues) and restore:
-        return refusal("; ".join(issue.headline for issue in issues), *restore)
+        problem = "; ".join(issue.headline for issue in issues)
+        return IssueRefusal(problem=problem, fix=restore, stated=issues)
     if len(issues) == 1:
-        return refusal(issues[0].headline, *issues[0].fix, *restore)
+        return IssueRefusal(
+            problem=issues[0].headline, fix=(*issues[0].fix, *restore), stated=issues
+        )
     return after_repair("these members cannot start:", issues, *restore)

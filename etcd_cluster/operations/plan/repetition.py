@@ -14,12 +14,19 @@ from etcd_cluster.operations.plan.steps import (
 LASTING = (AddLearner, PromoteLearner, Downgrade, DisarmAlarms)
 
 
+def _effect(step: Step) -> tuple[type[Step], tuple[str, ...]]:
+    """Return the type of the step and what it changes, regardless of its reason."""
+    if isinstance(step, Downgrade):
+        return Downgrade, (step.minor,)
+    return type(step), () if isinstance(step, DisarmAlarms) else step.members
+
+
 def why_in_vain(step: Step, done: Sequence[Step]) -> str:
     """Return an error message if this run already did the step and it was undone, else ""."""
-    actions = [earlier.action for earlier in done]
-    if not isinstance(step, LASTING) or step.action not in actions:
+    effects = list(map(_effect, done))
+    if not isinstance(step, LASTING) or _effect(step) not in effects:
         return ""
     problem = f"the step '{step.action}' was done and then undone, so it is not repeated."
-    if later := done[actions.index(step.action) + 1 :]:
+    if later := done[effects.index(_effect(step)) + 1 :]:
         return f"{problem} The steps after it were: {', then '.join(map(str, later))}."
     return problem

@@ -2,6 +2,8 @@
 
 from typing import Literal
 
+from pydantic import Field
+
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import Fix
@@ -42,7 +44,16 @@ class ClusterFinding(Record):
     members: tuple[str, ...] = ()  # none: it is about the cluster, or about a client
     words: str  # the description, which names the members
     fix: Fix = ()  # empty if `words` or the plan contains the advice
+    detail: str = Field(default="", exclude=True)  # `words` without the leading member names
 
     def __str__(self) -> str:
         """Return the description, followed by the fix."""
         return problem_with_fix(self.words, self.fix)
+
+
+def member_finding(
+    kind: Trouble | Notice, members: tuple[str, ...], detail: str, fix: Fix
+) -> ClusterFinding:
+    """Return a finding whose description is the names of the members, followed by `detail`."""
+    words = f"{', '.join(members)}: {detail}"
+    return ClusterFinding(kind=kind, members=members, words=words, fix=fix, detail=detail)

@@ -7,7 +7,7 @@ followers is broken, until one of the two becomes the leader.
 from collections.abc import Collection, Iterator
 
 from etcd_cluster.operations.state.causes import Cause
-from etcd_cluster.operations.state.finding import ClusterFinding
+from etcd_cluster.operations.state.finding import ClusterFinding, member_finding
 from etcd_cluster.operations.state.fixes import ByHand, way
 from etcd_cluster.operations.state.observed import BrokenLink, Observation, ObservedHost
 
@@ -93,7 +93,7 @@ def client_port_findings(seen: Observation) -> Iterator[ClusterFinding]:
         sources = ", ".join(link.source for link in closed if link.target == name)
         port = closed[0].port
         words = (
-            f"{name}: etcd answers on its own host, but {sources} cannot connect to its port "
+            f"etcd answers on its own host, but {sources} cannot connect to its port "
             f"{port}. Probably clients cannot either"
         )
         repair = ByHand(
@@ -103,7 +103,7 @@ def client_port_findings(seen: Observation) -> Iterator[ClusterFinding]:
         )
         note = "With `open_firewall: true`, 'pulumi up' does that in firewalld and ufw."
         fix = (way(repair, note=note),)
-        yield ClusterFinding(kind="client_port", members=(name,), words=words, fix=fix)
+        yield member_finding("client_port", (name,), words, fix)
 
 
 def _is_fault_of_route(closed: BrokenLink, seen: Observation) -> bool:

@@ -5,6 +5,7 @@ import asyncio
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.observe.findings import with_inspections
+from etcd_cluster.operations.plan.findings.refusals import is_reported
 from etcd_cluster.operations.plan.findings.verdict import (
     Verdict,
     code_after_change,
@@ -27,7 +28,7 @@ def print_verdict(command: str, desired: Desired, error: OperationError | None) 
         print_progress(f"{desired.cluster} was not checked after {command}: {reason}", last=True)
         return 0
     for finding in verdict.findings:
-        if finding.words not in str(error):
+        if not (error and is_reported(finding, error.issues, error.fix)):
             print_progress(f"warning: {finding}")
     unfinished = f"{command} is not done. " if error else ""
     print_progress(unfinished + verdict_text(verdict, desired), last=True)

@@ -8,6 +8,7 @@ from etcd_cluster.operations.commands.shared.edits import WaitingEdits
 from etcd_cluster.operations.commands.shared.tables import draw_table, table_width
 from etcd_cluster.operations.commands.status.accounts import authentication_notes
 from etcd_cluster.operations.commands.status.model import HEALTHY, ClusterStatus, MemberStatus
+from etcd_cluster.operations.plan.findings.refusals import is_reported
 from etcd_cluster.operations.plan.preview.plan_text import NO_STEPS
 from etcd_cluster.operations.plan.preview.preview import Preview
 from etcd_cluster.operations.state.names import group_by_text
@@ -102,17 +103,14 @@ def _health_notes(status: ClusterStatus) -> list[str]:
     for member in status.members:
         alarms = [alarm for alarm in member.alarms if alarm not in member.health]
         findings += [(member.name, f"alarm {alarm}") for alarm in alarms]
-    refusal = status.preview.refusal  # it may repeat these findings, together with their fix
-
-    def is_in_refusal(name: str, text: str) -> bool:
-        return name in refusal and text.removeprefix("etcd reports ").strip() in refusal
-
-    return group_by_text(finding for finding in findings if not is_in_refusal(*finding))
+    in_refusal = {(issue.member, issue.words) for issue in status.preview.issues}
+    return group_by_text(finding for finding in findings if finding not in in_refusal)
 
 
 def _finding_notes(status: ClusterStatus) -> Iterator[str]:
+    preview = status.preview
     for finding in status.findings:
-        if finding.words not in status.preview.refusal:
+        if not (preview.refusal and is_reported(finding, preview.issues, preview.fix)):
             yield f"warning: {finding}"
 
 

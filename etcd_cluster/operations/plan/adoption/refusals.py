@@ -8,7 +8,7 @@ from etcd_cluster.operations.plan.adoption import look
 from etcd_cluster.operations.plan.adoption.accounts import refuse_former_accounts
 from etcd_cluster.operations.plan.adoption.obstacles import find_obstacles
 from etcd_cluster.operations.plan.adoption.proposal import configuration_lines, members_lines
-from etcd_cluster.operations.plan.refusals import comma_list, foreign_etcd, refusal
+from etcd_cluster.operations.plan.refusals import IssueRefusal, comma_list, foreign_etcd, refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.adoption.former_etcd import ADOPTED, FormerEtcd
 from etcd_cluster.operations.state.adoption.stages import (
@@ -355,7 +355,8 @@ def _refuse_unhealthy(seen: Observation, desired: Desired) -> Refusal | None:
     lines = ["only a healthy cluster is adopted:", *group_by_text(problems), ""]
     names = tuple(sorted({name for name, _ in problems}))
     without = _ways_without(seen, names, when="a member cannot be repaired")
-    return refusal("\n".join(lines), way(repair, AGAIN), *without, BY_RESTORE)
+    fix = (way(repair, AGAIN), *without, BY_RESTORE)
+    return IssueRefusal(problem="\n".join(lines), fix=fix, stated=issues)
 
 
 def refuse_new_host(seen: Observation, desired: Desired, name: str) -> Refusal | None:

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.state.causes import changed_files_fix, open_files_way
-from etcd_cluster.operations.state.finding import ClusterFinding, Trouble
+from etcd_cluster.operations.state.finding import ClusterFinding, Trouble, member_finding
 from etcd_cluster.operations.state.fixes import UP, ByHand, OnHost, SetKey, Way, way
 from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.inventory import describe_missing
@@ -21,12 +21,9 @@ def changed_files(seen: Observation) -> Iterator[ClusterFinding]:
         if not host or not inspection.changed or not host.status:  # already in its health issue
             continue
         files_were = "these files were" if len(inspection.changed) > 1 else "this file was"
-        yield ClusterFinding(
-            kind="changed_files",
-            members=(name,),
-            words=f"{name}: {files_were} changed on the host: {', '.join(inspection.changed)}",
-            fix=changed_files_fix(name, inspection.changed),
-        )
+        words = f"{files_were} changed on the host: {', '.join(inspection.changed)}"
+        fix = changed_files_fix(name, inspection.changed)
+        yield member_finding("changed_files", (name,), words, fix)
 
 
 def boot_findings(seen: Observation) -> Iterator[ClusterFinding]:
@@ -34,9 +31,7 @@ def boot_findings(seen: Observation) -> Iterator[ClusterFinding]:
     for host in running_members(seen):
         if inspection := seen.inspections.get(host.name):
             for kind, words, fix in _problems(host, inspection):
-                yield ClusterFinding(
-                    kind=kind, members=(host.name,), words=f"{host.name}: {words}", fix=fix
-                )
+                yield member_finding(kind, (host.name,), words, fix)
 
 
 def _problems(

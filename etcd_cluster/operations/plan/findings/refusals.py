@@ -6,6 +6,7 @@ from etcd_cluster.operations.plan.findings.next_boot import boot_findings
 from etcd_cluster.operations.plan.refusals import after_repair
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.finding import ClusterFinding
+from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import HealthIssue
 from etcd_cluster.operations.state.links import client_port_findings
 from etcd_cluster.operations.state.observed import Observation
@@ -14,11 +15,19 @@ from etcd_cluster.operations.state.observed import Observation
 def refuse_findings(problem: str, found: Iterable[ClusterFinding]) -> Refusal | None:
     """Return a refusal that asks to repair these findings, or None if none concerns a member."""
     issues = [
-        HealthIssue(member=name, words=finding.words.partition(": ")[2], fix=finding.fix)
+        HealthIssue(member=name, words=finding.detail or finding.words, fix=finding.fix)
         for finding in found
         for name in finding.members
     ]
     return after_repair(problem, issues) if issues else None
+
+
+def is_reported(finding: ClusterFinding, issues: Collection[HealthIssue], fix: Fix) -> bool:
+    """Return whether a refusal or an error with these issues and this fix covers the finding."""
+    if finding.kind == "client_host":  # its fix is specific to the host
+        return bool(finding.fix) and all(option in fix for option in finding.fix)
+    same = [one for one in issues if one.words == finding.detail or one.headline == finding.words]
+    return bool(finding.members) and {issue.member for issue in same}.issuperset(finding.members)
 
 
 def refuse_reboots(seen: Observation, names: Collection[str]) -> Refusal | None:

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterator
 
-from etcd_cluster.operations.state.finding import ClusterFinding
+from etcd_cluster.operations.state.finding import ClusterFinding, member_finding
 from etcd_cluster.operations.state.fixes import ByHand, Wait, way
 from etcd_cluster.operations.state.inspection import Probe
 from etcd_cluster.operations.state.observed import Observation
@@ -34,12 +34,7 @@ def unchecked_findings(seen: Observation) -> Iterator[ClusterFinding]:
     for words, names in names_by_words.items():
         members = tuple(names)
         repair = ByHand(task="repair_probe", words="repair that on the host", members=members)
-        yield ClusterFinding(
-            kind="not_checked",
-            members=members,
-            words=f"{', '.join(names)}: {words}",
-            fix=(way(repair), WAIT),
-        )
+        yield member_finding("not_checked", members, words, (way(repair), WAIT))
 
 
 def _failures(seen: Observation) -> Iterator[tuple[str, Probe, str]]:

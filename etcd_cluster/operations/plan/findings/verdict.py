@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from enum import StrEnum
 
 from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.plan.findings.findings import findings, is_trouble
@@ -20,11 +21,18 @@ from etcd_cluster.operations.state.observed import Observation
 
 NOT_WELL = 4  # the exit code
 RUNS_WITHOUT_DATA = "etcd still runs, but its data are missing on the disk"
-CLOSED_PORT = "a client port is closed"
+
+
+class FatalProblem(StrEnum):
+    """A problem that makes a command fail although it completed its work."""
+
+    CLOSED_PORT = "a client port is closed"
+
+
 AFTER_BOOT = "a member does not survive a reboot"
 TROUBLES = {
     "broken_link": "a link is broken",
-    "client_port": CLOSED_PORT,
+    "client_port": FatalProblem.CLOSED_PORT,
     "changed_files": "files were changed on a host",
     "denied": "etcd denies a certificate",
     "open_gateway": "the gateway needs no login",
@@ -80,9 +88,9 @@ def code_after_change(problems: Sequence[str]) -> int:
     """Return the exit code of a user's command that completed its work.
 
     Only a closed client port is an error. Other problems may be what the user asked for, such as a
-    pause or a skipped member.
+    pause or a skipped member. `problems` must come from a Verdict, not from parsed JSON.
     """
-    return NOT_WELL if CLOSED_PORT in problems else 0
+    return NOT_WELL if any(isinstance(problem, FatalProblem) for problem in problems) else 0
 
 
 def _member_problems(seen: Observation, issues: Mapping[str, HealthIssue]) -> Iterator[str]:

@@ -23,7 +23,7 @@ from etcd_cluster.operations.plan.preview.summary import (
     ways_to_unpause,
 )
 from etcd_cluster.operations.plan.questions import with_only
-from etcd_cluster.operations.plan.refusals import comma_list, mixed_up_hosts
+from etcd_cluster.operations.plan.refusals import IssueRefusal, comma_list, mixed_up_hosts
 from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restore, restore_command
 from etcd_cluster.operations.plan.steps import (
     Pause,
@@ -61,6 +61,8 @@ class Preview(Record):
     plan: PlanText | None = Field(default=None, exclude=True)
     stops_service: bool = Field(default=False, exclude=True)
     refusal: str = ""
+    refusal_with_note: str = Field(default="", exclude=True)  # also says that nothing was changed
+    issues: tuple[HealthIssue, ...] = Field(default=(), exclude=True)  # those that `refusal` states
     blind: str = ""  # the unreachable hosts; if set, `plan` has only the steps that can still run
     blind_problem: str = Field(default="these hosts are unreachable", exclude=True)
     # The fix as text, if `refusal` does not include it and `pulumi up` alone is not enough.
@@ -91,7 +93,7 @@ def preview(
         return _preview_adoption(seen, desired)
     state = describe_cluster(seen, desired)
     if refusal := mixed_up_hosts(seen.mixed_up) or refuse_departed(seen, desired):
-        return Preview(state=state, refusal=refusal.words, fix=refusal.fix)
+        return _preview_refusal(state, refusal)
     if unreachable := sorted(set(desired.names) - {*seen.reached, *recreated}):
         return _preview_unreachable(seen, desired, state, unreachable, explain)
     if recreated and not seen.has_member_files:
@@ -109,7 +111,7 @@ def preview(
         or _plan_with_clients(seen, desired, recreated, joining)
     )
     if isinstance(planned, Refusal):
-        return Preview(state=state, refusal=planned.words, fix=planned.fix)
+        return _preview_refusal(state, planned)
     steps = _without_steps_of_pulumi(planned, seen, desired, recreated, joining)
     replacements = _describe_replacements(seen, desired, recreated, joining)
     explained = tuple(map(explain, (*replacements, *steps)))
@@ -125,6 +127,16 @@ def preview(
     return copy_with(result, fix=fix)
 
 
+def _preview_refusal(state: str, refusal: Refusal) -> Preview:
+    return Preview(
+        state=state,
+        refusal=refusal.words,
+        refusal_with_note=refusal.text(unchanged=True),
+        issues=refusal.stated if isinstance(refusal, IssueRefusal) else refusal.issues,
+        fix=refusal.fix,
+    )
+
+
 def _way_for_clients(seen: Observation, desired: Desired) -> Fix:
     """Return the fix for the first client problem. A separate warning prints its text."""
     return next((problem.fix for problem in client_warnings(seen, desired)), ())
@@ -134,7 +146,7 @@ def _preview_adoption(seen: Observation, desired: Desired) -> Preview:
     state = describe_cluster(seen, desired)
     planned = plan(seen, desired)
     if isinstance(planned, Refusal):
-        return Preview(state=state, refusal=planned.words, fix=planned.fix)
+        return _preview_refusal(state, planned)
     formers = former_etcds(seen)
     steps = describe_steps(planned, len(desired.members))
     advice = f"{describe_formers(formers)}\n{describe_takeovers(formers)}" if formers else ""
