@@ -25,9 +25,10 @@ QUIET = 3.0  # seconds between two lines of progress
 class DownloadError(OperationError):
     """This machine cannot download a file."""
 
-    def __init__(self, url: str, reason: object) -> None:
+    def __init__(self, url: str, reason: object, status: int = 0) -> None:
         super().__init__(f"this machine cannot download {hide_url_secrets(url)}: {reason}")
         self.reason = str(reason)
+        self.status = status  # the HTTP status, if the server answered with an error
 
 
 @contextmanager
@@ -46,7 +47,7 @@ def open_url(
             yield response
     except urllib.error.HTTPError as error:
         error.close()
-        raise DownloadError(url, f"{error.code} {error.reason}") from None
+        raise DownloadError(url, f"{error.code} {error.reason}", error.code) from None
     except urllib.error.URLError as error:
         raise DownloadError(url, _connection_failure(url, error.reason)) from None
     except (OSError, ValueError, http.client.HTTPException) as error:
@@ -74,7 +75,7 @@ def continue_download(url: str, file: Path) -> None:
     try:
         _append_rest(url, file)
     except DownloadError as error:
-        is_whole = error.reason.startswith(str(HTTPStatus.REQUESTED_RANGE_NOT_SATISFIABLE.value))
+        is_whole = error.status == HTTPStatus.REQUESTED_RANGE_NOT_SATISFIABLE
         if not is_whole:
             raise
 

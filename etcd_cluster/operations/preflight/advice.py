@@ -3,6 +3,7 @@
 import re
 from collections.abc import Sequence
 
+from etcd_cluster.operations.ssh.failure_kinds import FailureKind
 from etcd_cluster.operations.state.desired import DesiredMember
 
 PUSH = "or set `release.delivery: push` to upload the release"
@@ -40,36 +41,33 @@ def reach_advice(failure: str, source: str, places: Sequence[str]) -> str:
     return _first_match(rows, failure)
 
 
-def login_advice(reason: str, target: DesiredMember) -> str:
-    """Return advice for an SSH connection to the member's host that failed with `reason`."""
+def login_advice(kind: str, target: DesiredMember) -> str:
+    """Return advice for an SSH connection to the member's host that failed with a `FailureKind`."""
     user = target.host.user
     place = f"{target.host.address} port {target.host.port}"
     route = f"make sure that the host runs, and that this machine has a route to {place}"
     if not target.data_volume:
         route += ". If SSH uses another address than etcd, set `ssh_address` or `jump`"
-    rows = (
-        ("to the jump host", "repair the login to the jump host: this host was not tried"),
-        ("another SSH host key", f"make sure that the right machine answers at {place}"),
-        ("no (usable )?SSH key|SSH agent", "make the SSH key available on this machine"),
-        ("cannot be resolved", "correct the name, or the name resolution of this machine"),
-        ("Network is unreachable|No route to host", route),
-        ("no answer to SSH", f"allow SSH from this machine in all firewalls, {route}"),
-        ("Connection refused", f"make sure that sshd listens at {place}"),
-        ("closes connections", "read the log of sshd on the host"),
-        (
-            "rejects the SSH user or key",
-            (
-                f"make sure that the user '{user}' exists, has the key in authorized_keys, and is "
-                "allowed in sshd_config (PermitRootLogin, AllowUsers). "
-                "The log of sshd has the reason"
-            ),
-        ),
-        (
-            "",
-            f"make sure that the user '{user}' can log in at {place}, and is root or can use sudo",
-        ),
+    no_key = "make the SSH key available on this machine"
+    rejected = (
+        f"make sure that the user '{user}' exists, has the key in authorized_keys, and is "
+        "allowed in sshd_config (PermitRootLogin, AllowUsers). The log of sshd has the reason"
     )
-    return _first_match(rows, reason)
+    by_kind: dict[str, str] = {
+        FailureKind.JUMP_HOST: "repair the login to the jump host: this host was not tried",
+        FailureKind.OTHER_HOST_KEY: f"make sure that the right machine answers at {place}",
+        FailureKind.NO_KEY: no_key,
+        FailureKind.UNUSABLE_KEY: no_key,
+        FailureKind.UNRESOLVED: "correct the name, or the name resolution of this machine",
+        FailureKind.NO_ROUTE: route,
+        FailureKind.NO_ANSWER: f"allow SSH from this machine in all firewalls, {route}",
+        FailureKind.PORT_CLOSED: f"make sure that sshd listens at {place}",
+        FailureKind.CLOSED_BY_HOST: "read the log of sshd on the host",
+        FailureKind.REJECTED: rejected,
+        FailureKind.REJECTED_WITH_CAUSE: rejected,
+    }
+    other = f"make sure that the user '{user}' can log in at {place}, and is root or can use sudo"
+    return by_kind.get(kind, other)
 
 
 def _first_match(rows: Sequence[tuple[str, str]], error: str) -> str:

@@ -35,6 +35,7 @@ class UnreachableHost(Strict):
     why: str
     refuses: bool  # the host answers, but the scripts cannot run as root
     has_other_host_key: bool = False
+    kind: str = ""  # as in UnreachableError
     script_failed: bool = False  # the SSH login itself succeeded
     lacks: tuple[str, ...] = ()  # all missing programs, if the script needs one of them
     package_manager: str = ""

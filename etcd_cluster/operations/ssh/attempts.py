@@ -19,6 +19,10 @@ class ClosedError(OSError):
     """The host closes connections before authentication, which shows that it exists."""
 
 
+class NoAnswerError(TimeoutError):
+    """The host did not answer an attempt to connect."""
+
+
 @dataclass
 class Attempts:
     """The failed connection attempts to a host since the last successful login."""
@@ -67,11 +71,11 @@ class Attempts:
                     " (it answered before: it is down, or a firewall blocks this machine; "
                     f"{UNBLOCK})"
                 )
-            return TimeoutError(problem)
+            return NoAnswerError(problem)
         if self.is_vm:
             return error
         if isinstance(error, ConnectionRefusedError):
-            return OSError(
+            return ConnectionRefusedError(
                 "Connection refused (sshd does not run or has another port, "
                 f"or ufw or fail2ban blocks this machine; {UNBLOCK})"
             )

@@ -8,7 +8,8 @@ from socket import gaierror
 from typing import Any
 
 from etcd_cluster.operations.ssh.algorithms import algorithm_problem, has_other_host_key
-from etcd_cluster.operations.ssh.attempts import ClosedError
+from etcd_cluster.operations.ssh.attempts import ClosedError, NoAnswerError
+from etcd_cluster.operations.ssh.failure_kinds import FailureKind
 from etcd_cluster.operations.ssh.identity_file import identity_keys, identity_problem
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.state.desired import SshAccess
@@ -43,16 +44,40 @@ ADVICE = {  # by the class of asyncssh's error
     "KeyImportError": UNREADABLE_KEY,
     "PermissionDenied": REJECTED,
 }
+KINDS = {
+    asyncssh.PermissionDenied: FailureKind.REJECTED,
+    gaierror: FailureKind.UNRESOLVED,
+    NoAnswerError: FailureKind.NO_ANSWER,
+    ConnectionRefusedError: FailureKind.PORT_CLOSED,
+    ClosedError: FailureKind.CLOSED_BY_HOST,
+}
+SYSTEM_ERRORS = {  # a jump host or a proxy command reports them only as text
+    "Network is unreachable": FailureKind.NO_ROUTE,
+    "No route to host": FailureKind.NO_ROUTE,
+    "Connection refused": FailureKind.PORT_CLOSED,
+}
 
 
 class NoAccessError(OSError):
     """A connection failure whose cause is not on the host: a missing key, or the jump host."""
 
-    def __init__(self, reason: str, *, refused: bool = True, exists: bool = True) -> None:
+    def __init__(
+        self,
+        reason: str,
+        *,
+        refused: bool = True,
+        exists: bool = True,
+        kind: str = FailureKind.NO_KEY,
+    ) -> None:
         super().__init__(reason)
-        # Both as in UnreachableError.
+        # All as in UnreachableError.
         self.refused = refused
         self.exists = exists
+        self.kind = kind
+
+
+def _rejection(cause: str) -> NoAccessError:
+    return NoAccessError(f"{REJECTED}: {cause}", kind=FailureKind.REJECTED_WITH_CAUSE)
 
 
 def connect_options(access: SshAccess) -> dict[str, Any]:
@@ -91,16 +116,18 @@ async def login_keys(access: SshAccess) -> AsyncIterator[Sequence[asyncssh.SSHKe
         first = identity_keys(file, keys) if file else []
         keys = [*first, *(key for key in keys if key not in first)]
         if not keys:
-            raise NoAccessError(f"{UNUSABLE}: {identity_problem(file, keys)}")
+            raise NoAccessError(
+                f"{UNUSABLE}: {identity_problem(file, keys)}", kind=FailureKind.UNUSABLE_KEY
+            )
         try:
             yield keys
         except asyncssh.PermissionDenied:
             if problem := identity_problem(file, keys):
-                raise NoAccessError(f"{REJECTED}: {problem}") from None
+                raise _rejection(problem) from None
             raise
         except asyncssh.ProtocolError as error:
             if "Too many authentication failures" in error.reason:
-                raise NoAccessError(f"{REJECTED}: {TOO_MANY_KEYS}") from None
+                raise _rejection(TOO_MANY_KEYS) from None
             raise
 
 
@@ -156,6 +183,18 @@ def failure_reason(error: Exception) -> str:
     return ADVICE.get(class_name) or algorithm_problem(error) or str(error) or class_name
 
 
+def failure_kind(error: Exception) -> str:
+    """Return the `FailureKind` of a connection error, or an empty string if it has none."""
+    if isinstance(error, NoAccessError):
+        return error.kind
+    if has_other_host_key(error):
+        return FailureKind.OTHER_HOST_KEY
+    text = os.strerror(error.errno) if isinstance(error, OSError) and error.errno else str(error)
+    kinds = [kind for error_class, kind in KINDS.items() if isinstance(error, error_class)]
+    kinds += [kind for message, kind in SYSTEM_ERRORS.items() if message in text]
+    return kinds[0] if kinds else ""
+
+
 def is_login_refused(error: Exception) -> bool:
     """Return whether the error is a rejected login, for which waiting does not help."""
     if isinstance(error, NoAccessError):
@@ -182,4 +221,5 @@ def jump_host_error(jump: SshAccess, error: Exception) -> NoAccessError:
         f"the connection to the jump host {jump.address} failed: {failure_reason(error)}",
         refused=is_login_refused(error) or has_other_key,
         exists=is_host_present(error) or has_other_key,
+        kind=FailureKind.JUMP_HOST,
     )

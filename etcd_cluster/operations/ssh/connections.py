@@ -20,6 +20,7 @@ from etcd_cluster.operations.ssh.attempts import Attempts
 from etcd_cluster.operations.ssh.auth import (
     NoAccessError,
     connect_options,
+    failure_kind,
     failure_reason,
     is_host_present,
     is_login_refused,
@@ -29,7 +30,7 @@ from etcd_cluster.operations.ssh.auth import (
 from etcd_cluster.operations.ssh.handover import Route, close_route, keep_route, take_route
 from etcd_cluster.operations.ssh.host_lock import HostLocks
 from etcd_cluster.operations.ssh.library import asyncssh
-from etcd_cluster.operations.ssh.no_shell import NO_SHELL, NO_SUDO, no_shell_reason
+from etcd_cluster.operations.ssh.no_shell import WrongPasswordError, no_shell_error
 from etcd_cluster.operations.ssh.overflow import Overflow
 from etcd_cluster.operations.ssh.proxy import ProxyProcess
 from etcd_cluster.operations.ssh.script import BEGUN, Script
@@ -188,6 +189,8 @@ class Connections:
         try:
             yield await self._reuse_or_connect(access)
         except SudoError as error:
+            if error.refusal_file:
+                raise WrongPasswordError(name, str(error), error.refusal_file) from None
             raise UnreachableError(name, str(error), refused=True) from None
         except (OSError, asyncssh.Error, asyncssh.KeyImportError, TimeoutError) as error:
             await self._disconnect(access)
@@ -198,6 +201,7 @@ class Connections:
                 exists=is_host_present(error),
                 has_other_host_key=has_other_host_key(error),
                 presented_key=error.key if isinstance(error, OtherHostKeyError) else "",
+                kind=failure_kind(error),
             ) from None
 
     async def _script_error(
@@ -212,9 +216,7 @@ class Connections:
         login_errors, begun, stderr = str(result.stderr or "").partition(BEGUN)
         if not begun:
             output = (login_errors.strip() or login_output.strip())[-ERROR_LENGTH:]
-            problem = NO_SHELL if access.user == "root" else NO_SUDO
-            reason = no_shell_reason(access.user, output, problem)
-            return UnreachableError(name, reason, refused=True)
+            return no_shell_error(name, access.user, output)
         return script_error(name, script.name, code, stderr)
 
     async def _disconnect(self, access: SshAccess) -> None:

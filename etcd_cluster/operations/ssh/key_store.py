@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Literal, Self
 
-from etcd_cluster.operations.errors import RETRYABLE, DeniedError, OperationError
+from etcd_cluster.operations.errors import RETRYABLE, DeniedError, OperationError, ScriptError
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.state.accounts import UNLOCK, is_denial
 from etcd_cluster.operations.state.fixes import AGAIN, way
@@ -33,6 +33,10 @@ _ESCAPES = [chr(byte) if byte in _PLAIN else f"\\x{byte:02x}" for byte in range(
 
 class TooLargeError(OperationError):
     """The transaction exceeds etcd's size limits."""
+
+
+class TransientError(OperationError):
+    """etcd reported an error that passes, such as an election."""
 
 
 class NoRevisionError(OperationError):
@@ -113,8 +117,8 @@ class KeyStore:
         for _ in range(READ_ATTEMPTS - 1):
             try:
                 return await self._ask((), operations)
-            except OperationError as error:
-                if not any(text in error.problem for text in RETRYABLE):
+            except (TransientError, ScriptError) as error:
+                if isinstance(error, ScriptError) and not error.retryable:
                     raise
             await self.hosts.sleep(1)
         return await self._ask((), operations)
@@ -135,6 +139,8 @@ class KeyStore:
             return NoRevisionError(problem)
         if is_denial(reason):
             return DeniedError(problem, *UNLOCK)
+        if any(text in reason for text in RETRYABLE):
+            return TransientError(problem, way(AGAIN))
         return OperationError(problem, way(AGAIN))
 
 

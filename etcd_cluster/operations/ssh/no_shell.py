@@ -2,11 +2,13 @@
 
 import re
 
-NEEDS_PASSWORD = "cannot use sudo without a password"  # noqa: S105
-SET_PASSWORD = "set the secret ssh.sudo_password"  # noqa: S105
-NO_SUDO = (
-    f"{NEEDS_PASSWORD}: allow this in sudoers (NOPASSWD: ALL), {SET_PASSWORD}, or log in as root"
+from etcd_cluster.operations.errors import UnreachableError
+
+NEEDS_PASSWORD = (
+    "cannot use sudo without a password: "  # noqa: S105
+    "allow this in sudoers (NOPASSWD: ALL), {}, or log in as root"
 )
+NO_SUDO = NEEDS_PASSWORD.format("set the secret ssh.sudo_password")
 NO_SHELL = "gets no shell: check the login shell of this user"
 NOT_IN_SUDOERS = "cannot use sudo: allow all commands in sudoers, or log in as root"
 PROBLEMS = {  # by a pattern in the login's output
@@ -17,6 +19,29 @@ PROBLEMS = {  # by a pattern in the login's output
     "bash: (command )?not found|not found: bash": "has no bash: install bash",
     "must have a tty": "cannot use sudo without a terminal: turn off requiretty in sudoers",
 }
+
+
+class PasswordNeededError(UnreachableError):
+    """sudo needs a password, and none is set. `output` is what the login printed."""
+
+    def __init__(self, name: str, user: str, output: str) -> None:
+        super().__init__(name, no_shell_reason(user, output, NO_SUDO), refused=True)
+        self.output = output
+
+
+class WrongPasswordError(UnreachableError):
+    """sudo rejects the password. `file` records that on this machine."""
+
+    def __init__(self, name: str, reason: str, file: str) -> None:
+        super().__init__(name, reason, refused=True)
+        self.file = file
+
+
+def no_shell_error(name: str, user: str, output: str) -> UnreachableError:
+    """Return the error for a login that printed `output` instead of starting a root shell."""
+    if user != "root" and not any(re.search(pattern, output) for pattern in PROBLEMS):
+        return PasswordNeededError(name, user, output)
+    return UnreachableError(name, no_shell_reason(user, output, NO_SHELL), refused=True)
 
 
 def no_shell_reason(user: str, output: str, otherwise: str) -> str:

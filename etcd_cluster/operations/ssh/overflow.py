@@ -35,7 +35,7 @@ class Overflow:
             self._connections.append(await self._connect())
             if process := await _try_command(self._connections[-1], command):
                 return process
-        raise NoAccessError(NO_SESSION, refused=True)
+        raise NoAccessError(NO_SESSION, refused=True, kind="")
 
     def close(self) -> None:
         """Abort the additional connections."""

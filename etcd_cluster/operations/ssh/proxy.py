@@ -78,7 +78,8 @@ class ProxyProcess(PinningClient):
             if self._process.returncode in CANNOT_START:
                 raise NoAccessError(
                     "the proxy command cannot start: install its program on this machine, "
-                    f"or correct the command {output}"
+                    f"or correct the command {output}",
+                    kind="",
                 ) from None
             if isinstance(error, ConnectionError | asyncssh.ConnectionLost):
                 raise OSError(f"the proxy command has ended before the login {output}") from None

@@ -36,6 +36,10 @@ Start = Callable[[str], Awaitable["asyncssh.SSHClientProcess[str]"]]
 class SudoError(Exception):
     """sudo did not start a shell. The SSH connection still works."""
 
+    def __init__(self, reason: str, refusal_file: str = "") -> None:
+        super().__init__(reason)
+        self.refusal_file = refusal_file  # set only if the password is wrong
+
 
 async def start_root_shell(
     start: Start, access: SshAccess, password: str, arguments: str
@@ -66,15 +70,17 @@ async def start_root_shell(
             file.write(mark)
         elif not was_refused:
             raise SudoError(no_shell_reason(access.user, printed.strip()[-SHOWN:], NOT_IN_SUDOERS))
-        raise SudoError(_refusal_text(access, file.name))
+        key = f"sudo_passwords.{access.password_name}" if access.password_name else "sudo_password"
+        reason = wrong_password_text(access.user, CORRECT_PASSWORD.format(key), file.name)
+        raise SudoError(reason, file.name)
 
 
-def _refusal_text(access: SshAccess, file: str) -> str:
-    key = f"sudo_passwords.{access.password_name}" if access.password_name else "sudo_password"
-    if Path(file).is_relative_to(Path.home()):  # tables truncate long paths
+def wrong_password_text(user: str, fix: str, file: str) -> str:
+    """Return the message for a rejected password, which `file` records."""
+    if Path(file).is_relative_to(Path.home()):
         file = f"~/{Path(file).relative_to(Path.home())}"
     return (
-        f"sudo does not accept the password of {access.user}. {CORRECT_PASSWORD.format(key)}. "
+        f"sudo does not accept the password of {user}. {fix}. "
         f"To avoid a locked account, this password is not tried again for {MINUTES} minutes, "
         f"or until you delete {file}"
     )

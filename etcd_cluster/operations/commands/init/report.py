@@ -14,6 +14,7 @@ from etcd_cluster.operations.commands.init.backend import EXPORT_PASSPHRASE, SER
 from etcd_cluster.operations.commands.init.folder import ProjectFolder
 from etcd_cluster.operations.commands.init.loopback import BYPASS_PROXY
 from etcd_cluster.operations.commands.init.members import Keys
+from etcd_cluster.operations.commands.init.openssh import SSH_PORT
 from etcd_cluster.operations.commands.init.proposal import StackProposal
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.adoption.look import describe_formers
@@ -107,8 +108,8 @@ def _host_rows(proposal: StackProposal) -> list[tuple[str, str, str]]:
     rows = [("member", "address", "login")]
     for name, host in proposal.hosts.items():
         destination = host.destination
-        login = f"{destination.user}@{host.login_address} port {destination.port}"
-        login = login.removesuffix(" port 22")
+        port = "" if destination.port == SSH_PORT else f" port {destination.port}"
+        login = f"{destination.user}@{host.login_address}{port}"
         if host.jumps:
             login += f", behind {' and '.join(jump.address for jump in host.jumps)}"
         if destination.hops[0].proxy_command:

@@ -9,6 +9,7 @@ import tarfile
 from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass
+from http import HTTPStatus
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
@@ -143,7 +144,7 @@ def _published_source(publisher: Publisher, version: str, architecture: str) -> 
     try:
         return _url_source(publisher, f"{folder}/{name}", architecture)
     except DownloadError as error:
-        if error.reason.startswith("404"):
+        if error.status == HTTPStatus.NOT_FOUND:
             raise InvalidInputError(
                 f"{publisher.program} has no release {version}. Correct {publisher.option}."
             ) from None

@@ -31,14 +31,21 @@ from etcd_cluster.operations.commands.init.terminal import ask_secret
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, UnreachableError
 from etcd_cluster.operations.progress import print_progress
-from etcd_cluster.operations.ssh.auth import REJECTED, UNUSABLE
-from etcd_cluster.operations.ssh.no_shell import NEEDS_PASSWORD, SET_PASSWORD
+from etcd_cluster.operations.ssh.failure_kinds import FailureKind
+from etcd_cluster.operations.ssh.no_shell import (
+    NEEDS_PASSWORD,
+    PasswordNeededError,
+    WrongPasswordError,
+    no_shell_reason,
+)
 from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.ssh.sudo import CORRECT_PASSWORD
+from etcd_cluster.operations.ssh.sudo import wrong_password_text
 from etcd_cluster.operations.state.desired import SshAccess
 
 SECONDS = 30.0  # for one script
 
+REJECTIONS = (FailureKind.REJECTED, FailureKind.REJECTED_WITH_CAUSE)
+KEY_FAILURES = (*REJECTIONS, FailureKind.UNUSABLE_KEY)
 T = TypeVar("T")
 Work = Callable[[FirstConnections, Destination], Awaitable[T]]
 
@@ -104,7 +111,9 @@ class Survey:
         print_progress(f"logging in to {len(hosts)} {'hosts' if hosts[1:] else 'host'}")
         described, failures = asyncio.run(self._with_first_keys(hosts, self._describe))
         can_ask = is_terminal() and not self.yes
-        if not can_ask or not all(NEEDS_PASSWORD in reason for reason in failures.values()):
+        if not can_ask or not all(
+            isinstance(one, PasswordNeededError) for one in failures.values()
+        ):
             self._refuse(failures)
         for host in failures:  # one at a time: a directory service counts every wrong password
             described[host] = self._describe_with_password(host)
@@ -174,39 +183,39 @@ class Survey:
 
     async def _on_hosts(
         self, hosts: Sequence[Destination], work: Work[T]
-    ) -> tuple[dict[Destination, T], dict[Destination, str]]:
+    ) -> tuple[dict[Destination, T], dict[Destination, UnreachableError]]:
         async with self.connections(hosts) as connections:
             works = {host: work(connections, host) for host in hosts}
-            results, errors = await gather_results(works)
-        return results, {host: error.reason for host, error in errors.items()}
+            return await gather_results(works)
 
     async def _with_first_keys(
         self, hosts: Sequence[Destination], work: Work[T]
-    ) -> tuple[dict[Destination, T], dict[Destination, str]]:
+    ) -> tuple[dict[Destination, T], dict[Destination, UnreachableError]]:
         """Run `work` with the first key that each host accepts. Return results and failures."""
         results: dict[Destination, T] = {}
-        failures: dict[Destination, str] = {}
+        failures: dict[Destination, UnreachableError] = {}
         untried = {host: list(self.candidates[host]) for host in hosts}
         while untried:
             self.keys |= {host: keys.pop(0) for host, keys in untried.items()}
             done, failed = await self._on_hosts(list(untried), work)
             results |= done
-            for host, reason in failed.items():
+            for host, error in failed.items():
                 # Keep an earlier, more specific reason, such as an expired certificate.
-                failures[host] = failures.get(host, reason) if reason == REJECTED else reason
-            again = [host for host in failed if failed[host].startswith((REJECTED, UNUSABLE))]
+                if host not in failures or error.kind != FailureKind.REJECTED:
+                    failures[host] = error
+            again = [host for host in failed if failed[host].kind in KEY_FAILURES]
             untried = {host: untried[host] for host in again if untried[host]}
         return results, {host: failures[host] for host in failures if host not in results}
 
-    def _refuse(self, failures: Mapping[Destination, str]) -> None:
+    def _refuse(self, failures: Mapping[Destination, UnreachableError]) -> None:
         """Raise OperationError listing the failures, if there are any."""
         if not failures:
             return
         lines = [
-            f"{host.typed} (user {host.user} at {host.place}): {_for_init(reason)}."
-            for host, reason in failures.items()
+            f"{host.typed} (user {host.user} at {host.place}): {_for_init(error, host.user)}."
+            for host, error in failures.items()
         ]
-        if rejecting := [host for host in failures if REJECTED in failures[host]]:
+        if rejecting := [host for host in failures if failures[host].kind in REJECTIONS]:
             names = dict.fromkeys(key.name for host in rejecting for key in self.candidates[host])
             lines.append(
                 f"These keys were tried: {', '.join(names)}. Name another user with USER@HOST, or "
@@ -223,10 +232,14 @@ def _destination_like(like: Destination, address: str) -> Destination:
     return replace(host, jump=like.jump, proxy_command=like.proxy_command)
 
 
-def _for_init(reason: str) -> str:
-    """Replace advice to set a stack secret with advice for `init`, which has no stack yet."""
-    reason = reason.replace(SET_PASSWORD, "give the password with --sudo-password-file FILE")
-    return reason.replace(CORRECT_PASSWORD.format("sudo_password"), "Give the right password")
+def _for_init(error: UnreachableError, user: str) -> str:
+    """Return the cause of a failed login, with a fix that works before a stack exists."""
+    if isinstance(error, PasswordNeededError):
+        problem = NEEDS_PASSWORD.format("give the password with --sudo-password-file FILE")
+        return no_shell_reason(user, error.output, problem)
+    if isinstance(error, WrongPasswordError):
+        return wrong_password_text(user, "Give the right password", error.file)
+    return error.reason
 
 
 def _connection_name(host: Destination) -> str:

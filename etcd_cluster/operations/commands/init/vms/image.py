@@ -2,6 +2,7 @@
 
 import os
 import re
+from http import HTTPStatus
 from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import unquote, urlsplit
@@ -83,7 +84,7 @@ def _published_checksum(url: str, name: str) -> str:
             if published := software.download_checksums(url, file).get(name):
                 return published
         except DownloadError as error:
-            if not error.reason.startswith(("403", "404")):
+            if error.status not in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND):
                 raise
     raise RefusalError(
         f"the server has no {' or '.join(CHECKSUM_FILES)} with {name} in its directory.\n"
