@@ -60,6 +60,7 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     yield from network_checks.check_ports(facts, desired.ports)
     yield from firewall_checks.check_firewalls(name, desired, visit)
     yield from network_checks.check_connections(name, desired, visit)
+    yield from network_checks.check_unanswered(name, visit)
     yield from network_checks.check_large_packets(name, visit)
     yield from network_checks.check_source_address(name, target.address, visit)
     yield from network_checks.check_clock(name, visit)

@@ -125,6 +125,8 @@ class HostVisit(Strict):
     failed_uploads: dict[str, str]
     failed_scripts: dict[str, str] = Field(default_factory=dict)  # after the facts were read
     failed_sandboxes: dict[str, tuple[FailedSandbox, ...]] = Field(default_factory=dict)
+    # Why a request got no answer, by host and request.
+    unanswered: dict[str, dict[str, str]] = Field(default_factory=dict)
 
     @property
     def has_no_cluster(self) -> bool:

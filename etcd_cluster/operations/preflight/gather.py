@@ -48,16 +48,22 @@ class _Questions:
     def __init__(self, session: Session) -> None:
         self._session = session
         self.failure = ""
+        self.silence = ""  # why the host stopped answering
+        self.unanswered: dict[str, str] = {}  # that reason, by request
 
     async def ask(self, question: str) -> str:
         """Return the script's answer, or "" if there is none, which leaves the check undecided."""
         try:
-            return await self._session.ask(question, SHORT)
-        except UnreachableError:
-            return ""
+            answer = await self._session.ask(question, SHORT)
+        except UnreachableError as error:
+            answer, self.silence = "", self.silence or error.reason
         except ScriptError as error:
             self.failure = self.failure or _host_with_failed_script(error).why
             return ""
+        if self.silence:  # after a timeout, an answer can belong to an earlier request
+            self.unanswered[question.partition(" ")[0]] = self.silence
+            return ""
+        return answer
 
 
 async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> HostVisit:
@@ -91,6 +97,7 @@ async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> 
         failed_uploads={},
         failed_scripts={name: host.failure for name, host in working.items() if host.failure},
         failed_sandboxes=failed_sandboxes,
+        unanswered={name: host.unanswered for name, host in working.items() if host.unanswered},
         ended=time.time(),
     )
 

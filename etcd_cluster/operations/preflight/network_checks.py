@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from etcd_cluster.config.preflight import Check
 from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.members import Ports
 from etcd_cluster.operations.preflight.advice import download_advice, reach_advice
@@ -14,6 +15,13 @@ from etcd_cluster.operations.state.units import duration_text
 
 SKEW = 1.0  # seconds
 OPERATOR_SKEW = 60.0  # seconds between this machine and a host
+REQUESTS: dict[str, tuple[Check, str]] = {  # the check that needs each request, and its subject
+    "listen": ("reach", "connections from the other members"),
+    "reach": ("reach", "connections to the other members"),
+    "lost_packets": ("reach", "large packets to the other members"),
+    "download": ("release", "downloads of the release"),
+    "try_sandboxes": ("sandbox", "the sandboxes"),
+}
 
 
 def check_ports(facts: Facts, ports: Ports) -> Iterator[Finding]:
@@ -44,6 +52,15 @@ def check_connections(host: str, desired: Desired, visit: HostVisit) -> Iterator
 def _with_firewalls(host: str, visit: HostVisit) -> str:
     programs = [firewall.program for firewall in visit.hosts[host].firewalls]
     return f"{host} ({', '.join(programs)})" if programs else host
+
+
+def check_unanswered(host: str, visit: HostVisit) -> Iterator[Finding]:
+    """Warn about each check that did not run because the host stopped answering."""
+    for request, reason in visit.unanswered.get(host, {}).items():
+        if request in REQUESTS:
+            check, subject = REQUESTS[request]
+            fix = "check the load of this host, and the SSH connection to it"
+            yield warning(check, f"{subject} were not checked: {reason}", fix)
 
 
 def check_large_packets(host: str, visit: HostVisit) -> Iterator[Finding]:
