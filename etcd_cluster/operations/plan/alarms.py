@@ -78,5 +78,5 @@ def plan_disarm(seen: Observation, desired: Desired) -> Plan:
     alarms = ended_alarms(seen, desired)
     if not alarms:
         return ()
-    reason = f"the causes have ended: {'; '.join(alarms)}"
+    reason = f"the causes are resolved: {'; '.join(alarms)}"
     return (DisarmAlarms(members=desired.names, reason=reason),)

@@ -51,7 +51,7 @@ def restore_ways(seen: Observation, desired: Desired) -> Fix:
             way(create, when="all hosts are lost or reinstalled", loses_data=True),
         )
     if all(host.is_bare for host in seen.hosts):
-        install = install_before_restore(seen, when="all data of the members are lost for good")
+        install = install_before_restore(seen, when="all data of the members is lost for good")
         return (*_add_before_restore(seen, desired), install)
     return (
         *_add_before_restore(seen, desired),
@@ -166,9 +166,9 @@ def refuse_replacing_only_voter(seen: Observation, desired: Desired, name: str) 
         )
 
     return refusals.refusal(
-        f"the data of {name} are missing on its disk, and {name} is the only voting member. "
+        f"the data of {name} is missing on its disk, and {name} is the only voting member. "
         "Do not stop etcd: only its process still has the data.",
-        way(restore(name), note="This saves the data of the process, and writes them to the disk."),
+        way(restore(name), note="This saves the data of the process, and writes it to the disk."),
         way(restore("latest" if seen.backups else "FILE"), when="that fails", loses_data=True),
     )
 
@@ -181,7 +181,7 @@ def install_before_restore(seen: Observation, when: str = "") -> Way:
     actions.append(UP_WITHOUT_PREVIEW)
     note = (
         "It installs etcd, starts no member, "
-        "and ends with a refusal that has the command for the restore."
+        "and stops with a refusal that shows the command for the restore."
     )
     return way(*actions, when=when, note=note)
 

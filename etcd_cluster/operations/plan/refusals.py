@@ -7,6 +7,7 @@ from pydantic import Field
 
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.steps import Refusal
@@ -159,7 +160,8 @@ def foreign_cluster(
 
     `left_out` lists the members of that cluster that are not in the configuration.
     """
-    import_copy = ByHand(task="import_state", words="import the copy with 'pulumi stack import'")
+    words = with_commands("in the project directory, run", "pulumi stack import --file COPY")
+    import_copy = ByHand(task="import_state", words=words)
     destroy = ByHand(task="destroy_other_stack", words="destroy its stack")
     return refusal(
         "these hosts belong to a cluster that another stack bootstrapped: "
@@ -181,8 +183,8 @@ def _ways_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
         task="add_former_members", words=f"add {names} to the configuration", members=left_out
     )
     note = (
-        "A member of that cluster that is left out can have newer data, "
-        "and can go on as a second cluster."
+        "A member of that cluster that is not in the configuration can have newer data, "
+        "and can keep running as a second cluster."
     )
     switch_off = SwitchOff(members=left_out)
     without_them = tuple(
@@ -258,7 +260,7 @@ def foreign_data(names: Iterable[str]) -> Refusal:
     members = tuple(sorted(names))
     return refusal(
         f"{DATA} on {comma_list(members)} was not created by this program.",
-        way(MoveAway(members=members, paths=(DATA,)), AGAIN, when="you do not need these data"),
+        way(MoveAway(members=members, paths=(DATA,)), AGAIN, when="you do not need this data"),
     )
 
 
@@ -266,7 +268,7 @@ def bootstrap_interrupted(holders: Iterable[str], others: Iterable[str], keep_da
     """Return the refusal for an unfinished bootstrap whose settings differ between the hosts."""
     return refusal(
         "the bootstrap of this cluster was interrupted: "
-        f"there are data from it on {comma_list(holders)}, "
+        f"there is data from it on {comma_list(holders)}, "
         f"but no settings from the same bootstrap on {comma_list(others)} "
         "(was a host rebuilt in between?). "
         "No member was recorded as healthy yet.",
@@ -284,7 +286,7 @@ def data_lost_during_bootstrap(
     """
     return refusal(
         "the bootstrap of this cluster was interrupted, "
-        f"and the data of {comma_list(lost)} were lost since then. "
+        f"and the data of {comma_list(lost)} was lost since then. "
         "No member was recorded as healthy yet.",
         *_with_condition("clients have written to this cluster", keep_data),
         _start_over_way(holders),
@@ -296,7 +298,7 @@ def members_changed_during_bootstrap(
 ) -> Refusal:
     """Return the refusal for a change of members before the bootstrap finished."""
     return refusal(
-        f"the bootstrap of this cluster began with the members {begun}, "
+        f"the bootstrap of this cluster started with the members {begun}, "
         f"but the configuration now has {configured}. "
         "No member was recorded as healthy yet.",
         way(PREVIOUS_MEMBERS, UP, note="This finishes the bootstrap."),
@@ -308,7 +310,7 @@ def release_changed_during_bootstrap(holders: Iterable[str], begun: str, wanted:
     """Return the refusal for a change of minor version before the bootstrap finished."""
     note = f"This finishes the bootstrap. Change to {wanted} after that."
     return refusal(
-        f"the bootstrap of this cluster began with etcd {begun}, "
+        f"the bootstrap of this cluster started with etcd {begun}, "
         f"but the configuration now has {wanted}. "
         "No member was recorded as healthy yet.",
         way(ChangeRelease(minor=minor_version(begun), version=begun), UP, note=note),
@@ -321,7 +323,7 @@ def _start_over_way(holders: Iterable[str]) -> Way:
         *set_aside(holders, DATA),
         AGAIN,
         when="you do not need the data",
-        note="This begins a new bootstrap.",
+        note="This starts a new bootstrap.",
         loses_data=True,
     )
 
@@ -341,11 +343,11 @@ def two_clusters(memberships: Iterable[str], others: Iterable[str]) -> Refusal:
 def other_bootstrap(names: Iterable[str]) -> Refusal:
     """Return the refusal for hosts whose data has a different bootstrap token than the cluster."""
     return refusal(
-        f"the data on {comma_list(names)} are from another bootstrap than the rest of the cluster.",
+        f"the data on {comma_list(names)} is from another bootstrap than the rest of the cluster.",
         way(
             *set_aside(names, DATA, IDENTITY),
             AGAIN,
-            when="you do not need these data",
+            when="you do not need this data",
             note=JOINS_EMPTY,
         ),
     )
@@ -354,8 +356,8 @@ def other_bootstrap(names: Iterable[str]) -> Refusal:
 def data_from_before_restore(names: Iterable[str]) -> Refusal:
     """Return the refusal for hosts that were lost during a restore and returned with old data."""
     return refusal(
-        f"the data on {comma_list(names)} are from before the restore of this cluster, "
-        "so they cannot be used any more.",
+        f"the data on {comma_list(names)} is from before the restore of this cluster, "
+        "so it cannot be used any more.",
         way(*set_aside(names, DATA, IDENTITY), AGAIN, note=JOINS_EMPTY),
     )
 
@@ -377,7 +379,7 @@ def renamed_members(pairs: Iterable[str]) -> Refusal:
 def copy_of_member(name: str, original: str) -> Refusal:
     """Return the refusal for a host whose disk is a clone of the member `original`."""
     return refusal(
-        f"the host of {name} is a copy of the disk of {original}, with its data and identity.",
+        f"{name}'s disk is a clone of {original}'s, including its data and member identity.",
         way(*set_aside([name], DATA, IDENTITY, INITIAL), AGAIN, note=JOINS_EMPTY),
     )
 
@@ -422,13 +424,15 @@ def lasting_alarms(alarms: Iterable[str], stack: str, *, is_corrupt: bool) -> Re
     """Return the refusal for a CORRUPT alarm, which also blocks reads, or else for NOSPACE."""
     reported = "; ".join(alarms)
     if is_corrupt:
-        replace = ByHand(
-            task="rebuild_corrupt_member",
-            words="stop etcd on the member that differs in 'etcdctl endpoint hashkv --cluster', "
-            "run 'etcdctl alarm disarm', raise `rebuild` of that member",
+        words = (
+            with_commands("on a member, compare the hashes", "etcdctl endpoint hashkv --cluster")
+            + with_commands("On the member whose hash differs, run as root", "systemctl stop etcd")
+            + with_commands("On another member, run", "etcdctl alarm disarm")
+            + "Then increment `rebuild` of the member that you stopped"
         )
+        replace = ByHand(task="rebuild_corrupt_member", words=words)
         return refusal(
-            f"etcd reports an alarm: {reported}. The data of the members differ.", way(replace, UP)
+            f"etcd reports an alarm: {reported}. The data of the members differs.", way(replace, UP)
         )
     return refusal(
         f"etcd reports an alarm: {reported}. "

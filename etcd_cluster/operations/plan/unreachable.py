@@ -43,7 +43,7 @@ def has_spare_member(seen: Observation, desired: Desired) -> bool:
 def left_out_text(seen: Observation) -> str:
     """Return the message that reports which unreachable hosts a run skipped."""
     return (
-        f"these hosts are unreachable, and were left out: {seen.unreachable_text}. "
+        f"these hosts are unreachable, and were skipped: {seen.unreachable_text}. "
         "The next 'pulumi up' that reaches them brings them up to date."
     )
 
@@ -88,7 +88,7 @@ def _ways_to_accept_writes(seen: Observation, desired: Desired) -> Fix:
         way(
             Command(arguments=(verb, ALLOW_INTERRUPTION), stack=desired.stack),
             when="the full database must accept writes before that",
-            note=f"One member after the other {pause}. {clients} can get no answer meanwhile.",
+            note=f"Each member in turn {pause}. {clients} may get no answer during that time.",
         ),
     )
 

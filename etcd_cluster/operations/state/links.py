@@ -67,7 +67,7 @@ def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
     [port] = {link.port for link in links}
     return ByHand(
         task="repair_links",
-        words=f"make firewalls and routes pass TCP port {port} in both directions {between}",
+        words=f"make firewalls and routes allow TCP port {port} in both directions {between}",
         members=tuple(sorted({name for pair in pairs for name in pair})),
     )
 
@@ -94,7 +94,7 @@ def client_port_findings(seen: Observation) -> Iterator[ClusterFinding]:
         port = closed[0].port
         words = (
             f"etcd answers on its own host, but {sources} cannot connect to its port "
-            f"{port}. Probably clients cannot either"
+            f"{port}. Clients probably cannot connect either"
         )
         repair = ByHand(
             task="open_client_port",

@@ -30,7 +30,7 @@ def print_verdict(command: str, desired: Desired, error: OperationError | None) 
     for finding in verdict.findings:
         if not (error and is_reported(finding, error.issues, error.fix)):
             print_progress(f"warning: {finding}")
-    unfinished = f"{command} is not done. " if error else ""
+    unfinished = f"{command} did not finish. " if error and not verdict.problems else ""
     print_progress(unfinished + verdict_text(verdict, desired), last=True)
     return code_after_change(verdict.problems)
 

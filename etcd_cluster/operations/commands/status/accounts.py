@@ -55,10 +55,10 @@ def authentication_notes(status: AuthenticationStatus) -> Iterator[str]:
         yield state
     if status.differing:
         names = ", ".join(status.differing)
-        yield f"the rights or the password of these users differ from the configuration: {names}"
+        yield f"the permissions or passwords of these users differ from the configuration: {names}"
     if status.other_users:
         names = ", ".join(status.other_users)
-        yield f"etcd has users that the configuration never had, and they stay: {names}"
+        yield f"these etcd users were never in the configuration, and are kept: {names}"
     if status.excessive or (status.configured and status.enabled is False):
         yield OPEN_WATCHES
 

@@ -18,9 +18,9 @@ class StatusOptions(CommandOptions):
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Add --strict, --wide, and the mutually exclusive --watch and --html."""
-        wide = "also show the unit, the term, the lag and the file set, and break no line"
+        wide = "also show the unit, the term, the lag and the file set, without wrapping lines"
         parser.add_argument("--wide", action="store_true", help=wide)
-        strict = "end with 4 on any warning too, for cron and CI"
+        strict = "exit with code 4 on any warning too, for cron and CI"
         parser.add_argument("--strict", action="store_true", help=strict)
         views = parser.add_mutually_exclusive_group()
         watch = "keep the table up to date until Ctrl-C"

@@ -13,7 +13,7 @@ from etcd_cluster.version import VERSION
 
 TEMPLATE = Path(__file__).with_name("page.html")
 GOOD = "Every member is healthy and matches the configuration."
-EDITED = "Every member is healthy. Edits of the configuration wait."
+EDITED = "Every member is healthy. Configuration edits are pending."
 NOT_COMPARED = "Every member is healthy. The configuration cannot be read."
 BAD = "A member is not healthy, or does not match the configuration."
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 
-from etcd_cluster.etcd.text_layout import wrap_text
+from etcd_cluster.etcd.text_layout import wrap_line, wrap_text
 from etcd_cluster.operations.commands.shared.edits import WaitingEdits
 from etcd_cluster.operations.commands.shared.tables import draw_table, table_width
 from etcd_cluster.operations.commands.status.accounts import authentication_notes
@@ -28,6 +28,7 @@ COLUMNS = (
     "certificates until",
 )
 WIDTH = 100
+STEP_MARGIN = " " * 8  # before the continuation of a long step
 ONLY_WIDE = ("unit", "term", "lag", "file set")
 SPARE = ("up", "certificates until", "db / quota", "etcd", "host")  # dropped in this order
 OUTDATED = "the release, settings or certificates are outdated"
@@ -43,7 +44,11 @@ def status_table(status: ClusterStatus, width: int = WIDTH) -> str:
         if table_width(columns, _rows(status, columns)) > width:
             columns.remove(spare)
     outdated = group_by_text((one.name, OUTDATED) for one in status.members if one.outdated)
-    notes = [wrap_text(note, width) for note in (*outdated, *status_notes(status))]
+    steps = status.preview.plan.lines if status.preview.plan else []  # indented, but no commands
+    notes = [
+        wrap_line(note, later=STEP_MARGIN, width=width) if note in steps else wrap_text(note, width)
+        for note in (*outdated, *status_notes(status))
+    ]
     title = wrap_text(_title(status), width)
     return draw_table(title, columns, _rows(status, columns), notes, width)
 
@@ -138,7 +143,7 @@ def _rotation_notes(status: ClusterStatus) -> Iterator[str]:
     expiries: dict[str, datetime] = {}
     for member in status.members:
         expiries.update(member.certificates)
-    note = f"the certificate authorities are renewed: {status.renewal}"
+    note = f"the CAs are being rotated: {status.renewal}"
     for name, end in sorted(expiries.items()):
         if "-ca" in name:
             note += f", {name} until {_date_text(end)}"

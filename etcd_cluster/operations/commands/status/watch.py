@@ -27,9 +27,7 @@ PAUSE = 2  # seconds between two observations
 RARELY = 30
 OPEN = "\x1b[?1049h\x1b[?25l"  # switch to the alternate screen and hide the cursor
 CLOSE = "\x1b[?25h\x1b[?1049l"
-NO_TERMINAL = (
-    "--watch shows a table on a terminal. In a script, run 'status --json' as often as you need it"
-)
+NO_TERMINAL = "--watch shows a table on a terminal. In a script, use --json instead of --watch"
 
 
 async def watch_status(options: CommandOptions, desired: Desired, *, wide: bool) -> Answer:
@@ -115,7 +113,7 @@ def frame(text: str, columns: int, lines: int, now: datetime | None = None) -> s
     if len(rows) > room:
         rows = [*rows[: room - 1], f"({len(rows) - room + 1} more lines: enlarge the window)"]
     body = "".join(f"{row[:columns]}\x1b[K\r\n" for row in [*rows, ""])
-    footer = f"{now or datetime.now():%H:%M:%S}  Ctrl-C ends"
+    footer = f"{now or datetime.now():%H:%M:%S}  Ctrl-C quits"
     return f"\x1b[H{body}{footer[:columns]}\x1b[J"
 
 

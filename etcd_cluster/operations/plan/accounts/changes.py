@@ -59,7 +59,7 @@ def plan_passwords(
     ]
     # Clients of an adopted cluster may need these passwords while they use former certificates.
     drops = [
-        DropPassword(user=name, words=f"take from {name} its password", requests=_passwd(name))
+        DropPassword(user=name, words=f"remove the password of {name}", requests=_passwd(name))
         for name in (() if desired.adopt else observed.stray_passwords)
     ]
     return [*drops, *changes]
@@ -112,7 +112,7 @@ def _plan_grant(accounts: Accounts, user: DesiredUser) -> GiveRights | None:
     requests += [f"user grant-role -- {user.name} {name}" for name in new_roles]
     if not requests:
         return None
-    rights = "all rights" if user.has_all else _rights_text(wanted if new_roles else missing)
+    rights = "all permissions" if user.has_all else _rights_text(wanted if new_roles else missing)
     reason = "for the tools on the hosts" if user.name == ROOT else ""
     words = f"give {user.name} {rights}"
     return GiveRights(user=user.name, words=words, requests=tuple(requests), reason=reason)
@@ -139,7 +139,7 @@ def _plan_revocation(accounts: Accounts, user: DesiredUser) -> TakeRights | None
             texts.append(_role_text(accounts, other))
     if not requests:
         return None
-    words = f"take from {user.name} {', and '.join(texts)}"
+    words = f"revoke from {user.name} {', and '.join(texts)}"
     return TakeRights(user=user.name, words=words, requests=tuple(requests))
 
 
@@ -150,7 +150,7 @@ def plan_deletion(accounts: Accounts, name: str) -> TakeRights:
         requests.append(f"role delete -- {own_role(name)}")
     words = f"delete the user {name}"
     if accounts.is_root(name):
-        words += ", with all rights"
+        words += ", with all permissions"
     elif permissions := accounts.permissions(name):
         words += f", with {_rights_text(permissions)}"
     return TakeRights(user=name, words=words, requests=tuple(requests))
@@ -177,11 +177,12 @@ def _revoke_permission(role: str, permission: Permission) -> str:
 
 def _rights_text(permissions: Iterable[Permission]) -> str:
     rights = [f"to {permission.verb} {permission.keys}" for permission in permissions]
-    return f"the right {', and '.join(rights)}"
+    return f"the permission {', and '.join(rights)}"
 
 
 def _role_text(accounts: Accounts, role: str) -> str:
     if role == ROOT:
-        return "the role root, which has all rights"
+        return "the role root, which has all permissions"
     permissions = accounts.roles.get(role)
-    return f"the role {role}, which has {_rights_text(permissions) if permissions else 'no right'}"
+    granted = _rights_text(permissions) if permissions else "no permissions"
+    return f"the role {role}, which has {granted}"

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.plan.accounts.changes import plan_deletion
 from etcd_cluster.operations.plan.accounts.steps import TakeRights
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
@@ -18,7 +19,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.finding import ClusterFinding
 from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, RemoveKey, SetKey, Way, way
 
-REASON = "clients of the gateway get its rights without a login"
+REASON = "clients of the gateway get its permissions without a password"
 
 
 def open_users(observed: ObservedAccounts | None, desired: Desired) -> list[str]:
@@ -61,8 +62,9 @@ def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | No
         rename = ByHand(task="rename_certificates", words=words)
         ways.append(way(rename, UP, when="no member is taken over yet"))
     return refusal(
-        f"the gateway is not turned on: its clients would get the rights of {comma_list(needed)} "
-        "without a login, because a server certificate has this common name. "
+        f"the gateway is not turned on: its clients would get the permissions of "
+        f"{comma_list(needed)} without a password, "
+        "because a server certificate has this common name. "
         f"The user is not deleted, because other clients may need it ({PAGE}).",
         *ways,
     )
@@ -74,8 +76,8 @@ def gateway_findings(
     """Yield a finding if the gateway exposes the permissions of any user."""
     if names := open_users(observed, desired):
         words = (
-            f"every client of the gateway has the rights of {comma_list(names)} without a login, "
-            f"because a server certificate has this common name ({PAGE})"
+            f"every client of the gateway has the permissions of {comma_list(names)} "
+            f"without a password, because a server certificate has this common name ({PAGE})"
         )
         yield ClusterFinding(kind="open_gateway", words=words, fix=gateway_fix(observed, desired))
 
@@ -100,8 +102,8 @@ def _release_ways(needed: list[str], desired: Desired) -> Iterator[Way]:
     A takeover still needs the user. Adding its role lets this program delete it afterwards.
     """
     if _configured_names(desired).isdisjoint(needed):
-        commands = [f"'etcdctl role add {shlex.quote(own_role(name))}'" for name in needed]
-        words = f"run {' and '.join(commands)} as the user root of etcd"
+        commands = [f"etcdctl role add {shlex.quote(own_role(name))}" for name in needed]
+        words = with_commands("on a member, run as etcd's root user", *commands)
         yield way(
             ByHand(task="release_users", words=words),
             UP,

@@ -51,7 +51,7 @@ def password_warnings(observed: ObservedAccounts | None, desired: Desired) -> It
     if observed and observed.stray_passwords and desired.adopt:
         yield (
             f"the former passwords of these users still work, from every client: "
-            f"{comma_list(observed.stray_passwords)}. They end in the phase 'sign'. "
+            f"{comma_list(observed.stray_passwords)}. They stop working in the phase 'sign'. "
             f"Before that, make sure that no client logs in with them ({PAGE})"
         )
 
@@ -68,7 +68,7 @@ def refuse_enabling(observed: ObservedAccounts, desired: Desired) -> Refusal | N
     note = "Replace the certificates, and turn authentication on after the phase 'sign'."
     return refusal(
         "authentication is not turned on, because clients can still have certificates "
-        "of the adopted cluster, and their common names may be no users.",
+        "of the adopted cluster, and etcd may have no users for their common names.",
         way(TURN_OFF, UP, note=note),
     )
 
@@ -90,7 +90,7 @@ def _refuse_unnamed(
     )
     delete = ByHand(task="delete_users", words="delete that user with 'etcdctl user delete'")
     return refusal(
-        f"the cluster has users that the configuration does not name: {comma_list(names)}. "
+        f"the cluster has users that are not in the configuration: {comma_list(names)}. "
         "They would get no new certificates, and a restore would delete them.",
         way(write, UP),
         way(delete, AGAIN, when="no client needs one of them"),
@@ -114,7 +114,7 @@ def _refuse_passwords(observed: ObservedAccounts) -> Refusal | None:
     if not observed.wrong_passwords:
         return None
     keys = comma_list(key_path(("clients", name, "password")) for name in observed.wrong_passwords)
-    write = ByHand(task="write_passwords", words=f"set {keys} to the present password, as a secret")
+    write = ByHand(task="write_passwords", words=f"set {keys} to the current password, as a secret")
     return refusal(
         f"the adoption would change the password of {comma_list(observed.wrong_passwords)}, "
         "and so lock out a client.",

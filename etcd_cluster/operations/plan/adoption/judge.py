@@ -110,12 +110,12 @@ def _refuse_lost_backups(spec: ClusterSpec, backups: FormerBackups) -> Refusal |
         write = ByHand(task="write_backup", words="write `backup` with this store")
         return refusal(
             f"the hosts make backups into {backups.store}. Without `backup` in the configuration, "
-            "this run would end them, and delete their password from the hosts.",
+            "this run would stop them, and delete their password from the hosts.",
             way(write, UP, note=f"This stack takes the password from the hosts. {LATER}"),
         )
     if spec.name != backups.cluster:
         return refusal(
-            f"the store has the backups of this cluster under the name {backups.cluster}, "
+            f"the backup store has this cluster's backups under the name {backups.cluster}, "
             f"so a cluster with the name {spec.name} would not find them.",
             way(SetKey(key="name", value=backups.cluster), UP),
         )

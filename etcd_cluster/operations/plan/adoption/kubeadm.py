@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from etcd_cluster.etcd.kubeadm import MANIFESTS
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.state.adoption.former_etcd import FormerProcess
@@ -25,8 +26,9 @@ def reset_warnings(seen: Observation) -> Iterator[str]:
     """Yield a warning for each directory with member data that `kubeadm reset` would empty."""
     for place in sorted({host.reset_directory for host in seen.hosts} - {""}):
         names = comma_list(host.name for host in seen.hosts if host.reset_directory == place)
-        yield (
+        lead = (
             f"'kubeadm reset' can delete the data of {names}, because it empties {place}. "
-            f"There, run it only as '{SAFE_RESET}', "
-            f"or mount the disk in another place ({manual_page('adoption')})"
+            f"Mount the disk in another place ({manual_page('adoption')}), "
+            "or reset these hosts only with this command"
         )
+        yield with_commands(lead, SAFE_RESET)

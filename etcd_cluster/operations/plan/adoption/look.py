@@ -23,9 +23,9 @@ def describe_formers(formers: Mapping[str, FormerEtcd]) -> str:
         cluster = f"member {former.member_id} of the cluster {former.cluster_id}"
         answer = cluster if former.cluster_id else "which does not answer"
         lines.append(f"{name}: {f'etcd {former.version}'.strip()}, {answer}")
-        lines.append(f"  started by {process.started_by}, as the user {process.user}")
-        lines.append(f"  data in {process.data}, write-ahead log in {process.log}")
-        lines += [f"  {line}" for line in _certificate_lines(former)]
+        lines.append(f"  - started by {process.started_by}, as the user {process.user}")
+        lines.append(f"  - data in {process.data}, write-ahead log in {process.log}")
+        lines += [f"  - {line}" for line in _certificate_lines(former)]
     return "\n".join(lines)
 
 
@@ -40,8 +40,7 @@ def _certificate_lines(former: FormerEtcd) -> Iterator[str]:
 
 def _certificate_text(certificate: FormerCertificate) -> str:
     text = (
-        f"{certificate.path} until {certificate.expires.date()}, "
-        f"authority {certificate.authorities_path}"
+        f"{certificate.path} until {certificate.expires.date()}, CA {certificate.authorities_path}"
     )
     end = certificate.authority_expires
     return f"{text} until {end.date()}" if end else text
@@ -72,9 +71,9 @@ def _effects(former: FormerEtcd) -> Iterator[str]:
     if process.moves_disk:
         yield f"/etc/fstab mounts the disk of {process.disk} at {paths.DATA} instead"
     elif process.disk:
-        yield f"the data stay on the disk of {process.disk}, and are mounted at {paths.DATA}"
+        yield f"the data stays on the disk of {process.disk}, and is mounted at {paths.DATA}"
     elif process.data != process.own_data:
-        yield f"the data move to {paths.DATA}"
+        yield f"the data moves to {paths.DATA}"
     if process.files:
         yield f"these files move to {KEPT}/files: {', '.join(process.files)}"
     if process.package:

@@ -32,9 +32,9 @@ class Loss(NamedTuple):
     to_keep: str = ""  # empty: no configuration keeps it
 
     def __str__(self) -> str:
-        """Return the two lines that describe this loss in a refusal."""
+        """Return the list item that describes this loss in a refusal."""
         advice = f"To keep it, {self.to_keep}." if self.to_keep else "It cannot be kept."
-        return f"  {self.name}: {self.meaning}.\n    {advice}"
+        return f"  - {self.name}: {self.meaning}. {advice}"
 
 
 GATEWAY = Loss(
@@ -69,7 +69,7 @@ def _refuse(spec: ClusterSpec, found: Iterable[Loss]) -> Refusal | None:
     if not losses:
         return None
     lines = [
-        "clients may use these things of the cluster, but the configuration does not keep them:",
+        "clients may use these features of the cluster, but the configuration does not keep them:",
         *map(str, losses.values()),
         f"This line gives up all of them ({PAGE}):",
         f"  {NAMESPACE}:adopt_without: {json.dumps([*spec.adopt_without, *losses])}\n",
@@ -96,7 +96,7 @@ def _client_url_losses(former: FormerEtcd, member: Member) -> Iterator[Loss]:
         if not url.startswith("https:"):
             yield Loss(url, "a URL for clients without TLS")
         elif not urls.has_port_of(url, member.client_url):
-            yield Loss(url, "a URL for clients with a further port")
+            yield Loss(url, "a URL for clients with an additional port")
         elif not (is_local or urls.leads_to(former, url, member.client_url)):
             yield Loss(url, f"a URL for clients at other addresses than `address` and {LOOPBACK}")
 

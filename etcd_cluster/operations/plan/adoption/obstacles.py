@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import LOOPBACK, Member
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.adoption.kubeadm import manifest_obstacles
 from etcd_cluster.operations.plan.adoption.options import blocking_options, is_on
@@ -19,6 +20,7 @@ from etcd_cluster.operations.state.adoption.urls import listened_urls, listens_o
 PLAIN_PATH = re.compile(r"/[\w./@+:-]+")
 LAST_HOUR = timedelta(hours=1)  # a certificate must outlast the run
 ONE_AT_A_TIME = "and restart the members one at a time"
+AS_ROOT = "on a member, run as etcd's root user"
 
 
 class AdoptionObstacle(NamedTuple):
@@ -69,9 +71,9 @@ def _tls_obstacles(former: FormerEtcd) -> Iterator[AdoptionObstacle]:
     elif not (has_tls and former.server and former.peer):
         yield AdoptionObstacle(
             "use_tls",
-            "etcd accepts clients or peers without TLS, or without a certificate of an authority",
+            "etcd accepts clients or peers without TLS, or without a certificate signed by a CA",
             f"change the cluster to TLS, as {manual_page('adoption')} describes "
-            f"(if only Patroni uses it, {manual_page('patroni')} has a shorter way)",
+            f"(if only Patroni uses it, {manual_page('patroni')} has a shorter procedure)",
         )
 
 
@@ -93,7 +95,7 @@ def _certificate_obstacles(
         if certificate.valid_until < now + LAST_HOUR:
             yield AdoptionObstacle(
                 "renew_certificates",
-                f"{certificate.path} or its authority ends on {certificate.valid_until.date()}. "
+                f"{certificate.path} or its CA expires on {certificate.valid_until.date()}. "
                 "Only open connections still work, so a restarted member cannot join the others",
                 "renew the certificates with the tool that made them",
             )
@@ -136,7 +138,10 @@ def _answer_obstacles(former: FormerEtcd, member: Member) -> Iterator[AdoptionOb
         yield AdoptionObstacle(
             "repair_former",
             f"etcd does not answer, or has no quorum ({former.complaint or 'no error output'})",
-            "repair the cluster until 'etcdctl endpoint health --cluster' passes",
+            with_commands(
+                "repair the cluster until this check passes on a member",
+                "etcdctl endpoint health --cluster",
+            ),
         )
 
 
@@ -145,7 +150,7 @@ def _denial_obstacle(user: str, *, is_checked: bool) -> AdoptionObstacle:
         return AdoptionObstacle(
             "disable_authentication",
             "authentication is enabled, and the certificate of the member has no common name",
-            "run 'etcdctl auth disable' as the user root of etcd. Users and roles stay",
+            with_commands(f"{AS_ROOT} (users and roles are kept)", "etcdctl auth disable"),
         )
     word = shlex.quote(user)
     problem = f"the common name {word} does not have the role root"
@@ -158,8 +163,11 @@ def _denial_obstacle(user: str, *, is_checked: bool) -> AdoptionObstacle:
         f"authentication is enabled, and {problem}. "
         "This program asks etcd with that certificate of the member. "
         "Until the takeover has ended, clients of etcd's gateway can use that role too",
-        f"run 'etcdctl user add {word} --no-password' and 'etcdctl user grant-role {word} root' "
-        f"as the user root of etcd{condition}",
+        with_commands(
+            f"{AS_ROOT}{condition}",
+            f"etcdctl user add {word} --no-password",
+            f"etcdctl user grant-role {word} root",
+        ),
     )
 
 
@@ -175,8 +183,10 @@ def _starter_obstacles(process: FormerProcess) -> Iterator[AdoptionObstacle]:
         yield AdoptionObstacle(
             "loosen_units",
             f"systemd stops {', '.join(process.dependent_units)} whenever etcd stops",
-            "name etcd.service only in Wants= and After= of these units, "
-            "and run 'systemctl daemon-reload'",
+            with_commands(
+                "list etcd.service only in Wants= and After= of these units, then run on that host",
+                "systemctl daemon-reload",
+            ),
         )
 
 
@@ -187,7 +197,7 @@ def _data_obstacles(process: FormerProcess) -> Iterator[AdoptionObstacle]:
         if not PLAIN_PATH.fullmatch(path):
             yield AdoptionObstacle(
                 "rename_path",
-                f"the path '{path}' has a blank or another special character",
+                f"the path '{path}' contains a space or another special character",
                 f"use a path without it, {ONE_AT_A_TIME}",
             )
     if process.is_log_on_other_disk:

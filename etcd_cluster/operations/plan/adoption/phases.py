@@ -42,7 +42,7 @@ def describe_adoption_phase(now: Rotation, quiet: str) -> str:
     match now.phase:
         case "check":
             effect = (
-                "one member after the other serves and accepts only the certificates of this stack "
+                "each member in turn serves and accepts only the certificates of this stack "
                 f"on its client port, the first one for {quiet}, to find clients without their new "
                 f"files. Each restarts before and after that. {again}"
             )
@@ -58,7 +58,7 @@ def describe_adoption_phase(now: Rotation, quiet: str) -> str:
             )
         case _:
             effect = (
-                "each member restarts once, and then trusts only the authorities of this stack. "
+                "each member restarts once, and then trusts only the CAs of this stack. "
                 "Clients with a former certificate are refused"
             )
     return f"certificates of the adopted cluster, phase '{now.phase}': {effect}"
@@ -72,17 +72,18 @@ def former_certificates_warning(expires: datetime, folder: str, *, by_hand: bool
     files = f"give every client its new files from {folder} and restart it, " if by_hand else ""
     return (
         "members use the certificates that they had before the adoption, and trust the former "
-        f"authorities beside those of this stack. The first of them expires on {expires.date()}, "
+        f"CAs in addition to those of this stack. The first of them expires on {expires.date()}, "
         "and this program cannot renew it. "
         "Before the phase 'sign', no member can be added, or rebuilt on a new or reinstalled host. "
-        f"To go on, {files}set adopted_certificates to \"replace\", then run 'pulumi up' ({PAGE})"
+        f'To continue, {files}set adopted_certificates to "replace", '
+        f"then run 'pulumi up' ({PAGE})"
     )
 
 
 def adoption_verdict(obstacles: Collection[str], accepted: Collection[str], folder: str) -> str:
     """Return the message that reports the result of the `check` phase."""
     if obstacles:
-        lines = "".join(f"\n  {line}" for line in obstacles)
+        lines = "".join(f"\n  - {line}" for line in obstacles)
         return (
             f"the check failed, so all members keep their former certificates:{lines}\n"
             f"The new files are in {folder}. Then run 'pulumi up', which repeats the check. "

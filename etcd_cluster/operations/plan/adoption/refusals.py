@@ -179,8 +179,8 @@ def _refuse_begun_restore(seen: Observation) -> Refusal | None:
     names = [host.name for host in seen.hosts if host.has_begun_restore]
     if not names:
         return None
-    end = ByHand(task="end_former_restore", words="finish it or give it up, with that stack")
-    problem = f"another stack has begun a restore on {comma_list(names)}."
+    end = ByHand(task="end_former_restore", words="finish or abort it with that stack")
+    problem = f"another stack has started a restore on {comma_list(names)}."
     return refusal(problem, way(end, AGAIN), BY_RESTORE)
 
 
@@ -314,7 +314,7 @@ def _refuse_two_minors(versions: Mapping[str, str]) -> Refusal | None:
         return None
     running = "; ".join(group_by_text(versions.items()))
     finish = ByHand(
-        task="finish_former_upgrade", words="finish the upgrade, with the tool that began it"
+        task="finish_former_upgrade", words="finish the upgrade, with the tool that started it"
     )
     problem = f"the members run different minor versions of etcd ({running})."
     return refusal(problem, way(finish, AGAIN), BY_RESTORE)

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from etcd_cluster.etcd import kubeadm
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.plan.client_hosts.problems import ClientProblem
 from etcd_cluster.operations.plan.client_hosts.steps import UpdateClient, UpdateKubeadmConfig
 from etcd_cluster.operations.plan.client_hosts.updates import (
@@ -175,6 +176,7 @@ def _edit_text(endpoints: Sequence[str], paths: Mapping[str, str]) -> str:
     urls = ", ".join(f'"{url}"' for url in endpoints)  # an IPv6 address has brackets
     files = [f"      {key}: {paths.get(flag, '')}\n" for flag, key in kubeadm.FILE_KEYS.items()]
     return (
-        f"run:\n  {kubeadm.EDIT_CONFIG_MAP}\nand replace `etcd` in ClusterConfiguration by:\n"
+        with_commands("run on a control plane node", kubeadm.EDIT_CONFIG_MAP)
+        + "In the editor, replace `etcd` in ClusterConfiguration with:\n"
         f"  etcd:\n    external:\n      endpoints: [{urls}]\n{''.join(files)}"
     )

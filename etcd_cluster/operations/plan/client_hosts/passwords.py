@@ -145,5 +145,7 @@ def password_notes(seen: Observation, desired: Desired) -> list[str]:
         if target.client.name in desired.gateway_users and PASSWORD in host.files
         if host.digest(PASSWORD) != text_digest(passwords.get(target.client.name, ""))
     ]
-    problem = f"These hosts have another password than etcd, and cannot log in: {', '.join(names)}"
+    problem = (
+        f"These hosts have a different password than etcd, and cannot log in: {', '.join(names)}"
+    )
     return [problem_with_fix(problem, [way(UP)])] if names else []

@@ -22,7 +22,7 @@ def describe_leaving(seen: Observation, desired: Desired, joining: Collection[st
         urls = endpoints_of(entry, seen, desired)
         users = [host.name for host in seen.client_hosts if urls.intersection(host.endpoints)]
         if users:
-            texts.append(f"take {entry.name} from the endpoints of {comma_list(users)}")
+            texts.append(f"remove {entry.name} from the endpoints of {comma_list(users)}")
     return texts
 
 

@@ -4,6 +4,7 @@ from collections.abc import Collection
 from typing import Literal
 
 from etcd_cluster.etcd import kubeadm
+from etcd_cluster.etcd.text_layout import with_period
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
@@ -31,7 +32,7 @@ from etcd_cluster.operations.state.fixes import (
 EMPTY_ETCD = "Restore them first: with an empty etcd, Kubernetes stops all its pods."
 NEW_LOGIN = (
     "Restart the client after the switch: with a password, it must log in again. "
-    f"For Patroni, first read {manual_page('patroni')}: the order of its hosts counts."
+    f"For Patroni, first read {manual_page('patroni')}: the order of its hosts matters."
 )
 
 
@@ -44,6 +45,11 @@ class ClientProblem(Record):
     kind: Literal["waits", "by_hand", "foreign"] = "waits"
     words: str
     fix: Fix
+
+    @property
+    def headline(self) -> str:
+        """The host and the problem, as a sentence."""
+        return with_period(f"{self.name}: {self.words}")
 
     def __str__(self) -> str:
         """Return the host, the problem and the fix."""
@@ -93,7 +99,7 @@ def other_etcd(
     return ClientProblem(
         name=target.name,
         kind="foreign",
-        words=f"it uses another etcd{endpoints}, and trusts no authority of this stack. "
+        words=f"it uses another etcd{endpoints}, and trusts no CA of this stack. "
         "So it is not changed",
         fix=(*ways, remove_host_way(target, "it must keep its etcd")),
     )
@@ -206,7 +212,7 @@ def last_ready(
     removals = [RemoveKey(key=other.key) for other, _ in others]
     return ClientProblem(
         name=target.name,
-        words="it needs a restart for its authorities or endpoints, "
+        words="it needs a restart for its CAs or endpoints, "
         "but it is the last API server that is ready",
         fix=(
             way(*repairs, UP),
@@ -219,7 +225,7 @@ def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal
     """Refuse to remove the only members that a client knows, as it cannot be updated."""
     return refusal(
         f"{comma_list(leaving)} cannot leave: {problem.name} knows no other member, "
-        f"and cannot get new endpoints now.\n{problem.name}: {problem.words}.",
+        f"and cannot get new endpoints now.\n{problem.headline}",
         *problem.fix,
         way(RevertKeys(keys=("members",)), UP, when="the change of members can wait"),
     )
@@ -230,7 +236,7 @@ def refuse_lost_names(names: Collection[str], problem: ClientProblem) -> Refusal
     keep = ByHand(task="keep_names", words="add each of these names to `names` of its member")
     return refusal(
         f"the certificates cannot lose {comma_list(names)}: {problem.name} has no other endpoint, "
-        f"and cannot get new ones now.\n{problem.name}: {problem.words}.",
+        f"and cannot get new ones now.\n{problem.headline}",
         *problem.fix,
         way(keep, UP, when="the certificates can keep the names for now"),
     )
@@ -240,7 +246,7 @@ def refuse_missing_password(problem: ClientProblem) -> Refusal:
     """Refuse to enable authentication, because a gateway client cannot get its credentials."""
     return refusal(
         f"authentication is not turned on: {problem.name} would be locked out without its "
-        f"password and its new certificate.\n{problem.name}: {problem.words}.",
+        f"password and its new certificate.\n{problem.headline}",
         *problem.fix,
     )
 
@@ -250,7 +256,7 @@ def refuse_password_change(client: str, key: str, problem: ClientProblem) -> Ref
     revert = RevertKeys(keys=(client_key(client, key),))
     return refusal(
         f"the password of {client} is not changed: {problem.name} would be locked out "
-        f"without its new files.\n{problem.name}: {problem.words}.",
+        f"without its new files.\n{problem.headline}",
         *problem.fix,
         way(revert, UP, when="you have changed this key, and that can wait"),
     )

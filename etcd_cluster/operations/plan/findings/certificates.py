@@ -33,8 +33,8 @@ def due_certificates(seen: Observation, desired: Desired) -> Iterator[ClusterFin
         rotate = way(RaiseKey(key="certificates.authority.generation"), UP)
         yield ClusterFinding(
             kind="due",
-            words=f"a certificate authority is valid only until {iso_date(min(ends.values()))}, "
-            f"and all its certificates end with it ({manual_page('certificates')})",
+            words=f"a CA is valid only until {iso_date(min(ends.values()))}, "
+            f"and all its certificates expire with it ({manual_page('certificates')})",
             fix=(replace_former if desired.adopt else rotate,),
         )
 

@@ -7,6 +7,7 @@ does it match the configuration, will it survive a reboot, and has it been healt
 from collections.abc import Iterable, Iterator
 from typing import get_args
 
+from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.plan.accounts.gateway import gateway_findings
 from etcd_cluster.operations.plan.adoption.accounts import password_warnings
 from etcd_cluster.operations.plan.adoption.kubeadm import reset_warnings
@@ -61,8 +62,8 @@ def _backup_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFin
     backups = seen.backups
     if backups and backups.warnings:
         heading = f"the backups of {desired.cluster} need attention:"
-        lines = [f"  {warning}" for warning in backups.warnings]
-        yield ClusterFinding(kind="backups", words="\n".join([heading, *lines]))
+        lines = [f"  - {warning}" for warning in backups.warnings]
+        yield ClusterFinding(kind="backups", words=paragraphs([heading, *lines]))
 
 
 def _client_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:

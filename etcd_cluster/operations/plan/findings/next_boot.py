@@ -44,7 +44,7 @@ def _problems(
         words = f"etcd cannot start again: the user etcd cannot open {describe_missing(files)}"
         yield "unreadable_files", words, (_access_way(host, inspection),)
     if place := inspection.passing_mount:
-        words = f"its data are on {place}, which the next boot does not mount"
+        words = f"its data is on {place}, which the next boot does not mount"
         add = ByHand(
             task="add_to_fstab", words=f"write this mount into {FSTAB}", members=(host.name,)
         )

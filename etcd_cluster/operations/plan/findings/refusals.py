@@ -34,4 +34,4 @@ def refuse_reboots(seen: Observation, names: Collection[str]) -> Refusal | None:
     """Return a refusal if these members would not survive a reboot, or another's port is closed."""
     found = [one for one in boot_findings(seen) if one.members[0] in names]
     found += [one for one in client_port_findings(seen) if set(one.members) != set(names)]
-    return refuse_findings("a reboot would take a member from its clients.", found)
+    return refuse_findings("a reboot would make a member unavailable to its clients.", found)

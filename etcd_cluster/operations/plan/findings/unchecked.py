@@ -9,7 +9,7 @@ from etcd_cluster.operations.state.inspection import Probe
 from etcd_cluster.operations.state.observed import Observation
 
 SUBJECTS: dict[Probe, str] = {
-    "metrics_port": "other programs on the new ports.metrics",
+    "metrics_port": "other processes on the new ports.metrics",
     "links": "the links to other members",
     "client_ports": "the client ports of other members",
     "rejections": "rejected clients in 'journalctl -u etcd'",
@@ -17,9 +17,9 @@ SUBJECTS: dict[Probe, str] = {
     "inspection": "the files and the journal",
     "certificates": "the dates of certificates",
     "checksums": "changes of files",
-    "access": "the rights of the user etcd to its files",
+    "access": "the permissions of the user etcd on its files",
     "mounts": "the mounts of the next boot",
-    "firewalld": "the lasting rules of firewalld",
+    "firewalld": "the permanent rules of firewalld",
     "journal": "crashes, slow disks and elections",
 }
 WAIT = way(Wait(until="the next check"), when="the host was only busy")

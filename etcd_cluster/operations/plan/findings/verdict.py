@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.plan.findings.findings import findings, is_trouble
 from etcd_cluster.operations.plan.preview.plan_text import NO_STEPS
@@ -20,7 +21,7 @@ from etcd_cluster.operations.state.member_list import has_lost_data, listed_entr
 from etcd_cluster.operations.state.observed import Observation
 
 NOT_WELL = 4  # the exit code
-RUNS_WITHOUT_DATA = "etcd still runs, but its data are missing on the disk"
+RUNS_WITHOUT_DATA = "etcd still runs, but its data is missing on the disk"
 
 
 class FatalProblem(StrEnum):
@@ -35,7 +36,7 @@ TROUBLES = {
     "client_port": FatalProblem.CLOSED_PORT,
     "changed_files": "files were changed on a host",
     "denied": "etcd denies a certificate",
-    "open_gateway": "the gateway needs no login",
+    "open_gateway": "the gateway needs no password",
     "client_host": "the host of a client has a problem",
     "not_checked": "a check could not run",
     "disabled": AFTER_BOOT,
@@ -77,11 +78,12 @@ def judge_cluster(seen: Observation, desired: Desired) -> Verdict:
 def verdict_text(verdict: Verdict, desired: Desired) -> str:
     """Return the closing message of a command that changes a cluster."""
     if not verdict.problems:
-        return f"{desired.cluster} is well: {verdict.state}"
-    return (
-        f"{desired.cluster} is NOT well: {'; '.join(verdict.problems)}. "
-        f"This shows what to do:\n  {command_line('status', desired.stack)}"
+        return f"{desired.cluster} is healthy: {verdict.state}"
+    lead = (
+        f"{desired.cluster} needs attention: {'; '.join(verdict.problems)}. "
+        "For the cause and the fix, run"
     )
+    return with_commands(lead, command_line("status", desired.stack)).rstrip()
 
 
 def code_after_change(problems: Sequence[str]) -> int:
@@ -98,7 +100,7 @@ def _member_problems(seen: Observation, issues: Mapping[str, HealthIssue]) -> It
         yield "etcd reports an alarm"
     if issues:
         verb = "is" if len(issues) == 1 else "are"
-        yield f"{', '.join(sorted(issues))} {verb} not healthy"
+        yield f"{', '.join(sorted(issues))} {verb} unhealthy"
 
 
 def _issues_by_member(seen: Observation, desired: Desired) -> dict[str, HealthIssue]:

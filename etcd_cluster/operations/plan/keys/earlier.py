@@ -36,7 +36,7 @@ def refuse_time(time: datetime, history: Sequence[Backup]) -> Refusal:
     oldest = history[-1]
     when = f"you want the oldest one, of {_minute(oldest.time)}"
     return Refusal(
-        problem=f"the store has no backup from before {_minute(time)}.",
+        problem=f"the backup store has no backup from before {_minute(time)}.",
         fix=(way(Again(add=("--from", oldest.short_id)), when=when),),
     )
 

@@ -17,7 +17,7 @@ BY_KIND = {
     kubernetes.ACCOUNTS: "Tokens of the restored service accounts work again.",
 }
 LEFT_OUT = (
-    "Pods, Endpoints and EndpointSlices are left out, because controllers create them again. "
+    "Pods, Endpoints and EndpointSlices are skipped, because controllers create them again. "
     "If one has no controller, name its key as a PREFIX."
 )
 OWN_MANAGERS = (
@@ -41,12 +41,12 @@ def object_notes(writes: Sequence[Difference], doomed: Sequence[bytes]) -> Itera
     if repeated := [key for key, stored in objects.items() if stored.runs_again]:
         yield (
             "These Jobs and CronJobs can repeat work that they have done since. "
-            f"--without leaves one out:{_key_lines(repeated)}"
+            f"Use --without to skip one:{_key_lines(repeated)}"
         )
     if doomed:
         yield (
             "Kubernetes deletes these objects again, because their owners are missing or their "
-            f"deletion had begun:{_key_lines(doomed)}"
+            f"deletion had started:{_key_lines(doomed)}"
         )
     yield _operators_note(objects.values())
 

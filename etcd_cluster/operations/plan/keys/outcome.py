@@ -25,7 +25,7 @@ LOSSES: dict[Loss, tuple[str, Way]] = {  # what has happened, and what to do
     ),
     "busy": ("Changed too often for an overwrite", way(STOP_CLIENT, AGAIN)),
     "doomed": (
-        "Deleted by Kubernetes soon, because owners are missing or the deletion had begun",
+        "Deleted by Kubernetes soon, because owners are missing or the deletion had started",
         way(WITH_OWNERS, note="If an owner exists with another UID, delete that owner first."),
     ),
 }
@@ -89,7 +89,7 @@ def outcome_lines(
         yield from _listed("Of these, replaced by a new object with another UID", replaced)
     if totals["leased"]:
         leased = count_text(totals["leased"], "key with a lease was", "keys with leases were")
-        yield f"{leased} left out."
+        yield f"{leased} skipped."
     yield from _loss_lines(outcome.losses, comparison)
     if outcome.are_controllers_stopped:
         yield f"Now start {races.EVERYWHERE}\n{races.START}"
@@ -103,17 +103,15 @@ def _why_nothing(comparison: KeyComparison, *, overwrites: bool) -> str:
         return ": other clients were faster"
     if totals["same"] or totals["changed"]:
         return ": none of the chosen keys of this source is missing in the cluster"
-    return (
-        ": all chosen keys have leases" if totals["leased"] else ": --without leaves out all keys"
-    )
+    return ": all chosen keys have leases" if totals["leased"] else ": --without excludes all keys"
 
 
 def _loss_lines(losses: Mapping[bytes, Loss], comparison: KeyComparison) -> Iterator[str]:
     claims = {one.key for one in comparison.differences if one.kind == kubernetes.CLAIMS}
     new_claims = {key for key in claims if losses.get(key) == "created"}
     if losses:
-        lost = count_text(len(losses), "key is", "keys are")
-        yield f"The restore is not complete: {lost} not back."
+        lost = count_text(len(losses), "key was", "keys were")
+        yield f"The restore is not complete: {lost} not restored."
     if new_claims:
         yield from _listed("Replaced by a new claim, whose volume can be empty", new_claims)
         yield str(NEW_CLAIMS_WAY)

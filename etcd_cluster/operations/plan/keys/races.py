@@ -62,7 +62,7 @@ def _owner_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
     for key, own_owners in owners.items():
         for owner in own_owners:
             if objects[owner].metadata.owners:
-                yield key, "has a chain of owners, which the garbage collector can take for deleted"
+                yield key, "has a chain of owners, which the garbage collector can treat as deleted"
             is_workload = objects[owner].parts.kind in kubernetes.WORKLOADS
             if turns[key] < turns[owner] or (is_workload and turns[key] != turns[owner]):
                 yield key, "does not fit into one transaction with its owner"
@@ -84,7 +84,7 @@ def _claim_races(objects: Objects, turns: Turns) -> Races:
                 one for one in later if one.namespace == namespace and b"-%b-" % name in one.name
             ]
         if later:
-            yield key, f"comes back before the claim {printable_key(later[0].name)}"
+            yield key, f"is restored before the claim {printable_key(later[0].name)}"
 
 
 def _unreadable_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
@@ -110,7 +110,7 @@ def refuse_running_controllers(reason: str) -> Refusal:
     stop = ByHand(task="stop_controllers", words=f"stop {EVERYWHERE}\n{STOP}\n")
     note = f"Pods and API servers keep running. Afterwards, start it:\n{START}"
     return Refusal(
-        problem="kube-controller-manager runs, and can delete or replace objects while they come "
-        f"back:\n  {reason}\nNo key was written.\n",
+        problem="kube-controller-manager runs, and can delete or replace objects while they are "
+        f"restored:\n  - {reason}\n",
         fix=(way(stop, AGAIN, note=note),),
     )

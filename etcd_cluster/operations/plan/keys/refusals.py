@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from etcd_cluster.etcd.quantities import SIZES
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.plan.keys import kubernetes
 from etcd_cluster.operations.plan.keys.differences import Difference, objects_of, size_after
 from etcd_cluster.operations.plan.keys.kubernetes import StoredForm
@@ -25,6 +26,7 @@ from etcd_cluster.operations.state.keys import KeyValue, first_key_text, printab
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.units import size_text
 
+WITH_KUBECTL = "on a machine with access to Kubernetes, run"
 NEW_CLAIMS_WAY = way(
     ByHand(
         task="delete_claims",
@@ -80,7 +82,7 @@ def refuse_full_cluster(
         f"but settings.quota is {size_text(quota)}.",
         fix=(
             way(larger, UP, AGAIN),
-            way(free_space, AGAIN, when="your source is no revision, which this would compact"),
+            way(free_space, AGAIN, when="your source is not a revision, which this would compact"),
         ),
     )
 
@@ -133,7 +135,8 @@ def _namespace_refusals(keys: Collection[bytes], live: LiveObjects) -> Iterator[
     for key in sorted(keys):
         name = printable_key(key.rpartition(b"/")[2])
         if key not in live.containers:
-            create = ByHand(task="create_namespace", words=f"run 'kubectl create namespace {name}'")
+            words = with_commands(WITH_KUBECTL, f"kubectl create namespace {name}")
+            create = ByHand(task="create_namespace", words=words)
             yield Refusal(
                 problem=f"the namespace {name} does not exist, but its objects would be listed.",
                 fix=(
@@ -144,7 +147,8 @@ def _namespace_refusals(keys: Collection[bytes], live: LiveObjects) -> Iterator[
         elif kubernetes.is_terminating(live.containers[key]):
             earlier = ByHand(task="choose_source", words="choose an earlier source with --from")
             yield Refusal(
-                problem=f"the namespace {name} terminates, so its objects would be deleted again.",
+                problem=f"the namespace {name} is terminating, "
+                "so its objects would be deleted again.",
                 fix=(
                     way(Wait(until=f"'kubectl get namespace {name}' does not find it"), AGAIN),
                     way(earlier, when="it is gone already"),

@@ -6,7 +6,9 @@ A deletion in etcd skips the finalizers: pods keep running, and a mounted claim 
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.plan.keys import kubernetes
+from etcd_cluster.operations.plan.keys.refusals import WITH_KUBECTL
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.fixes import Again, ByHand, Way, way
 from etcd_cluster.operations.state.keys import first_key_text, printable_key
@@ -49,7 +51,7 @@ def refuse_undo(objects: Sequence[CreatedObject], *, is_chosen: bool) -> Refusal
     for resource in sorted({printable_key(one.parts.resource) for one in suspects}):
         when = "API servers cannot read the restored objects of this kind"
         ways.append(way(Again(add=(resource,)), when=when))
-    problem += " An undo in etcd deletes only a part of an application. No key was changed."
+    problem += " An undo in etcd deletes only a part of an application."
     return Refusal(problem=problem, fix=tuple(ways))
 
 
@@ -57,7 +59,8 @@ def _kubectl_way(objects: Sequence[CreatedObject]) -> Way:
     names = sorted(one.parts.name for one in objects if one.parts.kind == kubernetes.NAMESPACES)
     words = "delete the objects with 'kubectl delete'"
     if names:
-        words = f"run 'kubectl delete namespace {printable_key(b' '.join(names))}'"
+        command = f"kubectl delete namespace {printable_key(b' '.join(names))}"
+        words = with_commands(WITH_KUBECTL, command)
     return way(
         ByHand(task="delete_objects", words=words),
         note="With a claim, Kubernetes deletes its volume and the data, unless the reclaim policy "

@@ -71,7 +71,7 @@ def plan_free_space(
     steps += defrag
     if cluster_alarms(seen):
         if steps:
-            steps.append(DisarmAlarms(members=members, reason="if the data fit into the quota"))
+            steps.append(DisarmAlarms(members=members, reason="if the data fits into the quota"))
         elif ended_alarms(seen, desired):
             steps.append(DisarmAlarms(members=members))
         else:

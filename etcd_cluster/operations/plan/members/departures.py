@@ -68,14 +68,14 @@ def _refuse_loss(holders: list[str], keep: tuple[Action, ...], seen: Observation
     reason = (
         "the bootstrap is not finished" if seen.has_quorum else "no member that stays has quorum"
     )
-    problem += f", because {reason}. These data can be the newest ones."
+    problem += f", because {reason}. This data may be the newest."
     if not seen.has_member_files:
         problem += " No new, empty cluster is bootstrapped instead."
     give_up = (*set_aside(holders, DATA, IDENTITY), AGAIN)
     return refusal(
         problem,
         way(*keep, note=note),
-        way(*give_up, when="nobody needs these data", loses_data=True),
+        way(*give_up, when="nobody needs this data", loses_data=True),
     )
 
 

@@ -225,7 +225,7 @@ def _why_join_begins_again(
     seen: Observation, desired: Desired, host: ObservedHost, entry: Entry
 ) -> str:
     if has_lost_data(seen, host, entry):
-        return "its data are missing"
+        return "its data is missing"
     return REBUILT if is_repaired_by_rebuild(host, desired) else ""
 
 

@@ -104,12 +104,12 @@ def lost_without_quorum(
     """Return the refusal for members that lost their data in a cluster without quorum."""
     members = tuple(sorted(names))
     problem = (
-        f"the data of {comma_list(members)} are missing, "
+        f"the data of {comma_list(members)} is missing, "
         "and without quorum the cluster cannot replace a member. "
         "Starting etcd without its data could lose acknowledged writes."
     )
-    mount = ByHand(task="find_data", words="mount them at /opt/etcd/data", members=members)
-    find_data = way(mount, AGAIN, when="the data are on a volume that is not mounted")
+    mount = ByHand(task="find_data", words="mount it at /opt/etcd/data", members=members)
+    find_data = way(mount, AGAIN, when="the data is on a volume that is not mounted")
     return _without_quorum(problem, issues, find_data, *restore)
 
 

@@ -83,7 +83,7 @@ def _voter_problems(seen: Observation, desired: Desired) -> list[str]:
     """Return a line for each unhealthy voter."""
     joined = only_voters(seen, desired)
     lost = _voters(seen, desired).difference(names_of(joined.members))
-    problems = [f"{name}: the data are missing" for name in sorted(lost)]
+    problems = [f"{name}: the data is missing" for name in sorted(lost)]
     problems += [issue.headline for issue in health_issues(seen, joined)]
     others = voting_entries(unconfigured_entries(seen, desired))
     problems += [f"{one.name}: {GONE}" for one in others if one.peer_url in seen.failed]

@@ -51,7 +51,7 @@ def plan_abort(seen: Observation, desired: Desired) -> Plan | Refusal:
         return refuse_unreachable_hosts(seen, desired)
     if obstacle := abort_obstacle(seen):
         return refusal(
-            f"the restore of {desired.cluster} cannot be given up: {obstacle}.",
+            f"the restore of {desired.cluster} cannot be aborted: {obstacle}.",
             way(restore_command(desired), note="This finishes the restore."),
         )
     begun = restoring_members(seen)
@@ -71,7 +71,7 @@ def _is_stopped_for_abort(host: ObservedHost) -> bool:
 
 
 def _refuse_without_restore(seen: Observation, desired: Desired) -> Refusal:
-    problem = f"{desired.cluster} has no unfinished restore, so there is nothing to give up."
+    problem = f"{desired.cluster} has no unfinished restore, so there is nothing to abort."
     if not seen.unreachable:
         return refusal(problem)
     return refusal(

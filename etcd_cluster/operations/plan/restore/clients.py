@@ -12,7 +12,7 @@ from etcd_cluster.operations.state.restores import SnapshotClients
 RESTART = "restart it afterwards, if it keeps keys in memory"
 # An etcd auth token ends in a raft index, and etcd waits until it has applied that index. A restore
 # resets the index.
-OLD_LOGIN = "etcd does not answer requests with an earlier login, and a reload may keep that login"
+OLD_LOGIN = "etcd does not answer requests with an earlier auth token, which a reload may keep"
 OTHER_LOGINS = "every client with a password"
 
 
@@ -54,7 +54,7 @@ def lines_before(
     """
     nobody = "" if connected else " No client is connected now."
     yield f"Clients: they cannot connect until all members are healthy.{nobody}"
-    yield from (f"  {line}." for line in _client_lines(snapshot, desired, connected))
+    yield from (f"  - {line}." for line in _client_lines(snapshot, desired, connected))
     if snapshot.unread:
         yield (
             f"Not checked: whose keys the snapshot has ({snapshot.unread}). "
@@ -63,7 +63,7 @@ def lines_before(
     if snapshot.locks:
         yield (
             f"Locks and leaders: the keys with leases of up to an hour in "
-            f"{', '.join(snapshot.locks)} are of the past, and are deleted. "
+            f"{', '.join(snapshot.locks)} are stale, and are deleted. "
             "Stop the clients that own them before you continue."
         )
     if snapshot.lasting:

@@ -41,12 +41,12 @@ def refuse_restore_without_files(
             AGAIN,
             when="the configuration has `probe: false`",
         ),
-        upload_way(*actions, when="it has not"),
+        upload_way(*actions, when="it does not"),
     )
     return refuse_missing_files(seen, lacking, fix)
 
 
 def upload_way(*changes: Action, when: str = "") -> Way:
     """Return the fix option that makes `changes`, uploads the configured files and retries."""
-    note = "Without quorum, Pulumi uploads the files and then refuses to go on."
+    note = "Without quorum, Pulumi uploads the files and then refuses to continue."
     return way(*changes, UP_WITHOUT_PREVIEW, AGAIN, when=when, note=note)

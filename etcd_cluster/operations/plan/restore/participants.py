@@ -181,7 +181,7 @@ def _refuse_no_host(seen: Observation, desired: Desired, lost: Collection[str]) 
             install_before_restore(seen),
         )
     return refusal(
-        f"a restore needs one of the hosts ({comma_list(desired.names)}) at least.",
+        f"a restore needs at least one of the hosts ({comma_list(desired.names)}).",
         way(BringBack(members=tuple(sorted(lost))), Again(remove=("--lost",))),
         *restore_ways(seen, desired),
     )
@@ -189,8 +189,9 @@ def _refuse_no_host(seen: Observation, desired: Desired, lost: Collection[str]) 
 
 def _refuse_too_few(seen: Observation, desired: Desired, without_part: Iterable[str]) -> Refusal:
     problem = (
-        f"the restore of {desired.cluster} that has begun cannot be finished: "
-        f"{comma_list(without_part)} lost the restored data, and the other members are no majority."
+        f"the restore of {desired.cluster} that has started cannot be finished: "
+        f"{comma_list(without_part)} lost the restored data, "
+        "and the other members are not a majority."
     )
     if not abort_obstacle(seen):
         return refusal(problem, way(restore_command(desired, "--abort"), AGAIN))

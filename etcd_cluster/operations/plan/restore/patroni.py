@@ -9,6 +9,7 @@ import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from etcd_cluster.etcd.text_layout import numbered_steps, with_commands
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Refusal
@@ -17,10 +18,12 @@ from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, way
 SKIP_CHECK = "--skip-patroni-check"
 # These keys decide which host may become the primary. Patroni recreates them.
 ROLE_KEYS = ("leader", "sync", "failover", "failsafe")
-PAUSE = ByHand(task="pause_patroni", words="run 'patronictl pause --wait' on a host of Patroni")
+PAUSE = ByHand(
+    task="pause_patroni", words=with_commands("on one Patroni host, run", "patronictl pause --wait")
+)
 STOP = ByHand(
     task="stop_patroni",
-    words="run 'systemctl stop patroni' on every host of Patroni (replicas first)",
+    words=with_commands("on every Patroni host (replicas first), run", "systemctl stop patroni"),
 )
 
 
@@ -72,21 +75,22 @@ def start_lines(scopes: Sequence[str], *, is_restored: bool) -> Iterator[str]:
         )
         for scope in scopes:
             yield f"  etcdctl del {shlex.quote(f'{scope}config')}"
-    yield (
-        "Patroni: start it in this order, because the first host becomes the primary. "
-        "Until then, do not run 'pulumi up', which can start it."
+    heading = (
+        "Patroni: the first host that starts becomes the primary. "
+        "Do not run 'pulumi up' yet, because it can start Patroni. Start it in this order"
     )
     steps = [
-        (
-            "Run 'pg_controldata DATA_DIR' on every host. The host with the newest data has the "
-            'highest TimeLineID, and then the highest "Latest checkpoint location". '
-            'If these are equal, prefer the state "in production".'
+        with_commands("on every host, run", "pg_controldata DATA_DIR"),
+        with_commands(
+            "find the host with the newest data. It has the highest TimeLineID, and then the "
+            'highest "Latest checkpoint location". If these are equal, prefer the state '
+            '"in production". On that host, run',
+            "systemctl restart patroni",
         ),
-        "Run 'systemctl restart patroni' on that host.",
-        (
-            "Run 'patronictl list' there, until it shows that host as Leader. "
-            "If it shows \"Maintenance mode: on\", run 'patronictl resume'."
+        with_commands(
+            "on that host, repeat this until it shows the host as Leader", "patronictl list"
         ),
-        "Run 'systemctl restart patroni' on the other hosts.",
+        with_commands('if it shows "Maintenance mode: on", run there', "patronictl resume"),
+        with_commands("on the other hosts, run", "systemctl restart patroni"),
     ]
-    yield from (f"  {number}. {step}" for number, step in enumerate(steps, 1))
+    yield from numbered_steps(heading, steps).splitlines()

@@ -40,7 +40,7 @@ def refuse_full_database(
     """
     if not _is_full(size, quota) or not seen.has_quorum or cluster_alarms(seen):
         return None
-    problem = f"{_comparison(size, quota)} Nothing was changed."
+    problem = _comparison(size, quota)
     ways = [way(*larger_quota_actions(size, desired), AGAIN)]
     if not _is_full(size, desired.preflight.quota):
         as_configured = Again(add=("--as-configured",))

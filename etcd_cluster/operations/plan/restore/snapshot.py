@@ -34,7 +34,7 @@ def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool
     change = ChangeRelease(minor=snapshot_minor)
     return refusal(
         f"the snapshot has data of etcd {snapshot_minor}, "
-        f"and this cluster runs etcd {comma_list(versions)}, which cannot read them.",
+        f"and this cluster runs etcd {comma_list(versions)}, which cannot read it.",
         way(change, UP, AGAIN) if has_quorum else upload_way(change),
         way(
             ByHand(task="choose_backup", words="name an earlier backup with --from"),
@@ -78,7 +78,7 @@ def refuse_authentication(accounts: Accounts | None, desired: Desired) -> Refusa
     return refusal(
         "the snapshot is of an etcd with authentication, "
         f"and its users do not fit the certificates of {desired.cluster}: "
-        f"{comma_list(names)} would get 'permission denied'. Nothing was changed.",
+        f"{comma_list(names)} would get 'permission denied'.",
         way(
             Again(add=("--disable-auth",)),
             when="authentication may be turned off",

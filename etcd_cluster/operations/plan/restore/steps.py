@@ -21,7 +21,7 @@ class Snapshot(Record):
 class PrepareRestore(Step):
     """Restores the snapshot on each host, next to the member's data. Nothing else changes."""
 
-    template = "restore the snapshot on {names}, beside the data of the members"
+    template = "restore the snapshot on {names}, next to the data of the members"
     snapshot: Snapshot
 
 
@@ -34,7 +34,7 @@ class BeginRestore(Step):
 class ReplaceData(Step):
     """Moves each member's data aside, and moves the restored data into its place."""
 
-    template = "replace the data of {names}, and keep the previous data beside them"
+    template = "replace the data of {names}, and keep the previous data next to it"
 
 
 class SwitchRestored(Step):
@@ -52,7 +52,7 @@ class StartRestored(Step):
 class CheckRestored(Step):
     """Waits until all members are healthy, disarms the alarms of the snapshot, and records all."""
 
-    template = "record {names} after a health check"
+    template = "wait until {names_are} healthy"
 
 
 class FinishRestore(Step):
@@ -67,7 +67,7 @@ class FinishRestore(Step):
 class BeginAbort(Step):
     """Records on each host that the restore is being aborted, and stops etcd."""
 
-    template = "give up the restore and stop etcd on {names}"
+    template = "abort the restore and stop etcd on {names}"
 
 
 class ReturnPreviousData(Step):

@@ -30,7 +30,7 @@ def refuse_during_abort(seen: Observation, desired: Desired) -> Refusal | None:
     if not _is_aborting(seen):
         return None
     return refusal(
-        f"the restore of {desired.cluster} is being given up, and this is not finished on "
+        f"the restore of {desired.cluster} is being aborted, and this is not finished on "
         f"{comma_list(restoring_members(seen))}, so nothing else is changed.",
         way(restore_command(desired, "--abort")),
     )
@@ -44,7 +44,7 @@ def ways_to_end_restore(seen: Observation, desired: Desired) -> Fix:
     abort = restore_command(desired, "--abort")
     return (
         way(finish, when="you want to finish it"),
-        way(abort, when="you want to give it up and get the previous data back"),
+        way(abort, when="you want to abort it and get the previous data back"),
     )
 
 
@@ -60,18 +60,18 @@ def abort_obstacle(seen: Observation) -> str:
         return ""
     if is_committed(seen):
         return (
-            "it has begun to open the client ports, "
+            "it has started to open the client ports, "
             "so clients may have written to the restored data"
         )
     if not all(undo_state(seen[name]) for name in restoring_members(seen)):
         return (
-            "an earlier version of this program began it, "
+            "an earlier version of this program started it, "
             "and did not keep the previous identities of the members"
         )
     lost = names_of(host for host in seen.hosts if host.restore and host.restore.former_data_lost)
     # If the restore cannot be finished either, only the other hosts' previous data is left.
     if lost and not _is_aborting(seen) and has_restored_majority(seen, begun):
-        return f"the previous data of {comma_list(lost)} do not exist any more"
+        return f"the previous data of {comma_list(lost)} does not exist any more"
     return ""
 
 

@@ -87,7 +87,7 @@ def _advice(client: str, rejections: Sequence[Rejection], trial: Trial, generati
         return (
             f"it has its new certificate, but does not trust generation {generation} yet. "
             "Restart it, because a client reads ca.crt only when it starts. "
-            "If this line comes again, it lacks the new ca.crt"
+            "If this line appears again, it lacks the new ca.crt"
         )
     reasons = dict.fromkeys(rejection.reason for rejection in rejections)
     advice = (
@@ -106,7 +106,7 @@ def _not_reconnected_text(client: str, member: str) -> str:
     return (
         f"{client}, at {member}: it was connected before the check, and did not connect again, "
         "so its files are not known. Give it its new files, and restart it. "
-        "If it connects only now and then, raise limits.quiet"
+        "If it connects only now and then, increase limits.quiet"
     )
 
 
@@ -120,10 +120,10 @@ def _no_journal_text(member: str) -> str:
 
 def failure_text(cluster: str, generation: int, lines: Iterable[str], folder: str) -> str:
     """Return the message for a failed check. `folder` contains the client files."""
-    indented = "".join(f"\n  {line}" for line in lines)
+    indented = "".join(f"\n  - {line}" for line in lines)
     return (
         f"the check failed, so all members of {cluster} "
-        f"keep the authorities of generation {generation - 1}:{indented}\n"
+        f"keep the CAs of generation {generation - 1}:{indented}\n"
         f"The new files are in {folder}. "
         "For API servers, the output kubeadm_external_etcd names their places. "
         "Then run 'pulumi up', which repeats the check. "
@@ -136,7 +136,7 @@ def postponed_text(cluster: str, problems: Iterable[str]) -> str:
     """Return the message for a check that is postponed because client hosts lack new files."""
     lines = "".join(f"\n{problem}" for problem in problems)
     return (
-        f"the check has not begun, and all members of {cluster} keep the previous authorities, "
+        f"the check has not started, and all members of {cluster} keep the previous CAs, "
         f"because these clients would be locked out:{lines}\n"
         "If they may be locked out, set certificates.authority.revoke_former to now: "
         "the next run then needs no check"

@@ -46,7 +46,7 @@ def _why_refused(last: Rotation) -> str:
     current = last.generation
     match last.phase:
         case "done":
-            reason = "the authorities have"
+            reason = "the CAs have"
             purpose = f"to keep them, or {current + 1} to replace them"
         case "trust":
             reason = f"generation {current - 1} is being replaced by"
@@ -98,7 +98,7 @@ def _effect_of_phase(last: Rotation, now: Rotation, quiet: str) -> str:
             )
         case "check":
             return (
-                f"one member after the other trusts only {new}, the first one for {quiet}, "
+                f"each member in turn trusts only {new}, the first one for {quiet}, "
                 f"to find clients that still use {previous}. Each restarts before and after that. "
                 f"All members keep {previous} in this run"
             )
