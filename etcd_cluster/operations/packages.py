@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+SYSTEMS = ("Debian, Ubuntu", "Fedora, Enterprise Linux", "macOS")
 MANAGERS = ("sudo apt install", "sudo dnf install", "brew install")
 PACKAGES = {  # for each of MANAGERS
     "virsh": ("libvirt-clients", "libvirt-client", "libvirt"),
@@ -12,9 +13,9 @@ PACKAGES = {  # for each of MANAGERS
 
 
 def install_advice(programs: Sequence[str]) -> str:
-    """Return the commands that install these programs with apt, dnf and Homebrew."""
-    apt, dnf, brew = (
-        " ".join([manager, *(PACKAGES[name][index] for name in programs)])
-        for index, manager in enumerate(MANAGERS)
-    )
-    return f"run '{apt}' (Debian, Ubuntu), '{dnf}' (Fedora, Enterprise Linux) or '{brew}' (macOS)"
+    """Return the commands that install these programs with apt, dnf and Homebrew, and a newline."""
+    lines = ["on this machine, run the command for your system:\n"]
+    for index, (systems, manager) in enumerate(zip(SYSTEMS, MANAGERS, strict=True)):
+        packages = " ".join(PACKAGES[name][index] for name in programs)
+        lines.append(f"  - {systems}:\n      {manager} {packages}\n")
+    return "".join(lines)

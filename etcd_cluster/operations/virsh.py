@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import parse_qs, urlsplit
 
+from etcd_cluster.etcd.text_layout import numbered_steps, sentence, with_commands, with_period
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.packages import install_advice
 from etcd_cluster.operations.processes import run_detached
@@ -20,9 +21,9 @@ NO_ANSWER = (
     "Could not resolve hostname",
     "did not answer",
 )
-COMPARE_KEY = (
-    "accept the key if 'ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub' "
-    "prints the same fingerprint on the console of the hypervisor"
+COMPARE_KEY = with_commands(
+    "accept the key only if this command shows the same fingerprint on the hypervisor's console",
+    "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub",
 )
 MARK = "etcd-cluster-next-command"
 THIS_MACHINE = ("localhost", "127.0.0.1", "::1")
@@ -67,7 +68,9 @@ async def virsh(uri: str, *arguments: str, seconds: int = SECONDS) -> tuple[int,
         # virsh translates its output.
         return await run_detached(*argv, seconds=seconds, variables={"LC_ALL": "C"})
     except FileNotFoundError:
-        raise HypervisorError(f"virsh is not on PATH: {install_advice(['virsh'])}") from None
+        raise HypervisorError(
+            f"virsh is not on PATH.\n{sentence(install_advice(['virsh']))}"
+        ) from None
     except TimeoutError:
         verb = arguments[0].split()[0]
         raise HypervisorError(f"{uri} did not answer 'virsh {verb}' within {seconds} s") from None
@@ -103,7 +106,9 @@ async def virsh_batch(uri: str, commands: Sequence[VirshCommand]) -> VirshReplie
     outputs = output.split(MARK)[:-1]
     messages = errors.split(f"error: {MARK}")[:-1]
     if not len(outputs) == len(messages) == len(commands):
-        raise HypervisorError(errors.replace(f"error: {MARK}", "") or f"virsh ended with {code}")
+        raise HypervisorError(
+            errors.replace(f"error: {MARK}", "") or f"virsh exited with code {code}"
+        )
     return VirshReplies(
         outputs=dict(zip(commands, map(str.strip, outputs), strict=True)),
         errors=dict(zip(commands, map(_error_text, messages), strict=True)),
@@ -120,7 +125,7 @@ def connection_problem(name: str, uri: str, errors: str) -> str:
     """Explain virsh's connection errors, or return an empty string if the cause is unknown."""
     cause, host = _connection_cause(uri, errors), urlsplit(uri).hostname
     place = f"{name} ({host})" if host else name
-    return f"the hypervisor {place} {cause}." if cause else ""
+    return with_period(f"the hypervisor {place} {cause}") if cause else ""
 
 
 def _connection_cause(uri: str, errors: str) -> str:
@@ -130,30 +135,34 @@ def _connection_cause(uri: str, errors: str) -> str:
     if not is_over_ssh(uri):
         return _cause_without_ssh(errors)
     if "virt-ssh-helper: cannot connect" in errors:
-        return (
-            "accepts the login, but libvirt does not answer. Start libvirt there, "
-            f"and make sure that 'ssh {login} virsh --connect qemu://{place.path} list' works"
+        return with_commands(
+            "accepts the SSH connection, but libvirt does not answer.\n"
+            "Start libvirt there, and make sure that this command works on this machine",
+            f"ssh {login} virsh --connect qemu://{place.path} list",
         )
     if reason := next((words for words in NO_ANSWER if words in errors), None):
         return (
-            f"is unreachable: {reason}. Start the hypervisor, or correct its `uri`. "
+            f"is unreachable: {reason}.\nStart the hypervisor, or correct its `uri`. "
             f'If it does not come back, see "If a hypervisor is lost" in {manual_page("members")}'
         )
     if PROVIDER_PARAMETERS.intersection(parse_qs(place.query)):
         return ""
+    connect = f"ssh {login} true"
     if "IDENTIFICATION HAS CHANGED" in errors:
+        renew = with_commands("on this machine, run", f"ssh-keygen -R {place.hostname}", connect)
         return (
-            "has another SSH host key than known_hosts has. Either it was reinstalled, "
-            "or another machine answers in its place, which may be an attack. "
-            f"If it has a new key, run 'ssh-keygen -R {place.hostname}' and 'ssh {login} true', "
-            f"and {COMPARE_KEY}"
-        )
+            "has another SSH host key than known_hosts lists. Either it was reinstalled, "
+            "or another machine answers in its place, which may be an attack.\n"
+        ) + numbered_steps("If it has a new key", [renew, COMPARE_KEY])
     if "Host key verification failed" in errors:
-        return f"has an unknown SSH host key. Run 'ssh {login} true', and {COMPARE_KEY}"
+        steps = [with_commands("on this machine, run", connect), COMPARE_KEY]
+        return "has an unknown SSH host key.\n" + numbered_steps("To fix this", steps)
     if "Permission denied (" in errors:
-        return (
-            f"refuses the login. Make sure that 'ssh {login} true' asks for nothing: "
-            "add your key to the hypervisor with ssh-copy-id, and to your agent with ssh-add"
+        return with_commands(
+            "refuses the SSH credentials.\n"
+            "Add your key to the hypervisor with ssh-copy-id, and to your agent with ssh-add. "
+            "On this machine, this command must then work without a prompt",
+            connect,
         )
     return ""
 
@@ -161,9 +170,12 @@ def _connection_cause(uri: str, errors: str) -> str:
 def _cause_without_ssh(errors: str) -> str:
     has_no_socket = "Failed to connect socket" in errors
     if (has_no_socket and "Permission denied" in errors) or "polkit" in errors:
-        return "refuses this user. Run 'sudo usermod -aG libvirt $USER', and log in again"
+        return with_commands(
+            "refuses this user.\nOn this machine, run this command, then log in again",
+            "sudo usermod -aG libvirt $USER",
+        )
     if has_no_socket or "did not answer" in errors:
-        return f"does not answer: {errors.splitlines()[-1]}. Start libvirt"
+        return f"does not answer: {errors.splitlines()[-1]}.\nStart libvirt"
     return ""
 
 
@@ -173,4 +185,4 @@ async def connection_errors(uri: str) -> str:
         failed, _, errors = await virsh(uri, "uri")
     except HypervisorError as error:
         return str(error)
-    return (errors or f"virsh ended with {failed}") if failed else ""
+    return (errors or f"virsh exited with code {failed}") if failed else ""

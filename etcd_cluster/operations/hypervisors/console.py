@@ -6,6 +6,7 @@ import tempfile
 from pathlib import Path, PurePosixPath
 from urllib.parse import urlsplit
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.virsh import HypervisorError, virsh_batch, virsh_line
 
 LOGS = PurePosixPath("/var/log/libvirt/qemu")  # where libvirt may write, also under SELinux
@@ -42,7 +43,8 @@ async def describe_vm(uri: str, domain: str) -> str:
             return f"the state of the VM {domain} cannot be read: {error}"
         console = _read_copy(copy)
     watch = virsh_line(uri, ("console", domain))
-    return f"the VM {domain} is {state_text}. {console_text(console)}\nTo watch it, run '{watch}'"
+    state_and_log = f"the VM {domain} is {state_text}. {console_text(console)}\n"
+    return state_and_log + with_commands("To watch it, run on this machine", watch)
 
 
 def _read_copy(copy: Path) -> str | None:

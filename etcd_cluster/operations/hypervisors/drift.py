@@ -8,6 +8,7 @@ import shlex
 from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.hypervisors.causes import RUNNING, start_actions, vm_state
 from etcd_cluster.operations.hypervisors.live import Disk, LiveVm
@@ -125,10 +126,11 @@ def _refuse_orphaned_overlays(vm: LiveVm) -> RefusalError | None:
     overlays = [file for file in vm.pool_volumes if file.startswith(starts)]
     if not overlays:
         return None
-    words = (
-        "on the hypervisor, merge each overlay with 'qemu-img commit FILE', the newest first, "
-        "unless it was merged before. Then move it out of the pool"
+    words = with_commands(
+        "on the hypervisor, merge each overlay that was not merged before, the newest first",
+        "qemu-img commit FILE",
     )
+    words += "Then move it out of the pool"
     member = vm.recorded.member
     return RefusalError(
         f"the domain of {member} is gone, but its newest writes can be in these overlays of "

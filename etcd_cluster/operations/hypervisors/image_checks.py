@@ -9,13 +9,14 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.text_layout import paragraphs, with_commands, with_period
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
 
 GIB = 1 << 30
 HEADER_SIZE = 0x8006  # up to the signature of an ISO file
 QCOW2_HEADER = struct.Struct(">4xIQ8xQI36xQ")
 EXTERNAL_DATA = 1 << 2
-CONVERT = "convert it with 'qemu-img convert -O qcow2 IMAGE image.qcow2'"
+CONVERT = with_commands("convert it on this machine", "qemu-img convert -O qcow2 IMAGE image.qcow2")
 CLOUD_IMAGE = "choose the generic cloud image of your distribution for x86-64"
 
 
@@ -77,7 +78,7 @@ def check_image(spec: ClusterSpec, image: ImageFacts) -> Iterator[Finding]:
     """Check that a root volume can be created from the image, and probably boots."""
     if image.kind != QCOW2:
         level = warning if image.kind.can_boot else error
-        fix = f"{image.kind.fix}. Then set image.source and image.sha256"
+        fix = paragraphs([with_period(image.kind.fix), "Then set image.source and image.sha256"])
         yield level("image", f"the image is {image.kind.words}", fix)
     if image.root_disk > spec.machine.root_disk:
         found = f"the image needs a disk of {image.root_disk} GiB, not {spec.machine.root_disk} GiB"

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.hypervisors.facts import ARCHITECTURE
 from etcd_cluster.operations.hypervisors.image_checks import ImageFacts
 from etcd_cluster.operations.hypervisors.work import HypervisorWork
@@ -20,7 +21,7 @@ def check_accelerator(work: HypervisorWork) -> Iterator[Finding]:
     if work.spec.accelerator in facts.accelerators:
         return
     if facts.architecture != ARCHITECTURE:
-        found = f"it is a machine with {facts.architecture}, and only {ARCHITECTURE} was tried"
+        found = f"it is a machine with {facts.architecture}, and only {ARCHITECTURE} was tested"
         yield warning("architecture", found, f"use a hypervisor with {ARCHITECTURE}")
     elif not facts.accelerators:
         yield error("programs", "it has no QEMU", "install qemu-system-x86 or qemu-kvm there")
@@ -55,7 +56,9 @@ def _create_pool_advice(work: HypervisorWork) -> str:
         ("pool-start", "--build", name),
         ("pool-autostart", name),
     ]
-    return f"run '{' && '.join(virsh_line(uri, command) for command in commands)}'"
+    return with_commands(
+        "to create it, run on this machine", *(virsh_line(uri, one) for one in commands)
+    )
 
 
 def _check_space(work: HypervisorWork, free: int, image: ImageFacts) -> Iterator[Finding]:

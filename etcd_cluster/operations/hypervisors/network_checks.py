@@ -6,6 +6,7 @@ from html import escape
 
 from etcd_cluster.config.spec import HypervisorSpec
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.hypervisors import reservations
 from etcd_cluster.operations.hypervisors.facts import VirtualNetwork
 from etcd_cluster.operations.hypervisors.work import HypervisorWork, VmWork
@@ -48,15 +49,17 @@ def _create_advice(work: HypervisorWork) -> str:
     ip = f"<ip family='ipv{address.version}' address='{address}' prefix='{spec.subnet.prefixlen}'/>"
     commands = [("net-define", "/dev/stdin"), ("net-start", name), ("net-autostart", name)]
     xml = f"<network><name>{escape(name)}</name><forward/>{ip}</network>".replace("'", '"')
-    lines = " && ".join(virsh_line(spec.uri, command) for command in commands)
-    return f"create a NAT network with: echo {shlex.quote(xml)} | {lines} "
+    define, *start = (virsh_line(spec.uri, command) for command in commands)
+    lead = "to create a NAT network, run on this machine"
+    return with_commands(lead, f"echo {shlex.quote(xml)} | {define}", *start)
 
 
 def _check_bridge(work: HypervisorWork, bridge: str) -> Iterator[Finding]:
     exists = work.facts.bridges.get(bridge)
     if exists is None and not work.is_established:
         found = f"the bridge {bridge} was not checked, because libvirt cannot look up interfaces"
-        yield warning("network", found, f"make sure that 'ip link show {bridge}' works there")
+        lead = "make sure that this command works on the hypervisor"
+        yield warning("network", found, with_commands(lead, f"ip link show {bridge}"))
     elif exists is False:
         fix = (
             f"create this bridge, or correct {work.key}.bridge. "
@@ -91,7 +94,7 @@ def _check_address(work: HypervisorWork, network: VirtualNetwork, name: str) -> 
     for found in network.reservations:
         if found.address == own.address and not reservations.is_of_same_vm(found, own):
             free = virsh_line(work.spec.uri, reservations.update_command("delete", network, found))
-            fix += f". If that guest is gone for good, run: {free}"
+            fix += with_commands(".\nOr, if that guest is gone for good, run on this machine", free)
             yield error("address", f"{subject} reserved for {found.name or found.mac}", fix)
             return
     for lease in network.leases:
@@ -132,7 +135,7 @@ def check_forwarding(work: HypervisorWork) -> Iterator[Finding]:
         yield error("network", f"VMs in {title} cannot reach each other", use_bridge)
     elif needs := NEEDS.get(network.mode):
         found = f"{title} has the mode {network.mode}, which needs {needs}. That was not checked"
-        yield warning("network", found, f"make sure of it, or {use_bridge}")
+        yield warning("network", found, f"check this requirement, or {use_bridge}")
 
 
 def check_other_vms(work: HypervisorWork, all_vms: Mapping[str, VmWork]) -> Iterator[Finding]:

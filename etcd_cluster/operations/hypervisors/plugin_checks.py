@@ -5,16 +5,17 @@ The messages and their causes are in libvirt/uri of terraform-provider-libvirt 0
 
 from collections.abc import Iterator
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.hypervisors.work import HypervisorWork
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
 from etcd_cluster.operations.virsh import is_over_ssh
 
 LOGIN_ERRORS = ("unable to authenticate", "could not configure SSH authentication")
 KNOWN_HOSTS_ERRORS = ("failed to read ssh known hosts", "key is unknown")
-SOCKET = (
+SOCKET = with_commands(
     "the plugin connects only to /var/run/libvirt/libvirt-sock, and the user needs access to it. "
-    "If the hypervisor has modular daemons, as Fedora and Enterprise Linux do, "
-    "run 'sudo systemctl enable --now virtproxyd.socket' there"
+    "If the hypervisor has modular daemons, as Fedora and Enterprise Linux do, run there",
+    "sudo systemctl enable --now virtproxyd.socket",
 )
 SSH_FIXES = {
     ("bastion host",): (
@@ -39,7 +40,7 @@ SSH_FIXES = {
         "the plugin misreads a HostKeyAlgorithms that starts with +, - or ^. "
         "In ~/.ssh/config, write the complete list for this host, such as ssh-ed25519,rsa-sha2-512"
     ),
-    ("libvirt on the remote host",): f"{SOCKET}. Its sshd must allow the forwarding of sockets",
+    ("libvirt on the remote host",): f"{SOCKET}Its sshd must allow the forwarding of sockets",
 }
 ROUTE = (
     "the plugin ignores ProxyCommand, and all of ~/.ssh/config if that has a Match line. "

@@ -3,10 +3,11 @@
 import shutil
 from collections.abc import Iterable
 
+from etcd_cluster.etcd.text_layout import sentence
 from etcd_cluster.operations.packages import PACKAGES, install_advice
 from etcd_cluster.operations.preflight.finding import Finding, error
 
-PULUMI = "install Pulumi (https://www.pulumi.com/docs/install/)"
+PULUMI = "install Pulumi (https://www.pulumi.com/docs/install/).\n"
 
 
 def check_programs(programs: Iterable[str]) -> Finding | None:
@@ -16,5 +17,5 @@ def check_programs(programs: Iterable[str]) -> Finding | None:
         return None
     fixes = [PULUMI] if "pulumi" in missing else []
     if packaged := [name for name in missing if name in PACKAGES]:
-        fixes.append(install_advice(packaged))
-    return error("programs", f"this machine lacks {', '.join(missing)}", "; ".join(fixes))
+        fixes.append(sentence(install_advice(packaged)))
+    return error("programs", f"this machine lacks {', '.join(missing)}", "".join(fixes))

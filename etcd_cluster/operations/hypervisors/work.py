@@ -4,6 +4,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from etcd_cluster.config.spec import ClusterSpec, HypervisorSpec, LibvirtMember
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.hypervisors.facts import DhcpHost, HypervisorFacts, VirtualNetwork
 from etcd_cluster.operations.hypervisors.reservations import own_reservation
 from etcd_cluster.operations.virsh import virsh_line
@@ -66,8 +67,8 @@ class HypervisorWork:
         """Return advice on starting a `pool` or a `net`, now and at each boot."""
         start = virsh_line(self.spec.uri, (f"{kind}-start", name))
         autostart = virsh_line(self.spec.uri, (f"{kind}-autostart", name))
-        return f"run '{start}' and '{autostart}'"
+        return with_commands("on this machine, run", start, autostart)
 
     def choice_advice(self, key: str, names: Collection[str]) -> str:
-        """Return a clause that suggests setting `key` to one of `names`, or "" if there is none."""
-        return f", or set {self.key}.{key} to {' or '.join(sorted(names))}" if names else ""
+        """Return advice to set `key` to one of `names`, or "" if there is none."""
+        return f"Or set {self.key}.{key} to {' or '.join(sorted(names))}" if names else ""

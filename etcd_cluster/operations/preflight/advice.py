@@ -15,7 +15,7 @@ DOWNLOADS = (  # by the exit code of curl
     (r"\(22\).* 404", "correct the path in release.url"),
     (r"\(60\).*(expired|not yet valid)", "check the clock of this host and that certificate"),
     (r"\(60\).*subject name", "use a name in release.url that the certificate has"),
-    (r"\((60|77)\)", "make this host trust the certificate authority of that server"),
+    (r"\((60|77)\)", "make this host trust the CA of that server"),
     ("", "correct release.url, make the URL reachable from this host"),
 )
 

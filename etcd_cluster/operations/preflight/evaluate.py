@@ -19,7 +19,7 @@ from etcd_cluster.operations.preflight.finding import Finding, error, findings_t
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
 
-REPAIR_HOST = f"repair this cause on the host. {manual_page('systems')} lists what a host needs"
+REPAIR_HOST = f"fix the cause on the host. {manual_page('systems')} lists what a host needs"
 
 
 def all_findings(desired: Desired, visit: HostVisit) -> tuple[Finding, ...]:
@@ -148,18 +148,18 @@ def preflight_refusal(
 ) -> RefusalError:
     """Return the RefusalError for a run that the findings stop.
 
-    The table is printed only once: by the member that gathered the facts, if its run stops too.
+    The list is printed only once: by the member that gathered the facts, if its run stops too.
     """
     hosts = tuple(sorted({finding.host for finding in findings if finding.level == "error"}))
     fix = _ways_to_pass(hosts, desired, visit)
     gatherer = visit.gathered_by
     if gatherer not in ("", member) and blocking_errors(findings, desired, visit, {gatherer}):
-        problem = f"the errors in the table of {gatherer} stop the run. Nothing was changed."
+        problem = (
+            f"the errors that the preflight of {gatherer} lists stop the run. Nothing was changed."
+        )
         return RefusalError(problem, *fix)
     table = findings_table(findings)
-    return RefusalError(
-        f"the errors in this table stop the run. Nothing was changed.\n{table}\n", *fix
-    )
+    return RefusalError(f"these errors stop the run. Nothing was changed.\n{table}\n", *fix)
 
 
 def _ways_to_pass(names: tuple[str, ...], desired: Desired, visit: HostVisit) -> Fix:

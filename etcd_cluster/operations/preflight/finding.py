@@ -1,7 +1,7 @@
-"""Defines a preflight finding, and formats findings as a table."""
+"""Defines a preflight finding, and formats findings as a list."""
 
 from collections.abc import Iterable
-from io import StringIO
+from textwrap import indent
 from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field
@@ -9,9 +9,19 @@ from pydantic import AfterValidator, Field
 from etcd_cluster.config.preflight import Check
 from etcd_cluster.config.urls import hide_secrets_in_text
 from etcd_cluster.etcd.model import Strict
+from etcd_cluster.etcd.text_layout import (
+    PULUMI_MARGIN,
+    WIDTH,
+    paragraphs,
+    sentence,
+    with_period,
+    wrap_text,
+)
 
 Level = Literal["ok", "warning", "error"]
-WIDTH = 150  # columns: the output usually is not a terminal
+LEVELS = ("error", "warning", "ok")  # in the order of the list
+MARGIN = "  "
+ON_HOST = "on the host, run as root"  # introduces the commands of a fix
 
 
 class Finding(Strict):
@@ -24,9 +34,19 @@ class Finding(Strict):
     fix: str = Field(default="", serialization_alias="way_out")
 
     @property
+    def text(self) -> str:
+        """What was found, and below it the fix. It ends with a newline after a command."""
+        return finding_text(self.found, self.fix)
+
+    @property
     def text_with_fix(self) -> str:
         """The finding and its fix as one message, for problems found after the preflight."""
-        return f"{self.found}. What to do: {self.fix}. Then run 'pulumi up' again"
+        return paragraphs([self.text, "Then run 'pulumi up' again."])
+
+
+def finding_text(found: str, fix: str) -> str:
+    """Return what was found, and on a new line the fix as a sentence."""
+    return f"{with_period(found)}\n{sentence(fix)}" if fix else with_period(found)
 
 
 def error(check: Check, found: str, fix: str) -> Finding:
@@ -40,15 +60,13 @@ def warning(check: Check, found: str, fix: str) -> Finding:
 
 
 def findings_table(findings: Iterable[Finding]) -> str:
-    """Format the findings as a table with one row each."""
-    from rich.console import Console  # noqa: PLC0415  slow to import, and most runs print no table
-    from rich.table import Table  # noqa: PLC0415
-    from rich.text import Text  # noqa: PLC0415
-
-    table = Table("host", "check", "level", "found", "what to do", width=WIDTH, show_lines=False)
-    for finding in findings:
-        cells = (finding.host, finding.check, finding.level, finding.found, finding.fix)
-        table.add_row(*map(Text, cells))
-    output = StringIO()
-    Console(file=output, width=WIDTH, color_system=None, force_terminal=False).print(table)
-    return "\n".join(line.rstrip() for line in output.getvalue().splitlines())
+    """List each distinct finding once, with its hosts, its check and its fix. Errors come first."""
+    hosts: dict[tuple[str, str, str], list[str]] = {}
+    for finding in sorted(findings, key=lambda one: LEVELS.index(one.level)):
+        hosts.setdefault((finding.level, finding.check, finding.text), []).append(finding.host)
+    width = WIDTH - PULUMI_MARGIN - len(MARGIN)
+    return paragraphs(
+        f"{level} on {', '.join(dict.fromkeys(names))} (check: {check}):\n"
+        + indent(wrap_text(text, width, hanging=""), MARGIN)
+        for (level, check, text), names in hosts.items()
+    )

@@ -5,12 +5,13 @@ No client exists yet to try a connection, so the check reads the rules.
 
 from collections.abc import Iterator
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.preflight.facts import HostVisit, Reach
-from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.preflight.finding import ON_HOST, Finding, error, warning
 from etcd_cluster.operations.preflight.firewall_facts import HostFirewall
 from etcd_cluster.operations.state.desired import Desired
 
-SET_KEY = "set `open_firewall: true`, so that 'pulumi up' keeps the rules for etcd. Or "
+SET_KEY = "set `open_firewall: true`, so that 'pulumi up' keeps the rules for etcd.\nOr, "
 
 
 def check_firewalls(host: str, desired: Desired, visit: HostVisit) -> Iterator[Finding]:
@@ -33,7 +34,7 @@ def check_firewalls(host: str, desired: Desired, visit: HostVisit) -> Iterator[F
         elif blocked:
             yield error("firewall", found, SET_KEY + commands)
         else:
-            skip = ". If no other host needs these ports, add firewall to preflight.skip"
+            skip = "If no other host needs these ports, add firewall to preflight.skip"
             level = error if serves_none and not facts.marks else warning
             yield level("firewall", found, SET_KEY + commands + skip)
 
@@ -58,13 +59,14 @@ def opening_commands(firewall: HostFirewall, desired: Desired) -> str:
     if desired.metrics_networks:
         ports.append(desired.metrics_port)
     if firewall.program == "ufw":
-        return f"run 'ufw allow {','.join(map(str, ports))}/tcp' on this host"
+        return with_commands(ON_HOST, f"ufw allow {','.join(map(str, ports))}/tcp")
     zone, *others = firewall.zones
     options = " ".join(f"--add-port={port}/tcp" for port in ports)
     # A reload would delete the rules that are not permanent.
-    text = f"run 'firewall-cmd --zone={zone} {options}' on this host, and again with --permanent"
+    command = f"firewall-cmd --zone={zone} {options}"
+    text = with_commands(ON_HOST, command, f"{command} --permanent")
     if others:
-        text += f". Do the same for each zone that has members or clients: {', '.join(others)}"
+        text += f"Do the same for each zone that has members or clients: {', '.join(others)}.\n"
     return text
 
 

@@ -4,9 +4,10 @@ import math
 from collections.abc import Iterator, Mapping
 
 from etcd_cluster.etcd import paths
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.facts import Facts
-from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.preflight.finding import ON_HOST, Finding, error, warning
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 
 MIB = 1024**2
@@ -45,8 +46,8 @@ def login_shell_error(shell: str, user: str) -> Finding | None:
     return error(
         "system",
         f"the login shell of {user} is {shell}, which cannot read the commands of this program",
-        "set another `user` for this member, "
-        f"or run 'usermod --shell /bin/bash {user}' on this host",
+        "set another `user` for this member.\n"
+        + with_commands(f"Or, {ON_HOST}", f"usermod --shell /bin/bash {user}"),
     )
 
 
@@ -86,7 +87,7 @@ def check_etcdctl_link(facts: Facts) -> Iterator[Finding]:
         yield warning(
             "system",
             f"{paths.WRAPPER.parent} is read-only or missing, so it gets no link to etcdctl",
-            f"where a message or a page names etcdctl, run {paths.ETCDCTL}",
+            f"where a message or the manual says etcdctl, use {paths.ETCDCTL}",
         )
 
 
@@ -203,11 +204,17 @@ def check_copy(target: DesiredMember, facts: Facts, desired: Desired) -> Iterato
     ):
         return
     if desired.target(original).address not in facts.addresses and not facts.is_running:
+        # Outside the data directory, where `check_data_directory` would report them.
+        aside = f'"$(mktemp -d {paths.ROOT}/cloned.XXXXXX)"'
         yield error(
             "data",
             f"this host has the data and the keys of {original}: it is a copy of that host's disk",
-            "use an empty host. Or run 'systemctl disable --now etcd' on this one, and move "
-            f"{paths.DATA}/member, {paths.IDENTITY} and {paths.INITIAL} away",
+            with_commands(
+                "use an empty host.\n"
+                f"Or stop etcd and move the copied files aside. To do so, {ON_HOST}",
+                "systemctl disable --now etcd",
+                f"mv {paths.DATA}/member {paths.IDENTITY} {paths.INITIAL} {aside}",
+            ),
         )
 
 
@@ -241,7 +248,9 @@ def check_leftovers(facts: Facts) -> Iterator[Finding]:
         yield error(
             "leftovers",
             "etcd.service is masked, so systemd never starts etcd",
-            "find out why it was masked. Then run 'systemctl unmask etcd.service' on this host",
+            with_commands(
+                f"find out why it was masked. Then, {ON_HOST}", "systemctl unmask etcd.service"
+            ),
         )
     if facts.unit:
         yield error(
@@ -255,8 +264,10 @@ def check_leftovers(facts: Facts) -> Iterator[Finding]:
         yield warning(
             "leftovers",
             f"timers that this program did not install: {', '.join(facts.timers)}",
-            "if they belong to a previous cluster, "
-            f"run 'systemctl disable --now {' '.join(facts.timers)}' on this host",
+            with_commands(
+                f"if they belong to a previous cluster, {ON_HOST}",
+                f"systemctl disable --now {' '.join(facts.timers)}",
+            ),
         )
 
 
@@ -265,8 +276,8 @@ def check_previous_data(facts: Facts) -> Iterator[Finding]:
     if facts.archives:
         yield warning(
             "data",
-            "a new cluster begins empty, "
-            f"but the data of a previous one are in {', '.join(facts.archives)}",
-            'if you need them, follow "The wrong stack was destroyed" '
+            "a new cluster starts empty, "
+            f"but the data of a previous one is in {', '.join(facts.archives)}",
+            'if you need it, follow "The wrong stack was destroyed" '
             f"in {manual_page('troubleshooting')} before clients connect",
         )

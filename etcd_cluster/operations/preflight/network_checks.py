@@ -107,7 +107,7 @@ def sftp_error(printed: str) -> Finding:
         "instead of any other line with 'Subsystem sftp', and reload the SSH server"
     )
     if printed:
-        reason = f"the login prints '{printed}' before SFTP starts"
+        reason = f"the login shell prints '{printed}' before SFTP starts"
         fix += "; or print nothing in logins without a terminal (~/.bashrc)"
     else:
         reason = "the SSH server offers no SFTP"

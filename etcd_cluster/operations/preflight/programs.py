@@ -3,8 +3,9 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.preflight.facts import Facts
-from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.preflight.finding import ON_HOST, Finding, error, warning
 from etcd_cluster.operations.state.desired import DesiredMember, DesiredPreflight
 from etcd_cluster.operations.state.downloads import download_programs
 
@@ -45,7 +46,7 @@ FOR_DOWNLOADS = {"bzip2", "curl", "dpkg-deb"}
 FOR_VOLUMES = {"blkid", "mkfs.ext4", "wipefs"}
 FOR_SFTP = {"ssh"}
 WITHOUT_OPENSSL = (
-    "without it, the certificates of the ports are not checked after a renewal, "
+    "Without openssl, the certificates of the ports are not checked after a renewal, "
     "and the drill of a backup with authentication fails"
 )
 
@@ -84,14 +85,14 @@ def check_missing(
     found = f"{', '.join(missing)} {'is' if len(missing) == 1 else 'are'} not installed"
     fix = _how_to_install(missing, manager)
     if target.data_volume and missing != ["nft"]:
-        fix += ", and use an image with these packages for new VMs"
+        fix += "For new VMs, use an image with these packages.\n"
     if avoidable := sorted(FOR_DOWNLOADS.intersection(missing)):
         fix += (
-            f". With `delivery: push` in `release` and `backup.restic`, "
-            f"hosts need no {', '.join(avoidable)}"
+            "With `delivery: push` in `release` and `backup.restic`, "
+            f"hosts need no {', '.join(avoidable)}."
         )
     if missing == ["openssl"]:
-        yield warning("programs", found, f"{fix}: {WITHOUT_OPENSSL}")
+        yield warning("programs", found, fix + WITHOUT_OPENSSL)
     else:
         yield error("programs", found, fix)
 
@@ -100,5 +101,5 @@ def _how_to_install(programs: Sequence[str], manager: str) -> str:
     packages = [PROGRAMS[program] for program in programs]
     names = sorted({package.dnf if manager == "dnf" else package.apt for package in packages})
     if not manager:
-        return f"install {', '.join(names)}"
-    return f"run '{manager} install {' '.join(names)}' on this host"
+        return f"install {', '.join(names)}.\n"
+    return with_commands(ON_HOST, f"{manager} install {' '.join(names)}")

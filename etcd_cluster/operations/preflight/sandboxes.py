@@ -2,8 +2,9 @@
 
 from collections.abc import Iterator, Sequence
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.preflight.facts import FailedSandbox
-from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.preflight.finding import ON_HOST, Finding, error, warning
 
 # The data directory does not exist yet, and other programs can run as the user of the trial.
 NOT_TRIED = ("ReadWritePaths=", "RemoveIPC=")
@@ -40,15 +41,15 @@ def check_sandboxes(failures: Sequence[FailedSandbox]) -> Iterator[Finding]:
     """Report sandboxes that do not start. Only etcd's own sandbox causes an error."""
     for failure in failures:
         title = TITLES[failure.kind]
-        journal = f"run 'journalctl -u {failure.unit}' on this host for the reason"
+        journal = with_commands(f"to see the reason, {ON_HOST}", f"journalctl -u {failure.unit}")
         if not failure.status:
-            why = failure.output or "its trial was killed, or did not end in time"
+            why = failure.output or "its trial was killed, or did not finish in time"
             yield warning("sandbox", f"{title} was not checked: {why}", journal)
             continue
         found = f"{title} does not start: {_cause(failure)}"
         fix = (
             "if this host is a container, start it with the capabilities CAP_SYS_ADMIN and "
-            f"CAP_SYS_PTRACE. Otherwise {journal}"
+            f"CAP_SYS_PTRACE.\nOtherwise, {journal}"
         )
         if failure.kind == "member":
             yield error("sandbox", found, fix)
@@ -60,5 +61,5 @@ def check_sandboxes(failures: Sequence[FailedSandbox]) -> Iterator[Finding]:
 def _cause(failure: FailedSandbox) -> str:
     if failure.status < FIRST_STATUS_OF_SYSTEMD and failure.output:
         return failure.output.rstrip(".")
-    cause = CAUSES.get(failure.status, "its trial has failed")
+    cause = CAUSES.get(failure.status, "its trial failed")
     return f"{cause} (status {failure.status})"

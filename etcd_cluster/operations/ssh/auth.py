@@ -20,9 +20,9 @@ AGENT = 5.0  # seconds that the SSH agent may take
 OTHER_HOST_KEY = (
     "the host has another SSH host key than expected. "
     "Either the host was reinstalled, or another machine answers in its place, "
-    "which may be an attack. "
-    "Run `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the console of the host "
-    "(in FIPS mode: ssh_host_ecdsa_key.pub). "
+    "which may be an attack.\n"
+    "On the console of the host, run (in FIPS mode, with ssh_host_ecdsa_key.pub):\n"
+    "  ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub\n"
     "If the host has a new key, write the new key into `host_key` (members of kind ssh, jump hosts)"
 )
 UNREADABLE_KEY = (

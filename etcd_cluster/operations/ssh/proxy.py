@@ -82,5 +82,5 @@ class ProxyProcess(PinningClient):
                     kind="",
                 ) from None
             if isinstance(error, ConnectionError | asyncssh.ConnectionLost):
-                raise OSError(f"the proxy command has ended before the login {output}") from None
+                raise OSError(f"the proxy command exited before the login {output}") from None
             raise

@@ -47,7 +47,7 @@ def files_stay_note(places: Iterable[str], reason: str, *, is_certain: bool = Tr
     condition = (
         "If a host" if is_certain else "If they are not those of another cluster, and a host"
     )
-    lines = "".join(f"\n  {place}" for place in places)
+    lines = "".join(f"\n  - {place}" for place in places)
     return (
         f"the files of these clients stay on their hosts, and no client is stopped:{lines}\n"
         f"But {reason}. {condition} does not need them any more, delete them there"

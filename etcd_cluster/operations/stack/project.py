@@ -26,7 +26,7 @@ def configuration_file(stack: str) -> Path:
     *qualifiers, name = stack.split("/")  # organization/project/stack, organization/stack or stack
     if len(qualifiers) > 1 and qualifiers[-1] != settings.get("name"):
         raise OperationError(
-            f"{stack} is no stack of the project in {project.parent}: "
+            f"{stack} is not a stack of the project in {project.parent}: "
             "change to the folder of that project"
         )
     folder = project.parent / str(settings.get("stackConfigDir") or "")

@@ -14,7 +14,7 @@ from etcd_cluster.operations.processes import is_in_background
 from etcd_cluster.operations.stack.checkpoint import read_between_writes
 
 Finished = subprocess.CompletedProcess[str]
-NOT_FOUND = "the program pulumi is not on PATH. Install Pulumi, or correct PATH"
+NOT_FOUND = "pulumi is not on PATH. Install Pulumi, or correct PATH"
 CONFIG_FILE = "PULUMI_OPTION_CONFIG_FILE"  # overrides the stack file, so it suits only one stack
 READ_STATE = ("stack", "export", "--show-secrets")
 READ_CONFIG = ("config", "--json", "--show-secrets")
@@ -98,4 +98,4 @@ def _run(
     except FileNotFoundError:
         return Finished(argv, 127, "", NOT_FOUND)
     except OSError as error:
-        return Finished(argv, 126, "", f"the program pulumi cannot start: {error.strerror}")
+        return Finished(argv, 126, "", f"pulumi cannot start: {error.strerror}")

@@ -48,7 +48,8 @@ async def _write_and_verify(file: BinaryIO, parts: AsyncGenerator[bytes]) -> Non
     os.fsync(file.fileno())
     if digest.digest() != tail:
         raise OperationError(
-            f"the snapshot was damaged on its way to this machine. Run {typed_command()} again"
+            f"the snapshot was damaged during the transfer to this machine. "
+            f"Run {typed_command()} again"
         )
 
 

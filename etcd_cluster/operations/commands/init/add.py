@@ -88,13 +88,13 @@ def _advice(stack: ExistingStack, declared: Mapping[str, Keys], survey: Survey) 
         if stack.ssh and key.private_key not in _key_names(stack.ssh) and not key.identity_file:
             used = "ssh.private_key of the stack" if stack.ssh.private_key else AGENT.name
             lines.append(
-                f"This login used {key.name}, but 'pulumi up' uses {used}. "
+                f"This SSH connection used {key.name}, but 'pulumi up' uses {used}. "
                 "Make sure that the host accepts that key too."
             )
     routes = {"jump": "jump host", "proxy_command": "proxy command"}
     if not all(routes.keys() & keys.keys() for keys in declared.values()):
         lines += [
-            f"This login used no {routes[route]}, but 'pulumi up' uses ssh.{route}."
+            f"This SSH connection used no {routes[route]}, but 'pulumi up' uses ssh.{route}."
             for route in routes.keys() & stack.common.keys()
         ]
     lines.append(stack.members_advice)

@@ -26,8 +26,8 @@ from etcd_cluster.operations.state.adoption.urls import is_loopback, listens_on
 from etcd_cluster.operations.state.desired import UNDECIDED, Desired, DesiredMember
 
 NAME_HOSTS = (
-    "Name these hosts too, each as for ssh. If one is lost, remove its member with "
-    "'etcdctl member remove'. Then run the command again."
+    "Name these hosts too, each as for ssh. If one is lost, remove its member with the etcdctl "
+    "of the running cluster:\n  etcdctl member remove ID\nThen run the command again."
 )
 
 
@@ -131,8 +131,9 @@ def _member_hosts(
         if not (name and possible):
             raise RefusalError(
                 f"the member at {peer_urls} has never started, or has no address in a network.\n"
-                "Start it, correct its peer URL with 'etcdctl member update', or remove it with "
-                "'etcdctl member remove'. Then run the command again."
+                "Start it, or correct its peer URL with the etcdctl of the running cluster:\n"
+                "  etcdctl member update ID --peer-urls=URL\n"
+                "Or remove it:\n  etcdctl member remove ID\nThen run the command again."
             )
         addresses[name] = max(possible, key=lambda one: one in by_address)
     members = [by_address.get(address) for address in addresses.values()]

@@ -31,7 +31,7 @@ def require_pulumi() -> None:
     """Raise OperationError if Pulumi is not installed."""
     if shutil.which("pulumi") is None:
         raise OperationError(
-            "the program pulumi is not on PATH.\n"
+            "pulumi is not on PATH.\n"
             "Install Pulumi (https://www.pulumi.com/docs/install/), then run the command again."
         )
 
@@ -54,7 +54,7 @@ def current_backend(project: Mapping[str, Any]) -> str:
         reason = process.stderr.strip().removeprefix("error: ")
         raise RefusalError(
             f"Pulumi cannot use your login, so nothing was written: {reason}\n"
-            "Repair the login until 'pulumi whoami' works, then run the command again. "
+            "Repair the login until 'pulumi whoami' works, then run the command again.\n"
             f"Or keep the state on this machine:\n  pulumi login '{LOCAL_BACKEND}'"
         )
     return str(json.loads(process.stdout)["url"] or SERVICE)
@@ -111,7 +111,7 @@ def ask_for_passphrase() -> str:
     while True:
         passphrase = ask_secret("New passphrase:")
         if not passphrase or passphrase != passphrase.strip():  # Pulumi trims passphrase files
-            tell("The passphrase must not be empty, or begin or end with a blank.")
+            tell("The passphrase must not be empty, or start or end with a space.")
         elif ask_secret("The same again:") != passphrase:
             tell("The two passphrases differ.")
         else:

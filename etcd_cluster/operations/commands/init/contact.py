@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Awaitable, Mapping, Sequence
 from contextlib import ExitStack, asynccontextmanager, suppress
 from typing import Any, TypeVar
 
+from etcd_cluster.etcd.text_layout import paragraphs, with_commands, with_period
 from etcd_cluster.operations.commands.init import openssh
 from etcd_cluster.operations.commands.init.host_keys import PresentedKey, key_type, wanted_types
 from etcd_cluster.operations.commands.init.openssh import Destination, KnownKey
@@ -90,11 +91,14 @@ async def read_host_keys(
     presented, failures = await gather_results(scans)
     if not failures:
         return presented
-    lines = [f"{host.typed} ({host.place}): {error.reason}." for host, error in failures.items()]
-    problem, fix = "the login does not work on every host.", ""
+    lines = [
+        with_period(f"{host.typed} ({host.place}): {error.reason}")
+        for host, error in failures.items()
+    ]
+    problem, fix = "the SSH login failed on at least one host.", ""
     if not all(error.refused for error in failures.values()):  # a rejection includes its own fix
         problem, fix = "not every host answers.", "Correct the name, or make the host reachable. "
-    raise OperationError("\n".join([problem, *lines, f"{fix}Then run the command again."]))
+    raise OperationError(paragraphs([problem, *lines, f"{fix}Then run the command again."]))
 
 
 async def _presented_key(host: Destination, tunnel: Tunnel) -> PresentedKey:
@@ -105,7 +109,9 @@ async def _presented_key(host: Destination, tunnel: Tunnel) -> PresentedKey:
     # Without a common type of key, a host may close the connection without a reason.
     key = await _scan(host, [*wanted, *RSA_SIGNATURES], tunnel)
     if key_type(key) not in wanted:
-        reason = "it has no ed25519 or ecdsa host key: run 'ssh-keygen -A' on this host"
+        reason = with_commands(
+            "it has no ed25519 or ecdsa host key.\nOn the host, run as root", "ssh-keygen -A"
+        )
         raise UnreachableError(host.typed, reason, refused=True)
     rsa_key = ""
     if {key_type(entry.key) for entry in known} == {"ssh-rsa"}:

@@ -71,13 +71,14 @@ def plan_folder(stack: str) -> ProjectFolder:
     if os.path.lexists(folder.stack_file):
         raise RefusalError(
             f"this folder has a stack {stack} already: {folder.stack_file}.\n"
-            "To create its cluster, run 'pulumi up'. For another cluster, add --stack NAME. "
-            f"For more members, run '{PROGRAM} init --add HOST'. "
-            f"If the stack has no cluster, 'pulumi stack rm {stack}' removes it with its file."
+            "To create its cluster, run 'pulumi up'. For another cluster, add --stack NAME.\n"
+            f"For more members, run in this folder:\n  {PROGRAM} init --add HOST\n"
+            "If the stack has no cluster, this command removes the stack and its file:\n"
+            f"  pulumi stack rm {stack}"
         )
     if taken := [str(path) for path in folder.project_files if os.path.lexists(path)]:
         raise RefusalError(
-            f"this folder is no Pulumi project, but has {' and '.join(taken)}.\n"
+            f"this folder is not a Pulumi project, but has {' and '.join(taken)}.\n"
             "Run the command in an empty folder."
         )
     return folder
@@ -89,7 +90,7 @@ def _existing_project(stack: str) -> ProjectFolder:
     if not backend_url:
         raise RefusalError(
             "Pulumi has no backend for the state of this project.\n"
-            "Log in to the backend of its other stacks. Or keep the state on this machine:\n"
+            "Log in to the backend of its other stacks.\nOr keep the state on this machine:\n"
             f"  pulumi login '{backend.LOCAL_BACKEND}'"
         )
     return ProjectFolder(

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from etcd_cluster.config.host_keys import LENGTHS
+from etcd_cluster.etcd.text_layout import numbered_steps, with_commands
 from etcd_cluster.operations.commands.init.openssh import Destination, KnownKey
 from etcd_cluster.operations.commands.init.terminal import NOT_WRITTEN, ask, tell
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
@@ -72,12 +73,18 @@ def refuse_contradictions(presented: Mapping[Destination, PresentedKey]) -> None
                 "Give the host a new key, then run the command again."
             )
         forget = shlex.join(["ssh-keygen", "-R", shown.known_as, "-f", str(entry.file)])
+        steps = [
+            with_commands("on the console of the host, run", _fingerprint_command(shown.key)),
+            with_commands(
+                f"if it prints {fingerprint(shown.key)}, remove the previous key on this machine",
+                forget,
+            ),
+            "run the command again",
+        ]
         raise RefusalError(
-            f"{host.typed} has another host key than {entry.file} has for it.\n"
+            f"{host.typed} has another host key than {entry.file} lists for it.\n"
             "Either the host was reinstalled, or another machine answers in its place, "
-            f"which may be an attack. Run '{_fingerprint_command(shown.key)}' on the console of "
-            f"the host. If it prints {fingerprint(shown.key)}, remove the previous key, "
-            f"then run the command again:\n  {forget}"
+            "which may be an attack.\n" + numbered_steps("To check the key", steps)
         )
 
 
@@ -89,7 +96,8 @@ def refuse_same_keys(keys: Sequence[tuple[str, str]]) -> None:
             raise InvalidInputError(
                 f"{first_with_key[key]} and {name} are the same host: they have the same host key."
                 "\nName each host once. If one machine is a copy of the other, give it its own "
-                "keys: delete /etc/ssh/ssh_host_* there, run 'ssh-keygen -A', and restart sshd."
+                "keys. On the copy, run as root:\n  rm /etc/ssh/ssh_host_* && ssh-keygen -A\n"
+                "Then restart sshd."
             )
         first_with_key[key] = name
 
@@ -105,8 +113,10 @@ def confirm_unknown_keys(presented: Mapping[Destination, PresentedKey], *, yes: 
     if yes:
         tell(f"{listing}\nThey are trusted because of --yes.")
         return
-    commands = sorted({f"'{_fingerprint_command(key)}'" for key in unknown.values()})
-    compare = f"Compare each with what {' or '.join(commands)} prints on its host."
+    commands = sorted({_fingerprint_command(key) for key in unknown.values()})
+    compare = with_commands(
+        "Compare each with the output of this command on its host", *commands
+    ).rstrip()
     if not is_terminal():
         raise RefusalError(f"{listing}\n{compare}\nThen run the command again with --yes.")
     tell(f"{listing}\n{compare}")

@@ -121,7 +121,7 @@ def possible_addresses(host: SurveyedHost, network: Subnet | None) -> list[Inter
         raise RefusalError(
             f"ssh reaches {host.destination.typed} at {login}, but 'ip address' on this host shows "
             "no address that clients and other members can reach.\n"
-            "Connect the host to a network, or install the program ip if it is missing. "
+            "Connect the host to a network, or install the ip command if it is missing. "
             "Then run the command again."
         )
     return sorted(addresses, key=lambda address: address.ip != login) or [ip_interface(login)]

@@ -10,6 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from etcd_cluster.etcd.text_layout import sentence
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.packages import install_advice
 from etcd_cluster.operations.state.lines import values_by_word
@@ -85,7 +86,7 @@ def _resolve_chain(names: Sequence[str], jumps_left: int) -> Destination:
         return host
     if not jumps_left:
         raise InvalidInputError(
-            f"the jump hosts of {last} lead in a circle. Correct ProxyJump in ~/.ssh/config."
+            f"the jump hosts of {last} form a loop. Correct ProxyJump in ~/.ssh/config."
         )
     jump = _resolve_chain(before or own_jumps.split(","), jumps_left - 1)
     return replace(host, jump=jump, proxy_command=None)
@@ -233,5 +234,5 @@ def _run_openssh(*argv: str) -> subprocess.CompletedProcess[str]:
         )
     except FileNotFoundError:
         raise OperationError(
-            f"the program {argv[0]} is not on PATH: {install_advice(['ssh'])}."
+            f"{argv[0]} is not on PATH.\n{sentence(install_advice(['ssh']))}"
         ) from None

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from etcd_cluster.config.rules.backup import SET_SECRET
 from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.etcd.text_layout import wrap_line, wrap_text
+from etcd_cluster.etcd.text_layout import WIDTH, sentence, wrap_text
 from etcd_cluster.operations.commands.init.backend import EXPORT_PASSPHRASE, SERVICE
 from etcd_cluster.operations.commands.init.folder import ProjectFolder
 from etcd_cluster.operations.commands.init.loopback import BYPASS_PROXY
@@ -128,7 +128,8 @@ def _members_table(proposal: StackProposal) -> str:
 
 
 def _labelled(label: str, text: str) -> str:
-    return wrap_line(text, f"{label:{LABEL_WIDTH}}", " " * LABEL_WIDTH)
+    wrapped = wrap_text(text.rstrip(), WIDTH - LABEL_WIDTH, hanging="")
+    return f"{label:{LABEL_WIDTH}}" + wrapped.replace("\n", "\n" + " " * LABEL_WIDTH)
 
 
 def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
@@ -195,7 +196,7 @@ def _findings_text(findings: Sequence[Finding], machines: str) -> str:
     for (level, fix), problems in sorted(by_advice.items()):
         first, *others = group_by_text(problems)
         lines.append(_labelled(level, first))
-        lines += [_labelled("", text) for text in [*others, f"What to do: {fix}"]]
+        lines += [_labelled("", text) for text in [*others, sentence(fix)]]
     return "\n".join(lines)
 
 

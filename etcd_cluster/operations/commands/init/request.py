@@ -63,7 +63,7 @@ class InitRequest(CommandOptions):
         stack = f"the name of the stack and of its cluster (default: {DEFAULT_STACK})"
         parser.add_argument("--stack", type=str.strip, metavar="NAME", help=stack)
         identity = (
-            "the private key for the logins; the stack stores it as a secret "
+            "the private key for SSH; the stack stores it as a secret "
             "(default: the SSH agent, or else the key that ssh uses)"
         )
         parser.add_argument("--identity", "-i", type=str.strip, metavar="KEY", help=identity)
@@ -72,7 +72,7 @@ class InitRequest(CommandOptions):
             "(default: ask in a terminal, if sudo needs one)"
         )
         parser.add_argument("--sudo-password-file", metavar="FILE", help=sudo)
-        release = f"the release of etcd, with SHA256SUMS beside it (default: {ETCD_VERSION})"
+        release = f"the release of etcd, with SHA256SUMS next to it (default: {ETCD_VERSION})"
         parser.add_argument("--release", type=str.strip, metavar=SOURCE, help=release)
         store = "make regular backups in s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH or /PATH"
         parser.add_argument("--backup", type=str.strip, metavar="STORE", help=store)
@@ -86,7 +86,7 @@ class InitRequest(CommandOptions):
         parser.add_argument("--company-folder", type=parse_folder, metavar="FOLDER", help=company)
         more = "write nothing, and print the lines that add these hosts, or VMs, to a stack"
         parser.add_argument("--add", action="store_true", help=more)
-        yes = "ask nothing: trust the keys of hosts that known_hosts does not have"
+        yes = "ask nothing: trust the keys of hosts that are not in known_hosts"
         parser.add_argument("--yes", "-y", action="store_true", help=yes)
         parser.add_argument("--json", action="store_true", help="print JSON")
         _add_vm_arguments(parser)
@@ -97,11 +97,11 @@ class InitRequest(CommandOptions):
         if not self.typed_hosts:
             return "name at least one host"
         if self.add and (self.release or self.backup or self.restic):
-            return "--add prints only members: leave out --release, --backup and --restic"
+            return "--add prints only members: omit --release, --backup and --restic"
         if self.add and self.open_firewall:
             return "--add prints only members: set `open_firewall: true` in the stack instead"
         if self.add and self.company_folder:
-            return "--add prints only members: leave out --company-folder"
+            return "--add prints only members: omit --company-folder"
         if self.restic and not self.backup:
             return "--restic needs --backup"
         return self._conflict_of_kinds
@@ -114,9 +114,9 @@ class InitRequest(CommandOptions):
         if not all(map(_is_libvirt_uri, self.typed_hosts)):
             return "name either hosts or hypervisors; --add adds the others later"
         if self.sudo_password_file:
-            return "VMs need no password for sudo: leave out --sudo-password-file"
+            return "VMs need no password for sudo: omit --sudo-password-file"
         if self.add and (self.members or self.image):
-            return "--add prints one VM for each hypervisor: leave out --members and --image"
+            return "--add prints one VM for each hypervisor: omit --members and --image"
         return ""
 
 

@@ -80,11 +80,12 @@ def require_source(publisher: Publisher, typed: str | None) -> None:
         return
     if "://" in typed:
         raise InvalidInputError(
-            f"{publisher.option} needs an http or https URL without blanks and without a password."
+            f"{publisher.option} needs an http or https URL without spaces and without a password."
         )
     if not os.path.exists(os.path.expanduser(typed)):
         raise InvalidInputError(
-            f"{typed} is no file, directory or URL, and no version such as {publisher.default}.\n"
+            f"{typed} is not a file, a directory, a URL, or a version "
+            f"such as {publisher.default}.\n"
             f"Correct {publisher.option}."
         )
 

@@ -222,7 +222,7 @@ class Survey:
                 "another key with --identity KEY. Load a FIDO key, or a key with a passphrase, "
                 "into the SSH agent (ssh-add)."
             )
-        raise OperationError("\n".join(["the login does not work on every host.", *lines]))
+        raise OperationError("\n".join(["the SSH login failed on at least one host.", *lines]))
 
 
 def _destination_like(like: Destination, address: str) -> Destination:

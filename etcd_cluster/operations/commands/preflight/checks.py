@@ -4,6 +4,7 @@ import json
 from collections.abc import Collection
 
 from etcd_cluster.operations.commands.shared.diagnostics import warn
+from etcd_cluster.operations.preflight.finding import finding_text
 from etcd_cluster.operations.preflight.run import results_without_waiting, run_preflight
 from etcd_cluster.operations.stack import local_notes
 from etcd_cluster.operations.stack.cache import SharedResult
@@ -37,7 +38,7 @@ def _report_warnings(desired: Desired, findings: str, names: Collection[str]) ->
     problems = [finding for finding in json.loads(findings) if finding["level"] != "ok"]
     if new_names := _unreported(desired, {one["host"] for one in problems}.intersection(names)):
         lines = group_by_text(
-            (finding["host"], f"{finding['found']}. What to do: {finding['way_out']}")
+            (finding["host"], finding_text(finding["found"], finding["way_out"]).rstrip())
             for finding in problems
             if finding["host"] in new_names
         )

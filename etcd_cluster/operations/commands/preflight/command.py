@@ -31,7 +31,7 @@ class PreflightOptions(CommandOptions):
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Add the member argument, and the hidden --again that only `pulumi up` uses."""
-        member = "the member whose host is checked; if not set, all"
+        member = "the member whose host is checked (default: all members)"
         parser.add_argument("member", nargs="?", help=member)
         parser.add_argument("--again", action="store_true", help=SUPPRESS)
 
@@ -73,8 +73,8 @@ COMMAND = Subcommand(
     name="preflight",
     group=CommandGroup.LOOK,
     summary=(
-        "check hosts before anything is installed; prints all findings as JSON, and a table of "
-        "problems"
+        "check the hosts of a stack that has a cluster, as 'pulumi up' does; prints the findings "
+        "as JSON, or a list if there are errors"
     ),
     example="--stack production",
     options=PreflightOptions,

@@ -9,6 +9,7 @@ from itertools import chain, count
 from pydantic import TypeAdapter, ValidationError
 
 from etcd_cluster.config.types import LABEL, Uri
+from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.commands.init.request import InitRequest
 from etcd_cluster.operations.commands.init.vms.questions import choose_one
@@ -56,7 +57,7 @@ def requested_uris(request: InitRequest) -> list[str]:
             raise InvalidInputError(f"{uri} is named twice. Name each hypervisor once.")
     ssh = ["ssh"] if any(map(remote_host, uris)) else []
     if missing := check_programs([*PROGRAMS, *ssh]):
-        raise OperationError(f"{missing.found}.\nWhat to do: {missing.fix}.")
+        raise OperationError(missing.text)
     return uris
 
 
@@ -81,7 +82,7 @@ def refuse_unread(errors: Mapping[tuple[str, str], str]) -> None:
         for (name, uri), text in errors.items()
     ]
     if problems:
-        raise OperationError("\n".join(problems))
+        raise OperationError(paragraphs(problems))
 
 
 def hypervisor_names(uris: Sequence[str], taken: Collection[str] = ()) -> dict[str, str]:

@@ -9,6 +9,7 @@ from urllib.parse import unquote, urlsplit
 
 from etcd_cluster.config.files import CHECKSUMS, LocalFiles, checksum_beside
 from etcd_cluster.config.types import SHA256_DIGITS, WEB_URL
+from etcd_cluster.etcd.text_layout import paragraphs, sentence
 from etcd_cluster.operations.commands.init import software
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.downloads import DownloadError, continue_download
@@ -34,9 +35,9 @@ def require_source(typed: str | None) -> None:
     if not typed or (typed.startswith("https://") and re.fullmatch(WEB_URL, typed)):
         return
     if "://" in typed:
-        raise InvalidInputError("--image needs an https URL without blanks and without a password.")
+        raise InvalidInputError("--image needs an https URL without spaces and without a password.")
     if not os.path.isfile(os.path.expanduser(typed)):
-        raise InvalidInputError(f"{typed} is no file and no URL. Correct --image.")
+        raise InvalidInputError(f"{typed} is neither a file nor a URL. Correct --image.")
 
 
 def pin_image(typed: str | None) -> PinnedImage:
@@ -47,7 +48,7 @@ def pin_image(typed: str | None) -> PinnedImage:
     except DownloadError as error:
         raise OperationError(
             f"{error}.\nRun the command again, which continues the download. Without internet, "
-            "fetch this file and the checksums beside it on another machine, "
+            "fetch this file and the checksums next to it on another machine, "
             f"and add --image FILE:\n  {source.partition('?')[0]}"
         ) from None
     except OSError as error:
@@ -63,7 +64,9 @@ def _pin_file(file: Path) -> PinnedImage:
             f"{file} does not match the checksum in the same directory.\n"
             "Fetch both again. If you have changed the image on purpose, give it another name."
         )
-    result = "has its published checksum" if published else "has no checksum beside it: not checked"
+    result = (
+        "has its published checksum" if published else "has no checksum next to it: not checked"
+    )
     keys = {"source": software.project_path(file), "sha256": sha256}
     return PinnedImage(keys, f"{file.name}, which {result}")
 
@@ -116,5 +119,5 @@ def _require_qcow2(file: Path, name: str) -> None:
         kind = parse_header(content.read(HEADER_SIZE), 0).kind
     if kind != QCOW2:
         raise RefusalError(
-            f"{name} is {kind.words}.\nWhat to do: {kind.fix}, and use --image FILE."
+            paragraphs([f"{name} is {kind.words}.", sentence(kind.fix), "Then use --image FILE."])
         )

@@ -50,7 +50,7 @@ def requested_hypervisors(request: InitRequest) -> list[str]:
     if size < count:
         raise InvalidInputError(
             f"{count} hypervisors are more than the number of members, {size}.\n"
-            "Raise it with --members N, or name fewer hypervisors."
+            "Increase it with --members N, or name fewer hypervisors."
         )
     return hypervisors.requested_uris(request)
 
