@@ -22,6 +22,13 @@ from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
 REPAIR_HOST = f"fix the cause on the host. {manual_page('systems')} lists what a host needs"
 
 
+class PreflightRefusalError(RefusalError):
+    """The preflight found errors."""
+
+    def note_no_change(self) -> None:
+        """Do nothing: the message says so above its list, also under Pulumi."""
+
+
 def all_findings(desired: Desired, visit: HostVisit) -> tuple[Finding, ...]:
     """Return the findings of all checks that are not skipped.
 
@@ -157,9 +164,11 @@ def preflight_refusal(
         problem = (
             f"the errors that the preflight of {gatherer} lists stop the run. Nothing was changed."
         )
-        return RefusalError(problem, *fix)
+        return PreflightRefusalError(problem, *fix)
     table = findings_table(findings)
-    return RefusalError(f"these errors stop the run. Nothing was changed.\n{table}\n", *fix)
+    return PreflightRefusalError(
+        f"these errors stop the run. Nothing was changed.\n{table}\n", *fix
+    )
 
 
 def _ways_to_pass(names: tuple[str, ...], desired: Desired, visit: HostVisit) -> Fix:
