@@ -12,7 +12,7 @@ LINKS = ("components", "config")
 
 
 def untracked_files() -> list[str]:
-    """What lies among the sources without git knowing it; nothing if git cannot tell."""
+    """Return the untracked files among the sources, or none if git is not available."""
     if not Path(".git").exists():
         return []
     argv = ["git", "ls-files", "-z", "--others", "docs", "etcd_cluster", *LINKS]
@@ -26,7 +26,7 @@ class BuildTrackedFiles(build_py):
     """Leaves out what an editor or a merge has left in the checkout."""
 
     def run(self) -> None:
-        """Copies the sources."""
+        """Copy the sources."""
         super().run()
         for name in untracked_files():
             copy = Path(self.build_lib, "etcd_cluster", name.removeprefix("etcd_cluster/"))

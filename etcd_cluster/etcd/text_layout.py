@@ -37,7 +37,12 @@ def sentence(text: str) -> str:
 
 def with_period(text: str) -> str:
     """Return the text with a final period, unless it has one or ends with a command."""
-    return text if not text or text.endswith((".", "\n")) else f"{text}."
+    last_line = text.rpartition("\n")[2]
+    return text if not last_line or text.endswith(".") or _is_verbatim(last_line) else f"{text}."
+
+
+def _is_verbatim(line: str) -> bool:
+    return line.startswith(" ") and not LIST_MARKER.match(line)
 
 
 def numbered_steps(heading: str, steps: Sequence[str]) -> str:
@@ -66,7 +71,7 @@ def wrap_text(text: str, width: int = WIDTH, *, prefix: int = 0, hanging: str = 
 
 def _wrap_line(line: str, width: int, prefix: int, hanging: str) -> str:
     marker = LIST_MARKER.match(line)
-    if prefix + len(line) <= width or (line.startswith(" ") and not marker):
+    if prefix + len(line) <= width or _is_verbatim(line):
         return line
     later = " " * marker.end() if marker else hanging
     return wrap_line(line, " " * prefix, later, width)[prefix:]

@@ -13,7 +13,7 @@ import re
 import sys
 from dataclasses import dataclass
 from typing import Any
-from unittest.mock import patch
+from unittest.mock import AsyncMock, patch
 
 import pulumi
 from pulumi.runtime import mocks
@@ -117,6 +117,7 @@ async def run_program(config: dict[str, Any], state: dict[str, Any]) -> MockedRu
             patch(f"{hooks}_resource_hook", lambda _: registered),
             patch(f"{hooks}_error_hook", lambda _: registered),
             patch("etcd_cluster.components.prechecks.refuse_like_preview", predict),
+            patch("etcd_cluster.components.hosts.libvirt.live_domains.check_live_domains", AsyncMock(return_value=[])),
         ):
             await pulumi.runtime.stack.run_pulumi_func(EtcdCluster)
     except pulumi.RunError as error:

@@ -1,5 +1,6 @@
 """A cluster on hosts with the logins of a company, from `init` to `destroy`."""
 
+import re
 import shlex
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -188,7 +189,9 @@ def test_a_running_cluster_changes_its_login_without_a_restart(user: Operator, m
     # A host that is down keeps its previous resources, and so does not stop the others.
     lab("machines", "kill", "--set", machines.name, "m3")
     store_password(user, "second")
-    assert "relay failed" not in user.run(UP).text
+    output = user.run(UP).text
+    assert "unreachable" in output
+    assert not re.search(r"-m3-\S+ \*\*\w+ failed\*\*", output)
     lab("machines", "start", "--set", machines.name, "m3")
     user.succeed(UP)
     user.succeed("pulumi preview --expect-no-changes")

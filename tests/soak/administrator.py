@@ -2,7 +2,6 @@
 
 import base64
 import re
-import shlex
 import time
 from collections import Counter
 from collections.abc import Iterable, Sequence
@@ -198,9 +197,8 @@ class Administrator:
                 case fixes.OnHost(command=command):
                     done = self.hosts.run(name, command)
                     self.site.say(f"    {name}$ {command}: exit {done.returncode}", done.stdout + done.stderr)
-                case fixes.MoveAway(paths=paths):
-                    away = "away=$(mktemp --directory /root/away-XXXX)"
-                    self.hosts.run(name, f"{away}; mv {shlex.join(paths)} $away")
+                case fixes.MoveAway():
+                    self.hosts.run(name, action.command)
 
     def _configure(self, action: Action) -> None:
         site = self.site

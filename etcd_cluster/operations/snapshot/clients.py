@@ -11,11 +11,12 @@ from collections import defaultdict
 from collections.abc import Mapping
 
 from etcd_cluster.operations.errors import ScriptError
-from etcd_cluster.operations.snapshot.contents import file_reader, parse_varint, read_leases
+from etcd_cluster.operations.snapshot.contents import file_reader, read_leases
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.keys import printable_key
 from etcd_cluster.operations.state.restores import LONGEST_LOCK, SnapshotClients
+from etcd_cluster.operations.state.varint import parse_varint
 
 OF_PATRONI = "initialize"  # its value is the system identifier of PostgreSQL
 OF_KUBERNETES = "namespaces/kube-system"

@@ -39,6 +39,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import Accounts, Permission
 from etcd_cluster.operations.state.fixes import ByHand, way
+from etcd_cluster.operations.state.varint import parse_varint
 
 AsyncRead = Callable[[int, int], Awaitable[bytes]]  # the bytes at this offset, with this length
 
@@ -244,16 +245,3 @@ def _parse_message(data: bytes) -> _Message:
         else:
             message.numbers[field] = number
     return message
-
-
-def parse_varint(data: bytes, position: int) -> tuple[int, int]:
-    """Decode the protobuf varint at `position`, and return it with the position after it."""
-    number = 0
-    shift = 0
-    while True:
-        byte = data[position]
-        position += 1
-        number |= (byte & 0x7F) << shift
-        shift += 7
-        if not byte & 0x80:
-            return number, position

@@ -202,7 +202,7 @@ class DesiredPreflight(Record):
 class Desired(Record):
     """The desired state of the cluster.
 
-    components/bridge/operation_input.py writes it. Stacks have recorded its keys, so they must not change.
+    components/bridge/operation_input.py writes it. Its keys are recorded, and must not change.
     """
 
     cluster: str

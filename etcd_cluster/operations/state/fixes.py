@@ -100,7 +100,7 @@ class Local(Record):
 
 
 class MoveAway(Record):
-    """Rename these files and directories on the hosts, if they exist."""
+    """Move these files and directories out of their place on the hosts, if they exist."""
 
     action: Literal["move_away"] = "move_away"
     members: tuple[str, ...]
@@ -113,9 +113,10 @@ class MoveAway(Record):
 
     @property
     def command(self) -> str:
-        """The shell command that renames the files, and overwrites no earlier copy."""
-        rename = '[ ! -e "$f" ] || mv -T --backup=numbered "$f" "$f.aside"'
-        return f"for f in {shlex.join(self.paths)}; do {rename}; done"
+        """The shell command. Its new directory is private, and no check of a host reads it."""
+        create = "aside=$(mktemp -d /root/etcd-aside.XXXXXX)"
+        move = '[ ! -e "$f" ] || mv --backup=numbered "$f" "$aside"'
+        return f"{create} && for f in {shlex.join(self.paths)}; do {move}; done"
 
 
 class CopyFile(Record):

@@ -112,7 +112,7 @@ def with_xml(parts: str) -> dict:
     ],
 )
 def test_each_kind_of_network_works_or_is_reported(parts, on_the_hypervisor, from_elsewhere) -> None:
-    three = {"members": virtual("m1", "m2", "m3")}
+    three = {"members": virtual("m1", "m2", "m3"), "machine": {"memory": "2GiB"}}
     assert findings({}, with_xml(parts), **three) == on_the_hypervisor
     assert findings({"uri": REMOTE}, with_xml(parts), **three) == from_elsewhere
     assert findings({}, with_xml(parts), REBUILT, **three) == ""

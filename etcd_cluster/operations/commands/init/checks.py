@@ -28,10 +28,7 @@ def valid_spec(config: Mapping[str, object]) -> ClusterSpec:
     try:
         return parse(without_backup, secrets=["ssh"])
     except InvalidConfigError as invalid:
-        lines = [
-            f"{one.key.partition(':')[2]} {one.value or ''} {one.problem}; {one.fix}."
-            for one in invalid.violations
-        ]
+        lines = map(str, invalid.violations)
         raise InvalidInputError("\n".join(["the configuration is not valid.", *lines])) from None
 
 

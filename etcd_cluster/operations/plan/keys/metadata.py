@@ -9,6 +9,8 @@ import sys
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from etcd_cluster.operations.state.varint import parse_varint
+
 PROTOBUF = b"k8s\0"
 # Paths of field numbers, from the envelope around an object.
 METADATA = (2, 1)
@@ -119,9 +121,9 @@ def _fields(message: bytes) -> Iterator[tuple[int, bytes | int]]:
     """Yield the number and content of each field. Raise ValueError for invalid protobuf."""
     offset = 0
     while offset < len(message):
-        tag, offset = _varint(message, offset)
+        tag, offset = parse_varint(message, offset)
         number, encoding = divmod(tag, 8)
-        amount, offset = _varint(message, offset)
+        amount, offset = parse_varint(message, offset)
         if encoding == NUMBER:
             yield number, amount
         elif encoding == WITH_LENGTH and offset + amount <= len(message):
@@ -129,13 +131,3 @@ def _fields(message: bytes) -> Iterator[tuple[int, bytes | int]]:
             offset += amount
         else:
             raise ValueError("no field of protobuf")
-
-
-def _varint(message: bytes, offset: int) -> tuple[int, int]:
-    """Decode the varint at `offset`, and return it with the offset that follows it."""
-    number = 0
-    for index, byte in enumerate(message[offset : offset + 10]):
-        number |= (byte & 0x7F) << (7 * index)
-        if not byte & 0x80:
-            return number, offset + index + 1
-    raise ValueError("no number of protobuf")

@@ -12,7 +12,7 @@ from etcd_cluster.operations.hypervisors.images import DOWNLOADS, local_path
 from tests.company_proxy import CompanyProxy
 
 FOLDER, _, NAME = DEFAULT_IMAGE.rpartition("/")
-CONTENT = b"QFI\xfb".ljust(8192, b"x")
+CONTENT = b"QFI\xfb".ljust(8192, b"\0")
 SHA256 = hashlib.sha256(CONTENT).hexdigest()
 
 

@@ -149,7 +149,7 @@ report_disabled_units() { # the firewall's unit is a part of `firewall_state`
 report_addresses() {
   local settings
   read_file settings "$ROOT/current/cfg/etcd.yml"
-  [[ "$settings" == *"//$PEER"* ]] || report addresses "$(exec ip -o address show 2>/dev/null)"
+  [[ "$settings" == *"//${PEER-}"* ]] || report addresses "$(exec ip -o address show 2>/dev/null)"
 }
 
 has_other_etcd() {
