@@ -46,10 +46,3 @@ async def run_detached(
         output, errors = await asyncio.wait_for(process.communicate(), seconds)
     code = process.returncode or 0
     return code, output.decode(errors="replace"), errors.decode(errors="replace").strip()
-
-
-def is_in_background() -> bool:
-    """Return whether this process has a terminal that another process group controls."""
-    with suppress(OSError), Path("/dev/tty").open("rb") as terminal:
-        return os.tcgetpgrp(terminal.fileno()) != os.getpgrp()
-    return False

@@ -7,10 +7,10 @@ import os
 import subprocess
 from collections.abc import Iterator, Mapping
 from concurrent.futures import Future
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from pathlib import Path
 from threading import Thread
 
-from etcd_cluster.operations.processes import is_in_background
 from etcd_cluster.operations.stack.checkpoint import read_between_writes
 
 Finished = subprocess.CompletedProcess[str]
@@ -90,7 +90,7 @@ def _run(
             capture_output=True,
             text=True,
             env=environment,
-            start_new_session=is_in_background(),
+            start_new_session=_is_in_background(),
         )
 
     try:
@@ -99,3 +99,10 @@ def _run(
         return Finished(argv, 127, "", NOT_FOUND)
     except OSError as error:
         return Finished(argv, 126, "", f"pulumi cannot start: {error.strerror}")
+
+
+def _is_in_background() -> bool:
+    """Return whether this process has a terminal that another process group controls."""
+    with suppress(OSError), Path("/dev/tty").open("rb") as terminal:
+        return os.tcgetpgrp(terminal.fileno()) != os.getpgrp()
+    return False
