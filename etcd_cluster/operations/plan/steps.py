@@ -243,7 +243,7 @@ class Refusal(Record):
 
     def error(self) -> RefusalError:
         """Return the exception that makes a command fail with this refusal."""
-        parts = (self.problem, *self.issues)
+        parts: tuple[str | HealthIssue, ...] = (self.problem, *self.issues)
         return RefusalError(parts, *self.fix, issues=self.issues, retryable=self.retryable)
 
     def __str__(self) -> str:
