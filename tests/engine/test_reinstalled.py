@@ -1,5 +1,6 @@
 """All hosts are reinstalled with their previous keys, and only a snapshot file is left."""
 
+import re
 import shutil
 from pathlib import Path
 
@@ -19,11 +20,11 @@ def save_a_snapshot(machines: Machines, file: Path) -> None:
 
 def install_etcd_as_advised(stack: Stack, machines: Machines) -> str:
     """Returns the command for the restore, which the refusal of this run prints."""
-    assert "run 'pulumi up'." in " ".join(stack.attempt_operation("status").stdout.split())
+    assert re.search(r"run:\n +pulumi up *$", stack.attempt_operation("status").stdout, re.MULTILINE)
     previewed = stack.run("up", "--yes")
     assert previewed.code != 0, previewed.text
-    advice = "If all data of the members are lost for good, run 'pulumi up --skip-preview'."
-    assert advice in previewed.text, previewed.text
+    advice = "If all data of the members is lost for good, in the project directory, run: pulumi up --skip-preview"
+    assert advice in " ".join(previewed.text.split()), previewed.text
     refused = stack.failed_up()
     assert "No new, empty cluster is bootstrapped instead" in refused, refused
     for name in MEMBERS:

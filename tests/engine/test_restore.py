@@ -268,8 +268,10 @@ def join_a_returned_host_without_its_previous_data(stack: Stack, machines: Machi
     set_members(stack, machines, example("replace-lost-host"))
     refused = stack.run("up", "--yes", "--skip-preview")
     assert refused.code != 0
-    assert "the data on m2 are from before the restore of this cluster" in refused.text
-    assert "Run 'systemctl disable --now etcd' on m2, move /opt/etcd/data/member and" in refused.text
+    assert "the data on m2 is from before the restore of this cluster" in refused.text
+    advice = " ".join(refused.text.split())
+    assert "1. On m2, run as root: systemctl disable --now etcd 2. On m2, move these files aside as root:" in advice
+    assert "for f in /opt/etcd/data/member /opt/etcd/identity.json; do" in advice
     machines.run("m2", "systemctl disable --now etcd && mv /opt/etcd/data/member /opt/etcd/identity.json /root")
     addresses = ",".join(f"https://{one['address']}:2379" for one in machines.machines if one["name"] != "m3")
     assert stack.up().partition("Diagnostics:")[2].count(f"  --etcd-servers={addresses}") == 1
@@ -285,7 +287,7 @@ def bring_back_two_reinstalled_hosts(stack: Stack, machines: Machines) -> None:
     [command] = set(RESTORE_COMMAND.findall(stack.run("preview").text))
     assert command.endswith(f"etcd-cluster restore --from m1 --stack {stack.name}")
     done = run_printed(stack, command)  # only the configuration file has the new key
-    assert "The cluster does not have m2, m4 now. Run 'pulumi up'." in done.stdout
+    assert "The cluster does not have m2, m4 now.\nIn the project directory, run:\n  pulumi up\n" in done.stdout
     stack.up()
     assert voters(machines) == ["m1", "m2", "m4"]
     assert value(machines, "before") == "reinstallation"

@@ -40,7 +40,7 @@ class Person:
         known = ["unshare", "--mount", "sh", "-ec", 'mount --bind "$0" /etc/passwd; exec "$@"', self.site / "passwd"]
         user = ["setpriv", f"--reuid={USERS[self.name]}", f"--regid={TEAM}", "--clear-groups"]
         variables = [f"HOME={home}", f"PATH={home}/.etcd-cluster/bin:/usr/bin:/bin", "LANG=C.UTF-8"]
-        variables += [f"PULUMI_CONFIG_PASSPHRASE_FILE={self.site}/passphrase"]
+        variables += [f"PULUMI_CONFIG_PASSPHRASE_FILE={self.site}/passphrase", "COLUMNS=4000"]
         argv = [PROJECT / "lab/run", *known, *user, "env", "-i", *variables, "bash", "-ec", f"exec 2>&1\n{script}"]
         done = subprocess.run(argv, cwd=home, input="", capture_output=True, text=True, timeout=SECONDS)
         assert done.returncode == 0, f"{script}\n{done.stdout}{done.stderr}"

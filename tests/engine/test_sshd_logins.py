@@ -156,7 +156,10 @@ def test_a_file_and_a_script_pass_a_proxy_command_two_jump_hosts_and_sudo(server
     ("command", "cause"),
     [
         ("no-such-proxy %h", "no access .+ proxy command cannot start.+no-such-proxy: not found"),
-        ("sh -c 'echo token of %r expired >&2; exit 1'", "proxy command has ended .+token of root expired"),
+        (
+            "sh -c 'echo token of %r expired >&2; exit 1'",
+            "proxy command exited before the login .+token of root expired",
+        ),
     ],
 )
 def test_a_proxy_command_that_fails_is_named_with_its_output(server: Server, command: str, cause: str) -> None:

@@ -70,7 +70,7 @@ def test_a_larger_quota_repairs_a_full_database(cluster: Stack, machines: Machin
     cluster.set_key("settings.heartbeat_interval", "180ms")
     failed = cluster.run("preview")
     assert failed.code != 0
-    assert "Raise `settings.quota`" in failed.text
+    assert "Increase `settings.quota`" in failed.text
     cluster.set_key("settings.quota", "200MiB")
     planned = plan(cluster.pulumi("preview"))
     assert planned.count("restart m") == 3

@@ -79,7 +79,7 @@ def restore_the_only_member_from_its_process(stack: Stack, machines: Machines) -
 def lower_the_quota(stack: Stack) -> None:
     stack.set_key("settings.quota", "32MiB")
     stack.set_key("defrag", "false")
-    assert "edits of the configuration wait: defrag, settings.quota" in stack.operation("status").stdout
+    assert "pending configuration edits: defrag, settings.quota" in stack.operation("status").stdout
     stack.up()
     assert edits(stack) == []
     stack.set_key("limits.quiet", "77s")  # no resource has it now

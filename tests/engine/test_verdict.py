@@ -42,10 +42,10 @@ def test_no_command_calls_a_cluster_with_closed_client_ports_well(cluster: Stack
     for name in NAMES:
         machines.run(name, WALL)
     for command in (["converge"], ["defrag", "m1"]):
-        assert "test is NOT well: a client port is closed" in printed(cluster, 4, *command)
+        assert "test needs attention: a client port is closed" in printed(cluster, 4, *command)
     for name in NAMES:
         machines.run(name, "nft delete table inet wall")
-    assert "test is well: 3 of 3" in printed(cluster, 0, "restore", "--from", "m1", "--yes")
+    assert "test is healthy: 3 of 3" in printed(cluster, 0, "restore", "--from", "m1", "--yes")
     cluster.up()
 
 
@@ -56,7 +56,7 @@ def test_strict_fails_for_edits_and_for_the_warnings_of_up(cluster: Stack) -> No
     assert "cannot be read" in printed(cluster, 4, "status", "--strict")
     cluster.file.write_text(sound)
     cluster.configure({"clients": {"app": {}}, "certificates": {"clients": []}, "allow": []})
-    assert "edits of the configuration wait" in printed(cluster, 4, "status", "--strict")
+    assert "pending configuration edits" in printed(cluster, 4, "status", "--strict")
     end = cluster.up().rpartition("what_was_done")[2]
     assert re.search(r'"Attention: [^"]*" => "Attention: Read the warnings under Diagnostics', end), end
     assert "auto_compaction is not set" in printed(cluster, 4, "status", "--strict")
@@ -83,9 +83,9 @@ def test_up_names_the_edited_file_that_keeps_etcd_from_starting(cluster: Stack, 
     edit = "sed -i 's/^quota-backend-bytes.*/quota-backend-bytes: 8G/' /opt/etcd/cfg/etcd.yml"
     machines.run("m2", f"{edit} && ! systemctl restart etcd")
     failed = cluster.failed_up()
-    assert "test is NOT well: m2 is not healthy" in failed
+    assert "test needs attention: m2 is unhealthy" in failed
     assert "Remove the cause" not in failed
-    [file] = set(re.findall(r"move (\S+/etcd.yml) away on m2", failed))
+    [file] = set(re.findall(r"On m2, move these files aside as root:\n.* for f in (\S+/etcd.yml); do", failed))
     machines.run("m2", f"mv {file} /root/")
     assert "Now: 3 of 3 members healthy" in cluster.up()
 
@@ -106,4 +106,4 @@ def test_no_reboot_closes_the_ports_of_a_range_that_firewalld_forgets(cluster: S
     assert processes(machines, *NAMES) == before
 
     machines.run("m2", "firewall-cmd --add-port=2379-2380/tcp && firewall-cmd --runtime-to-permanent")
-    assert "test is well: 3 of 3" in printed(cluster, 0, "reboot")
+    assert "test is healthy: 3 of 3" in printed(cluster, 0, "reboot")

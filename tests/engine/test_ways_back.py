@@ -45,7 +45,7 @@ def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Itera
     stack = Stack("waysback", tmp_path_factory.mktemp("waysback"), config)
     stack.secret("ssh.private_key", machines.key)
     stack.secret("backup.credentials", machines.run(STORE, "cat /root/keeper"))
-    assert re.search(f"m3: /usr/local/bin is read-only.* run {ETCDCTL}", stack.up())
+    assert re.search(f"m3: /usr/local/bin is read-only.*\\s+Where .* use {ETCDCTL}", stack.up())
     for name in MEMBERS:
         machines.run(name, "systemctl stop etcd-backup.timer etcd-backup")
     machines.run("m3", f"for n in $(seq 20); do printf %050000d | {ETCDCTL} put /shop/$n; done")
@@ -118,12 +118,12 @@ def test_the_advice_leads_from_an_empty_journal_to_the_rebuild_of_a_truncated_da
     wait_for_end_of_etcd(machines, "m2")
     printed = status(stack)
     assert "the journal is empty" in printed
-    assert "the cause that 'journalctl" not in printed
+    assert "the cause that the journal shows" not in printed
 
     machines.run("m2", f"{storage.format('auto')} && systemctl stop etcd && systemctl start --no-block etcd")
     wait_for_end_of_etcd(machines, "m2")
     machines.run("m2", f"rm -r {PAUSE} && systemctl daemon-reload && journalctl --sync")
-    assert "Raise `members.m2.rebuild`" in status(stack)
+    assert "Increment `members.m2.rebuild`" in status(stack)
     stack.set_key("members.m2.rebuild", "1")
     stack.up()
     stack.operation("status")
@@ -157,7 +157,7 @@ def destroy_and_keep_only_data(stack: Stack, machines: Machines) -> dict[str, st
     assert "m2: remove the link /usr/local/bin/etcdctl by hand" in printed
     for name in MEMBERS:
         assert machines.run(name, "find /opt/etcd -name '*.key' -o -name password") == ""
-    return dict(re.findall(r"(m\d): its data stay on .* (\S+)\. 'etcd-cluster help troubleshooting'", printed))
+    return dict(re.findall(r"(m\d): its data stays on .* (\S+)\. 'etcd-cluster help troubleshooting'", printed))
 
 
 def leave_timers(machines: Machines) -> None:
@@ -179,7 +179,7 @@ def test_the_manual_brings_a_destroyed_cluster_back(stack: Stack, machines: Mach
     assert password in (PROJECT / ".recovery" / stack.name / "recovery.md").read_text()
     stack.secret("backup.password", password)
     printed = stack.up()
-    assert re.search(f"a new cluster begins empty, .*{archives['m3']}", printed)
+    assert re.search(f"a new cluster starts empty, .*{archives['m3']}", printed)
     assert "systemctl disable --now etcd-snapshot.timer" in printed
     assert "etcd-metrics" not in machines.run("m1", f"ls -R {UNITS}")
 

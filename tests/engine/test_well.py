@@ -62,7 +62,7 @@ def test_a_member_that_was_killed_is_named_until_its_next_restart(cluster: Stack
         wait_until("etcd is back", lambda command=is_back: machines.attempt("m2", command).returncode == 0)
     wait_for_member(machines, "m2")
     _, findings = status(cluster)
-    assert re.search("ended 4 times .* killed by the signal KILL", findings["process_ends", "m2"]["words"])
+    assert re.search("exited 4 times .* killed by the signal KILL", findings["process_ends", "m2"]["words"])
     machines.run("m2", "systemctl restart etcd")
     assert ("process_ends", "m2") not in status(cluster)[1]
 
@@ -137,9 +137,10 @@ def replace_a_lost_host_by_a_copy(cluster: Stack, machines: Machines) -> None:
     machines.run("m4", "useradd --system etcd && tar -xf /srv/shared/m2.tar -C / && systemctl daemon-reload")
     (shared / "m2.tar").unlink()
     set_members(cluster, machines, {name: {} for name in ("m1", "m2", "m4")})
-    table = cluster.failed_up()
-    found = " ".join(cell.strip() for cell in re.findall(r"│([^│]*)│[^│]*│$", table, re.MULTILINE))
-    assert "it is a copy of that host's disk" in found, table
+    failed = cluster.failed_up()
+    assert re.search(r"error on m4 \(check: \w+\): .*it is a copy of that host's disk", " ".join(failed.split())), (
+        failed
+    )
     machines.run("m4", "cd /opt/etcd && mv data/member identity.json initial.yml /root")
     cluster.up()
     assert voters(machines) == ["m1", "m2", "m4"]
@@ -160,7 +161,8 @@ def replace_a_host_that_is_read_only(cluster: Stack, machines: Machines) -> None
         cluster.set_key(f"members.m2.{key}", value)
     warned = cluster.up().partition("Diagnostics:")[2]
     assert "etcd was not uninstalled from this host" in warned
-    assert "If you have repaired the host, run 'systemctl disable --now etcd" in warned
+    advice = "If you have repaired the host: 1. On m2, run as root: systemctl disable --now etcd"
+    assert advice in " ".join(warned.split())
     assert voters(machines) == ["m1", "m2", "m4"]
 
 

@@ -22,7 +22,9 @@ if etcdctl auth status | grep -q true; then exec etcdctl auth disable; fi
 for user in root admin; do etcdctl user add $user --no-password; etcdctl user grant-role $user root; done
 etcdctl auth enable
 """
-STEP = re.compile(r"\d\.\ds  (?:restart|update|add|start|promote|record|remove|move|stop|archive|give|take|turn) ")
+STEP = re.compile(
+    r"\d\.\ds  (?:restart|update|add|start|promote|wait until m\d,?|remove|move|stop|archive|give|take|revoke|turn) "
+)
 RESTORE_STEPS = (
     "restore the snapshot on",
     "close the client port",

@@ -1,15 +1,18 @@
 """Reads the advice of `pulumi up`, which has no JSON: the reverse of the texts in operations/state/fixes.py. Pure.
 
-A sentence is a way only if all of it is understood. So a way with another task than `TASKS` is left out.
+A sentence or a numbered list is a way only if all of it is understood.
+So a way with another task than `TASKS` is left out.
 """
 
 import re
+from collections.abc import Iterator
 from typing import Any
 
 from pydantic import TypeAdapter
 
 from etcd_cluster.operations.state.fixes import Fix
 
+Actions = list[dict[str, Any]]
 NAMES = r"m\d(?:, m\d)*"
 MEMBERS = rf"(?P<members>{NAMES})"
 PATH = r"/[\w./-]*\w"
@@ -21,15 +24,15 @@ TASKS = {  # those that the administrator of a walk can do
 ADD_AGAIN = "add_former_members"  # also this one, whose words have names and values
 TEXTS = {
     "again": r"run (?:the command|'pulumi up') again",
-    "pulumi": r"run 'pulumi (?P<arguments>[^']+)'",
-    "command": r"run <(?P<arguments>[^>]+) --stack (?P<stack>[^ >]+)>",
-    "on_host": rf"run '(?P<command>[^']+)' on {MEMBERS}",
-    "move_away": rf"move (?P<paths>{PATH}(?:(?:,| and) {PATH})*) away on {MEMBERS}",
+    "pulumi": r"(?:in the project directory, )?run ['«]pulumi (?P<arguments>[^'»]+)['»]",
+    "command": r"in the project directory, run «etcd-cluster (?P<arguments>[^»]+) --stack (?P<stack>[^ »]+)»",
+    "on_host": rf"on {MEMBERS}, run as root «(?P<command>[^»]+)»",
+    "move_away": rf"on {MEMBERS}, move these files aside as root «[^»]+ for f in (?P<paths>[^;]+); [^»]+»",
     "bring_back": rf"make the hosts? of {MEMBERS} reachable",
     "switch_off": rf"keep the hosts? of {MEMBERS} switched off until a reinstallation",
     "repair": rf"repair {MEMBERS}",
     "set_key": r'set `?(?P<key>[\w.]+)`? to "(?P<value>[^"]*)"',
-    "raise_key": r"raise `(?P<key>[\w.]+)`",
+    "raise_key": r"(?:increment|increase) `(?P<key>[\w.]+)`",
     "remove_key": r"remove `(?P<key>[\w.]+)`",
     "revert_keys": (
         r"restore the previous (?:(?P<keys>`[\w.]+`(?: and `[\w.]+`)*) in the )?configuration"
@@ -44,21 +47,45 @@ TEXTS = {
     "wait": r"wait until (?P<until>[^,]+)",
 }
 LISTS = {"members": r"m\d", "paths": PATH, "arguments": r"\S+", "keys": r"`([\w.]+)`"}
-COMMAND_LINE = re.compile(r"([Rr]un):\n *etcd-cluster (.+?) *\n\s*(?=(then |run\b|move |repair |copy |stop )?)")
-OF_MEMBER = re.compile(r" *m\d: ")
-CONDITION = re.compile(rf"If (?:{NAMES}|[^,])+, ")
+COMMAND_LINE = re.compile(r"(run|as root):\n +(.+?) *$", re.MULTILINE)
+STEP = re.compile(r"\n +\d+\. ")
+OF_MEMBER = re.compile(rf"{NAMES}: ")
+HEADING = re.compile(r"(?:To fix this|Alternatively|If .+):")
+CONDITION = re.compile(rf"(?:Alternatively|If (?:{NAMES}|[^,])+), ")
+SENTENCE_END = re.compile(r"\. (?![^«]*»)")
 
 
 def ways_in(output: str) -> Fix:
     """The ways that Pulumi prints at the end of a run, in their order. Those for single members come last."""
-    text = f"{output.rpartition('Diagnostics:')[2]}\n"
-    text = COMMAND_LINE.sub(lambda found: f"{found[1]} <{found[2]}>{', ' if found[3] else '. '}", text)
-    text = "\n".join(sorted(text.splitlines(), key=lambda line: bool(OF_MEMBER.match(line)))) + "\n"
-    ways = [actions for sentence in re.split(r"\. |\.?\n", text) if (actions := _actions(sentence.strip()))]
-    return tuple(dict.fromkeys(TypeAdapter(Fix).validate_python([{"actions": actions} for actions in ways])))
+    groups: list[tuple[bool, list[Actions]]] = [(False, [])]  # each fix, and whether it follows the line of a member
+    for line in _lines(output):
+        if OF_MEMBER.match(line):
+            groups.append((True, []))
+        elif groups[-1][1] and not line.startswith(("If ", "Alternatively")) and any(_ways(line)):
+            groups.append((False, []))
+        groups[-1][1].extend(filter(None, _ways(line)))
+    groups[-1] = (False, groups[-1][1])  # the fix of the error is the last one, also after a member without a fix
+    ways = [{"actions": actions} for _, fix in sorted(groups, key=lambda group: group[0]) for actions in fix]
+    return tuple(dict.fromkeys(TypeAdapter(Fix).validate_python(ways)))
 
 
-def _actions(sentence: str) -> list[dict[str, Any]]:
+def _lines(output: str) -> list[str]:
+    """The lines under Diagnostics. A command joins its sentence as «COMMAND», and a step its heading after a tab."""
+    text = COMMAND_LINE.sub(r"\1 «\2»", output.rpartition("Diagnostics:")[2])
+    return [line.strip() for line in STEP.sub("\t", text).splitlines()]
+
+
+def _ways(line: str) -> Iterator[Actions]:
+    """The actions of a list, or of each sentence. They are empty if a part is not understood."""
+    heading, *steps = line.split("\t")
+    if not steps:
+        yield from map(_actions, SENTENCE_END.split(line))
+    elif HEADING.fullmatch(heading) and all(parts := [_actions(step) for step in steps]):
+        yield [action for part in parts for action in part]
+
+
+def _actions(sentence: str) -> Actions:
+    sentence = sentence.removesuffix(".")
     condition = CONDITION.match(sentence)
     rest = sentence[condition.end() :] if condition else sentence[:1].lower() + sentence[1:]
     actions = []

@@ -23,7 +23,7 @@ SECONDS = 600  # for a command
 ELECTION = 12  # seconds after a fault in which a cluster with quorum serves again
 PATIENCE = 45  # seconds until the client must write
 CHANGED_RESOURCES = re.compile(r"^ +[-+~]+ ?\d+ (created|updated|deleted|replaced)", re.MULTILINE)
-NOT_CHECKED = re.compile("was not checked|were not checked|were left out")  # warnings of a `pulumi up` that succeeds
+NOT_CHECKED = re.compile("was not checked|were not checked|were skipped")  # warnings of a `pulumi up` that succeeds
 
 
 @dataclass(frozen=True)
@@ -169,7 +169,7 @@ class Site:
             process = subprocess.Popen(
                 [PROJECT / "lab/run", *self._argv(command)],
                 cwd=PROJECT,
-                env=self.stack.environment(),
+                env=self.stack.environment() | {"COLUMNS": "4000"},  # `ways_in` reads lines that are not wrapped
                 stdin=subprocess.DEVNULL,
                 stdout=to_output,
                 stderr=to_errors,

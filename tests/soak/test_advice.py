@@ -5,9 +5,11 @@ from textwrap import indent
 import pytest
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state import fixes
 from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, Again, Way, way
+from etcd_cluster.operations.state.health import HealthIssue
 from tests.operations.world import world
 from tests.soak.administrator import with_options
 from tests.soak.printed import TEXTS, ways_in
@@ -54,8 +56,13 @@ def test_an_action_is_read_from_its_text_at_each_place_of_a_way(action: Action) 
 
 
 def test_the_fix_of_one_member_is_not_taken_for_the_fix_of_the_refusal() -> None:
-    output = "Diagnostics:\n  no quorum.\n  m1: it is down. Run 'pulumi up'.\n  Repair m1, m2.\n"
-    assert [found.actions for found in ways_in(output)] == [(fixes.Repair(members=BOTH),), (UP,)]
+    down = HealthIssue(member="m1", words="it is down", fix=(way(UP), way(AGAIN, UP, when="it is slow")))
+    waiting = HealthIssue(member="m2", words="it has no leader")
+    repair = fixes.Repair(members=BOTH)
+    for issues in ((down, waiting), (waiting, down)):
+        error = RefusalError(("no quorum.", *issues), way(repair, AGAIN))
+        output = f"Diagnostics:\n{indent(str(error), '    ')}"
+        assert [found.actions for found in ways_in(output)] == [(repair, AGAIN), (UP,), (AGAIN, UP)]
 
 
 def test_every_text_has_an_example() -> None:

@@ -24,7 +24,7 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     first = stack.pulumi("preview")
     assert "running: no cluster yet" in first
     assert "plan: bootstrap a new cluster on m1, m2, m3" in first
-    assert "      then record m1, m2, m3 after a health check\n\nResources:" in first
+    assert "      then wait until m1, m2 and m3 are healthy\n\nResources:" in first
     messages, _, outputs = stack.up().rpartition("\nResources:")[0].partition("\nOutputs:")
     assert "The cluster running has the members m1, m2, m3\n" in messages.partition("\nDiagnostics:")[2]
     assert "Check it: etcd-cluster status --stack running" in "".join(outputs.splitlines()[-11:])

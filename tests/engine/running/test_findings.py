@@ -23,7 +23,7 @@ def test_all_commands_print_the_same_findings_and_up_repairs_ours(cluster: Stack
     previewed, updated = cluster.pulumi("preview"), cluster.up()
     assert {key for key, one in findings.items() if one["words"] in previewed} == ours | others
     assert {key for key, one in findings.items() if one["words"] in updated} == others
-    assert "Now: NOT well: a client port is closed" in updated
+    assert "Now: needs attention: a client port is closed" in updated
     refused = cluster.attempt_operation("reboot")
     assert (refused.returncode, findings["passing_mount", "m3"]["words"] in refused.stderr) == (3, True)
     assert processes(machines, *NAMES) == before
