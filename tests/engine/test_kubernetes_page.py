@@ -146,7 +146,7 @@ def assert_deleted_namespace_comes_back_whole(machines: Machines, stack: Stack) 
     shop.delete()
     with stopped_controllers(shop):
         printed = restore_shop(stack, f"./.lab/machines/{machines.name}/shared/with-shop.db")
-    assert "out:\n  /registry/cronjobs/shop/report\n  /registry/jobs/shop/waiting\nPause" in printed, printed
+    assert "skip one:\n  /registry/cronjobs/shop/report\n  /registry/jobs/shop/waiting\nPause" in printed, printed
     assert shop.contents_a_minute_later() == before
 
 

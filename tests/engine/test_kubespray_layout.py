@@ -69,7 +69,7 @@ def test_the_api_server_gets_paths_that_its_pod_sees_and_keeps_them_in_an_upgrad
     client = {"kind": "kubeadm", "update_kubeadm_config": True, "hosts": nodes.logins(machines, NODE)}
     stack.configure({"clients": {"apiserver": client}})
     process = nodes.process(machines, NODE)
-    assert "Let only root own and write that directory" in stack.up()
+    assert "Let only root own and write that directory" in " ".join(stack.up().split())
     assert nodes.process(machines, NODE) == process
     assert_node_works_with(machines, THEIR_FILES, "refused")
 

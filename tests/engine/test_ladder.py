@@ -49,10 +49,10 @@ def set_release(stack: Stack, version: str, **more: str) -> None:
 
 
 def refusal(stack: Stack) -> str:
-    """The output of a preview that fails."""
+    """Return the output of a preview that fails, in one line."""
     failed = stack.run("preview")
     assert failed.code != 0
-    return failed.text
+    return " ".join(failed.text.split())
 
 
 def apply_plan(stack: Stack) -> str:
@@ -94,14 +94,14 @@ def assert_complete(machines: Machines, version: str) -> None:
 
 def refuse_to_skip_a_minor_version(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, LAST)
-    assert "Change to the latest release of 3.6, then" in refusal(cluster)
+    assert "1. Change to the latest release of 3.6. 2. In the project directory, run: pulumi up" in refusal(cluster)
     assert versions(machines) == [FIRST] * 3
 
 
 def pause_an_upgrade_after_the_first_member(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, VERSION)
     cluster.configure({"pause_after": 1})
-    assert "wait until pause_after is raised or removed" in apply_plan(cluster)
+    assert "wait until pause_after is increased or removed" in apply_plan(cluster)
     assert versions(machines) == [FIRST, FIRST, VERSION]
     output = cluster.up()
     assert "ladder is paused: " in output
@@ -127,7 +127,7 @@ def upgrade_to_3_6_after_a_snapshot(machines: Machines, cluster: Stack) -> None:
 
 def refuse_to_undo_the_finished_upgrade(cluster: Stack) -> None:
     set_release(cluster, FIRST)
-    assert 'set release.downgrade to "3.5"' in refusal(cluster)
+    assert 'Set release.downgrade to "3.5"' in refusal(cluster)
 
 
 def upgrade_to_3_7_without_reading_log_entries_of_3_5(machines: Machines, cluster: Stack) -> None:
@@ -139,7 +139,7 @@ def upgrade_to_3_7_without_reading_log_entries_of_3_5(machines: Machines, cluste
 
 def cancel_a_killed_downgrade(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, VERSION)
-    assert 'set release.downgrade to "3.6"' in refusal(cluster)
+    assert 'Set release.downgrade to "3.6"' in refusal(cluster)
     set_release(cluster, VERSION, downgrade="3.6")
     kill_up_at(cluster, "s  restart m")  # the downgrade of etcd is active at this time
     set_release(cluster, LAST)

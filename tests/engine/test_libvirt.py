@@ -23,6 +23,7 @@ from tests.released import SIXTH, VERSIONS, checkout
 
 LAST_WORDS = "This disk has no system"
 ONE_VM = f"etcd-cluster init {LOCAL} --members 1"
+FINDING = "warning: hypervisor "  # a finding that is an error makes the command fail
 
 
 def write_image(folder: Path) -> Path:
@@ -76,7 +77,7 @@ def make_small(config: dict) -> None:
 def test_init_reads_libvirt_and_chooses_free_addresses_for_each_stack(user: Workstation) -> None:
     give_addresses_to_others(user.hypervisor)
     before = user.hypervisor.belongings()
-    assert "the VMs on local are emulated" in user.succeed(f"etcd-cluster init {LOCAL}")
+    assert "the VMs on local are emulated" in " ".join(user.succeed(f"etcd-cluster init {LOCAL}").split())
     network = {"subnet": "192.168.122.0/24", "gateway": "192.168.122.1", "nameservers": ["192.168.122.1"]}
     local = {"uri": LOCAL, "accelerator": "qemu", "pool": "default", "network": "default", **network}
     assert user.config()["hypervisors"] == {"local": local}
@@ -85,7 +86,7 @@ def test_init_reads_libvirt_and_chooses_free_addresses_for_each_stack(user: Work
 
     with user.edited() as config:
         make_small(config)
-    preview = user.succeed("pulumi preview")
+    preview = " ".join(user.succeed("pulumi preview").split())
     assert "'pulumi up' reserves 192.168.122.103 (m1), 192.168.122.104 (m2), 192.168.122.105 (m3)" in preview
     assert "hypervisor local" not in preview
 
@@ -171,7 +172,8 @@ def fail_to_start_a_vm(user: Workstation, *, protect_data: bool) -> str:
 
 @pytest.mark.soak
 def test_the_printed_way_back_from_a_failed_first_run_leaves_nothing(user: Workstation) -> None:
-    assert "'pulumi state unprotect URN' for each data volume" in fail_to_start_a_vm(user, protect_data=True)
+    advice = "For each data volume that it reports, run this in the project directory: pulumi state unprotect URN"
+    assert advice in fail_to_start_a_vm(user, protect_data=True)
     [urn] = set(re.findall(r"urn:pulumi:[^\s'\"]+-data", user.fail(DESTROY)))
     user.succeed(f"pulumi state unprotect --yes {shlex.quote(urn)} && {DESTROY}")
     assert user.hypervisor.belongings() == []
@@ -323,10 +325,14 @@ def test_the_printed_commands_create_a_pool_and_a_network_on_a_remote_hypervisor
 ) -> None:
     user.succeed(f"etcd-cluster init {remote.uri} --members 1")
     remote.virsh("pool-destroy default", "pool-undefine default", "net-destroy default", "net-undefine default")
-    refusal = user.fail("pulumi preview")
-    user.succeed(re.search(r"run '(virsh \S+ \S+ pool-define-as [^']*)'", refusal)[1])
-    user.succeed(re.search(r"echo '<network>.*? net-autostart default", refusal)[0])
-    assert "What to do" not in user.succeed("pulumi preview")
+    refused = user.run("pulumi preview")
+    assert refused.code != 0
+    assert "Traceback" not in refused.text
+    commands = dict.fromkeys(re.findall(r"^ +((?:virsh |echo '<network>).*)$", refused.text, re.MULTILINE))
+    assert len(commands) == 6, "define, start and autostart, for the pool and for the network"
+    for command in commands:
+        user.succeed(command)
+    assert FINDING not in user.succeed("pulumi preview")
 
 
 def test_init_completes_the_uri_until_the_plugin_connects(user: Workstation, remote: LabHypervisor) -> None:
@@ -338,7 +344,7 @@ def test_init_completes_the_uri_until_the_plugin_connects(user: Workstation, rem
     user.succeed(with_agent("etcd-cluster init qemu+ssh://rack/system --members 1"))
     uri = "qemu+ssh://root@rack/system?knownhosts=$HOME/.ssh/racks&sshauth=privkey&keyfile=~/.ssh/rack"
     assert user.config()["hypervisors"]["rack"]["uri"] == uri
-    assert "What to do" not in user.succeed(with_agent("pulumi preview"))
+    assert FINDING not in user.succeed(with_agent("pulumi preview"))
     assert "hypervisor: rack" in user.succeed(with_agent("etcd-cluster init --add qemu+ssh://rack/system"))
 
     user.succeed("echo ' HostKeyAlgorithms +ssh-rsa' >>~/.ssh/config")
@@ -364,9 +370,9 @@ def test_init_fits_the_root_disk_to_the_image_and_keeps_a_network_with_settings(
     with user.edited() as config:
         make_small(config)
         config["machine"]["root_disk"] = "20GiB"
-    assert "set machine.root_disk to 21GiB or more" in user.fail("pulumi preview")
+    assert "Set machine.root_disk to 21GiB or more" in user.fail("pulumi preview")
     user.succeed("rm -r .cache/downloads")
-    assert "set machine.root_disk to 21GiB or more" in user.fail(UP)
+    assert "Set machine.root_disk to 21GiB or more" in user.fail(UP)
     with user.edited() as config:
         config["machine"]["root_disk"] = "21GiB"
     assert "-m1-vm is running" in user.fail(UP)

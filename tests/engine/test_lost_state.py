@@ -17,7 +17,7 @@ find /opt/etcd /etc/systemd/system /root ! -path '/opt/etcd/data/*' ! -path '/op
   sort | xargs -r sha256sum
 sha256sum /opt/etcd/backup/password /srv/shared/etcd/keys/* 2>/dev/null || true
 """
-SAVE = re.compile(r"run '([^']+)' on m1, copy (\S+) from m1 to \./etcd\.db")
+SAVE = re.compile(r"On m1, run as root:\n +(.+)\n +\d+\. Copy (\S+) from m1 to \./etcd\.db")
 GIVE_UP_HOST = (
     "systemctl disable --now etcd && mv /opt/etcd/identity.json /opt/etcd/initial.yml /opt/etcd/data/member /root"
 )
@@ -64,7 +64,7 @@ def test_a_new_stack_changes_nothing_of_the_lost_one_and_restores_its_backup_and
     machines.run("m1", f"{save} && cp {saved} /srv/shared")
     assert f"etcd-cluster restore --from ./etcd.db --stack {NAME}" in advice
     machines.run("m1", GIVE_UP_HOST)
-    assert "set backup.password to the password on their recovery page" in refusal(new)
+    assert re.search(r"[Ss]et backup\.password to the password on their recovery page", refusal(new))
     assert local_files() == before[0]
     new.secret("backup.password", password)
     assert f"They are now in .recovery/{NAME}/clients-" in new.up()

@@ -48,7 +48,7 @@ def wait_for_backups_runs_and_other_members(cluster, machines):
         done = machines.attempt(name, command)
         assert (done.returncode, why in done.stdout) == (75, True), done
     machines.run("m1", "etcdctl del /etcd-cluster/defrag")
-    printed = cluster.pulumi("preview", "--expect-no-changes")
+    printed = " ".join(cluster.pulumi("preview", "--expect-no-changes").split())
     assert f"{follower}: the last automatic defragmentation was not done: another member" in printed
     assert "% of settings.quota" in printed
 

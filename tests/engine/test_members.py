@@ -27,7 +27,7 @@ JOINS = (
     ("add", "as a learner"),
     ("start", "as a learner"),
     ("promote", "to a voter"),
-    ("record", "after a health check"),
+    ("wait until", "is healthy"),
 )
 ALWAYS = "YWx3YXlz"  # "always", as etcdctl prints it
 
@@ -133,7 +133,7 @@ def replace_the_member_on_a_lost_machine(cluster: Stack, machines: Machines) -> 
     assert [step.split(" (")[0] for step in plan][:2] == ["remove m3", "add m4 as a learner"]
     for command in ("membership", "shutdown", "vacate"):
         assert re.search(rf"-{command} delet.* m3: trying the host again", output), "it waits for the host once more"
-    assert "the host still has the keys of m3" in output
+    assert "this host, which still has the keys of m3" in output
     assert voters(machines) == ["m1", "m2", "m4"]
     lab("machines", "start", "--set", machines.name, "m3")
     assert voters(machines) == ["m1", "m2", "m4"]
@@ -145,7 +145,7 @@ def replace_the_member_on_a_reinstalled_host(cluster: Stack, machines: Machines)
     before, issued = processes(machines, "m1", "m4"), serials(machines, "m1", "m4")
     set_members(cluster, fresh(machines), example("reinstalled-host"))
     [remove, *plan] = planned_steps(cluster)
-    assert remove == "remove m2 (its data are missing)"
+    assert remove == "remove m2 (its data is missing)"
     output = up_during_writes(cluster, "m2 is reinstalled")
     assert finished_steps(output) == [remove, *plan]
     assert "systemctl disable" not in output, "this advice would stop the new member"

@@ -51,7 +51,7 @@ def test_a_full_disk_during_an_upload_is_reported_and_the_next_run_finishes(
     stack.configure(only(machines, "m1") | {"preflight": {"skip": ["disk"]}})
     output = stack.failed_up()
     assert any("m1: " in line and words in line for line in output.splitlines()), output
-    assert "nothing was changed" in output
+    assert "nothing was changed" in output.lower()
     assert machines.run("m1", "ls -A /opt/etcd/releases | grep -E '^(3|[.]incoming)' || true") == ""
     # The next run uses files that were uploaded completely.
     assert place != "/root" or "etcd-cluster" not in machines.run("m1", "ls -A /root")

@@ -46,7 +46,7 @@ def edit_the_members_after_a_first_run_that_fails_at_a_client(stack: Stack, mach
     login = {key: machines.machines[4][key] for key in ("address", "host_key")}
     client = {"hosts": {"m5": login}, "directory": "/etc/app", "check": "test -e /root/ready", "timeout": "2s"}
     stack.configure({"clients": {"app": client}})
-    assert "clients.app.check has the exit code 1" in stack.failed_up()
+    assert "clients.app.check exited with code 1" in stack.failed_up()
     cluster_id = etcdctl(machines, "m1", "put kept always")["header"]["cluster_id"]
     machines.run("m5", "touch /root/ready")
     set_members(stack, machines, named("m4"))
@@ -71,18 +71,18 @@ def renew_and_free_space_while_a_host_is_off(stack: Stack, machines: Machines) -
     issued, before = serials(machines, *NAMES), processes(machines, "m1", "m2")
     switch_m3(machines, "kill")
     stack.set_key("certificates.leaf.validity", "300d")
-    assert "were left out: m3" in stack.up()
+    assert "were skipped: m3" in stack.up()
     assert all(set(now).isdisjoint(issued[name]) for name, now in serials(machines, "m1", "m2").items())
 
     assert "space exceeded" in machines.run("m1", FILL.format(key="same"))
     refused = stack.attempt_operation("free-space")
     assert (refused.returncode, "free-space --allow-interruption" in refused.stderr) == (3, True), refused.stderr
-    assert "were left out: m3" in stack.operation("free-space", "--allow-interruption").stderr
+    assert "were skipped: m3" in stack.operation("free-space", "--allow-interruption").stderr
     etcdctl(machines, "m2", "put again possible")
     assert processes(machines, "m1", "m2") == before
 
     switch_m3(machines, "start")
-    assert "left out" not in stack.up()
+    assert "were skipped" not in stack.up()
     assert set(serials(machines, "m3")["m3"]).isdisjoint(issued["m3"])
     assert voters(machines) == list(NAMES)
 
@@ -120,7 +120,7 @@ def test_backups_begin_and_the_quota_grows_while_a_host_is_off(three: Stack, mac
     three.up()
     switch_m3(machines, "kill")
     three.configure({"backup": BACKUP})
-    assert "were left out: m3" in three.pulumi("up", "--yes")
+    assert "were skipped: m3" in three.pulumi("up", "--yes")
     etcdctl(machines, "m1", "put kept always")
     three.operation("backup")
     lab("release", "3.7.5")

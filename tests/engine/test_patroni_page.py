@@ -45,6 +45,10 @@ def assert_each_release_works(machines: Machines, check: str) -> None:
         machines.run("m2", check)
 
 
+def warns_of_compaction(output: str) -> bool:
+    return " ".join(NOTHING_COMPACTS.split()) in " ".join(output.split())
+
+
 def test_the_page_leads_to_a_patroni_that_follows_its_cluster(stack: Stack, machines: Machines) -> None:
     prepare_hosts(machines, "db1")
     install_releases(machines)
@@ -52,7 +56,7 @@ def test_the_page_leads_to_a_patroni_that_follows_its_cluster(stack: Stack, mach
     check = keys["clients"]["patroni"]["check"]
     set_members(stack, machines, named("m1"))
     stack.configure(keys)
-    assert NOTHING_COMPACTS not in stack.up()
+    assert not warns_of_compaction(stack.up())
     assert_takes_leader_key(machines)
     assert_each_release_works(machines, check)
 
@@ -65,7 +69,7 @@ def test_the_page_leads_to_a_patroni_that_follows_its_cluster(stack: Stack, mach
 
     authority = {"generation": 2, "revoke_former": "now"}
     stack.configure({"authentication": False, "settings": {}, "certificates": {"clients": [], "authority": authority}})
-    assert NOTHING_COMPACTS in stack.up()
+    assert warns_of_compaction(stack.up())
     assert_takes_leader_key(machines)
     assert machines.run("m2", "systemctl show -p MainPID patroni") == process
     assert_each_release_works(machines, check)

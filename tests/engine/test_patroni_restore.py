@@ -24,7 +24,7 @@ nft 'add chain inet lag out { type filter hook output priority 0; }'
 nft add rule inet lag out oifname != lo tcp dport 5432 reject with tcp reset
 """
 LEASED = "etcdctl put {key} holder --lease $(etcdctl lease grant {seconds} | cut -d' ' -f2)"
-COMMAND = re.compile(r"[Rr]un '([^']+)'")
+COMMAND = re.compile(r"^ {7}(\S.*)", re.MULTILINE)  # below a numbered step
 
 
 @pytest.fixture(scope="module")
@@ -74,13 +74,21 @@ def lagging_replica(stack: Stack, database: Database) -> Iterator[str]:
     database.wait(lambda: database.answer("db1", count) == str(ROWS + 1))
 
 
+def one_line(text: str) -> str:
+    return " ".join(text.split())
+
+
+def commands_below(heading: str, printed: str) -> list[str]:
+    """Return the commands of the first numbered list whose heading starts with these words."""
+    return COMMAND.findall(re.search(rf"^{heading}.*\n((?: .*\n)+)", printed, re.MULTILINE)[1])
+
+
 def stop_as_printed(stack: Stack, database: Database, *arguments: str) -> None:
     """Takes the first way of the refusal."""
     refused = stack.attempt_operation("restore", *arguments, "--yes")
     assert refused.returncode == 3, refused.stderr
     assert "Patroni runs on db1, db2." in refused.stderr
-    way = next(line for line in refused.stderr.splitlines() if line.startswith("Run "))
-    *pause, stop = COMMAND.findall(way)
+    *pause, stop = commands_below("To fix this:", refused.stderr)
     if pause:
         database.run("db1", *pause)
         database.wait_for_pause()
@@ -94,8 +102,7 @@ def age_of_data(control_data: str) -> tuple[int, list[int], bool]:
 
 
 def start_as_printed(printed: str, database: Database) -> None:
-    steps = "\n".join(re.findall(r"^  \d\. .*", printed, re.MULTILINE))
-    control_data, start_first, show, resume, start_others = COMMAND.findall(steps)
+    control_data, start_first, show, resume, start_others = commands_below("Patroni: the first host", printed)
     ages = {host: age_of_data(database.run(host, control_data.replace("DATA_DIR", DATA))) for host in HOSTS}
     other, newest = sorted(ages, key=ages.__getitem__)
     database.run(newest, start_first)
@@ -118,10 +125,10 @@ def test_with_authentication_the_primary_keeps_every_row_and_never_restarts(stac
     assert database.started_at("db2") == started_at
     assert keys >= {"/jobs/results/1", "/service/orders/config"}
     assert not keys & {"/jobs/lock/1", "/service/orders/leader", "/service/orders/members/db1"}
-    assert "in /jobs/lock/, /service/orders/ are of the past" in done.stderr
-    assert "patroni on db1, db2: restart it afterwards, because it must log in again" in done.stderr
-    assert "These clients must log in again: patroni." in done.stdout
-    assert not re.search("Kubernetes:|API servers", done.stdout + done.stderr)
+    assert "in /jobs/lock/, /service/orders/ are stale" in one_line(done.stderr)
+    assert "patroni on db1, db2: restart it afterwards, because it must log in again" in one_line(done.stderr)
+    assert "These clients must log in again: patroni." in one_line(done.stdout)
+    assert not re.search("Kubernetes:|API servers", one_line(done.stdout + done.stderr))
 
 
 @pytest.mark.soak
@@ -136,7 +143,7 @@ def test_without_authentication_the_primary_keeps_every_row_and_its_later_settin
         done = restore(stack, "--from", backup)
         database.machines.run("m1", re.search("etcdctl del .*", done.stdout)[0])
         start_as_printed(done.stdout, database)
-    assert "log in" not in done.stdout + done.stderr
+    assert "log in" not in one_line(done.stdout + done.stderr)
     settings = database.run("db2", "patronictl show-config")
     assert "work_mem: 7MB" in settings
     assert "pause" not in settings
@@ -158,7 +165,9 @@ def test_after_a_lost_quorum_the_last_primary_leads_again_with_every_row(stack: 
         printed = restore(stack, *arguments).stdout
         database.on_all("! systemctl is-active patroni")
         start_as_printed(printed, database)
-    assert "When Patroni runs, 'pulumi up' updates the endpoints of patroni on db1, patroni on db2." in printed
+    assert "When Patroni runs, 'pulumi up' updates the endpoints of patroni on db1, patroni on db2." in one_line(
+        printed
+    )
     set_members(stack, machines, named("m1"))
     stack.up()
     database.wait_for_roles("db2")
@@ -179,7 +188,7 @@ def test_a_new_cluster_gets_the_host_with_the_newest_data_first(
         new = Stack("pgrest-new", tmp_path, machines.config("test", **page_keys(machines, *HOSTS)))
         new.secret("ssh.private_key", machines.key)
         set_members(new, machines, named("m1"))
-        assert "For Patroni, first read 'etcd-cluster help patroni'" in " ".join(new.up().split())
+        assert "For Patroni, first read 'etcd-cluster help patroni'" in one_line(new.up())
         result = json.loads(restore(new, "--from", str(shared_folder(machines) / "lost.db"), "--json").stdout)
         assert "use another etcd: patroni on db1, patroni on db2" in "".join(result["client_notes"])
         for hosts in (["db2"], ["db1", "db2"]):

@@ -121,7 +121,8 @@ def test_a_killed_run_leaves_no_duplicate_vm() -> None:
 def test_a_vm_of_the_first_release_is_kept_and_up_explains_its_old_seed(first: dict[str, str]) -> None:
     assert [name for name in first if machines().get(name) == first[name]]
     output = pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
-    assert "a seed from an earlier release. Until these VMs are rebuilt, run: pulumi refresh --target" in output
+    advice = "Until these VMs are rebuilt, run in the project directory: pulumi refresh --target"
+    assert f"a seed from an earlier release. {advice}" in " ".join(output.split())
     pulumi("preview", "--expect-no-changes")
 
 

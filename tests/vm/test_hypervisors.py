@@ -106,7 +106,7 @@ def refuse_bad_connections(stack: Stack, home: Path) -> None:
     hidden = socket.rename(socket.with_name("hidden"))
     output = stack.failed_up()
     hidden.rename(socket)
-    assert "rack1 (10.77.0.201) accepts the login, but libvirt does not answer" in output
+    assert "rack1 (10.77.0.201) accepts the SSH connection, but libvirt does not answer" in output
     assert "rack2 (10.77.0.202) has another SSH host key" in output
     assert volumes() == []
     known_hosts.write_text(host_keys(1, 2))
