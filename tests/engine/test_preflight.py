@@ -109,7 +109,7 @@ def test_up_reports_all_problems_at_once_and_works_on_the_repaired_hosts(machine
         "m2 cannot connect to port 2379: no answer within 10 s",
         LOST,
     }
-    assert {row[0] for row in rows(failed.text) if row[1] == "fdatasync" and "p99" in row[3]} >= {"m1", "m2", "m3"}
+    assert [row[0] for row in rows(failed.text) if row[1] == "fdatasync" and "p99" in row[3]][:3] == ["m1", "m2", "m3"]
     assert {row[0] for row in rows(failed.text) if row[1] == "sandbox"} == {"m1"}
     # Nothing was installed on the hosts.
     assert "remote:C" not in failed.text
