@@ -32,7 +32,11 @@ def separate_progress_from_errors(options: CommandOptions, stdin: str) -> None:
         urn = own_urn(options, stdin)
         if not (urn and is_engine_listening):
             return False
-        is_engine_listening = current_run().report(line.rstrip(), "INFO", urn, ephemeral=True)
+        # Pulumi displays only the first line of an ephemeral message.
+        is_engine_listening = all(
+            current_run().report(part, "INFO", urn, ephemeral=True)
+            for part in filter(None, line.splitlines())
+        )
         return is_engine_listening
 
     LINE_DISPLAYS.add(show)
