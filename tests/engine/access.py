@@ -96,14 +96,14 @@ def turn_on_change_and_turn_off(stack: Stack, machines: Machines) -> None:
     running = processes(machines, *NAMES)
     with writing_as_api_server(stack, machines) as writer:
         stack.configure({"authentication": True})
-        assert "then give calico the right to read and write /calico/" in stack.pulumi("preview")
+        assert "then give calico the permission to read and write /calico/" in stack.pulumi("preview")
         printed = stack.up()
         assert rights(stack, machines) == RIGHTS
 
         changed = {"calico": {"access": {"read": ["/calico/"], "write": ["/service/"]}}}
         stack.configure({"clients": CLIENTS | changed})
         printed += stack.up()
-        assert "take from calico the right to write /calico/" in printed
+        assert "revoke from calico the permission to write /calico/" in printed
         assert "the prefix /service/ of calico overlaps" in printed
         assert rights(stack, machines) == RIGHTS | {"calico": "-rw"}
 

@@ -216,6 +216,12 @@ def printed_losses(text: str) -> list[str]:
     return json.loads(re.findall(r"etcd-cluster:adopt_without: (\[.*?\"\])", text)[0])
 
 
+def printed_user_commands(text: str) -> list[str]:
+    """The arguments of the two etcdctl commands that give a common name the role root, as a refusal prints them."""
+    add, grant = dict.fromkeys(re.findall(r"etcdctl (user add \S+ --no-password|user grant-role \S+ root)", text))
+    return [add, grant]
+
+
 def refused_preview(stack: Stack) -> str:
     done = stack.run("preview")
     assert done.code != 0, done.text

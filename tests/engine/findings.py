@@ -1,32 +1,37 @@
-"""Reads the findings of `status`, and the table of findings in the output of a run."""
+"""Reads the findings of `status`, and the list of findings in the output of a run."""
 
 import json
-from collections.abc import Iterator
+import re
 
 from tests.engine.conftest import Machines
 from tests.engine.stack import Stack
 
+# A heading, and the lines below it that are indented further.
+ENTRY = re.compile(
+    r"^(?P<margin> *)(?P<level>error|warning|ok) on (?P<hosts>.+) \(check: (?P<check>\w+)\):\n"
+    r"(?P<text>(?:(?P=margin)  .*\n)+)",
+    re.MULTILINE,
+)
 
-def rows(text: str) -> Iterator[list[str]]:
-    """The cells of each row, beginning with host and check. The lines of a cell are joined."""
-    row: list[str] = []
-    for line in text.splitlines():
-        if not line.strip().startswith("│"):
-            continue
-        cells = [cell.strip() for cell in line.strip().strip("│").split("│")]
-        if cells[0]:
-            if row:
-                yield row
-            row = cells
-        elif row:
-            row = [f"{cell} {more}".strip() for cell, more in zip(row, cells, strict=True)]
-    if row:
-        yield row
+
+def rows(text: str) -> list[list[str]]:
+    """Each distinct finding, sorted by host: the host, the check, the level, what was found, and the fix.
+
+    What was found ends with the first line that ends a sentence, and is returned without its period.
+    """
+    found: list[list[str]] = []
+    for entry in ENTRY.finditer(f"{text}\n"):
+        problem, _, fix = entry["text"].partition(".\n")
+        for host in entry["hosts"].split(", "):
+            row = [host, entry["check"], entry["level"], " ".join(problem.split()), " ".join(fix.split())]
+            if row not in found:
+                found.append(row)
+    return sorted(found, key=lambda row: row[0])
 
 
 def has_finding(text: str, host: str, check: str, level: str, problem: str) -> bool:
-    """Whether the table has this finding. `problem` can be a part of its text."""
-    return any((one[:3], problem in one[3]) == ([host, check, level], True) for one in rows(text))
+    """Whether the list has this finding. `problem` can be a part of its text."""
+    return any(row[:3] == [host, check, level] and problem in ". ".join(row[3:]) for row in rows(text))
 
 
 def status(stack: Stack) -> tuple[int, dict[tuple[str, str], dict]]:

@@ -5,7 +5,7 @@ import subprocess
 
 from tests.engine.stack import Stack
 
-VERBS = "add|archive|bootstrap|move|promote|record|remove|restart|start|stop|switch|update|wait until"
+VERBS = "add|archive|bootstrap|move|promote|remove|restart|start|stop|switch|update|wait until"
 STEP = re.compile(rf"\d\.\ds  ((?:{VERBS}) .+?)(?: \(|$)")  # a step in the output of a run
 
 

@@ -19,7 +19,7 @@ FILES = "--cacert /opt/etcd/ssl/client-ca.crt --cert /opt/etcd/ssl/tools.crt --k
 ETCDCTL = f"/opt/etcd/current/bin/etcdctl {FILES} --endpoints https://127.0.0.1:2379 -w json"
 HOST_STEPS = ("update the firewall ", "archive the data ", "remove the former ")
 PLAN_LINES = re.compile(r"^    plan: (.+\n(?: {10}\S.*\n)*)", re.MULTILINE)  # under Diagnostics
-STEP = re.compile(r"\d+\.\ds  ((?:add|promote|record|remove|start) m.+)")
+STEP = re.compile(r"\d+\.\ds  ((?:add|promote|remove|start|wait until) m.+)")
 
 
 def fresh(machines: Machines) -> Machines:
@@ -131,4 +131,4 @@ def finished_steps(up: str) -> list[str]:
 
 
 def _member(step: str) -> str:
-    return step.split()[1]
+    return step.replace("wait until", "wait").split()[1]

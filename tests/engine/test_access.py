@@ -39,7 +39,7 @@ def test_a_member_joins_and_a_restore_brings_the_users_of_the_configuration(stac
     machines.run("m1", "etcdctl user grant-role calico root && etcdctl user add previous --no-password")
     began = machines.run("m1", "date +%s.%N").strip()[:-3]
     status = stack.attempt_operation("status")
-    assert (status.returncode, "plan: take from calico the role root" in status.stdout) == (4, True)
+    assert (status.returncode, "plan: revoke from calico the role root" in status.stdout) == (4, True)
     assert "cannot find a user" not in machines.run("m1", f"journalctl -u etcd --since @{began}")
     stack.operation("backup")
 

@@ -108,7 +108,7 @@ def test_maintenance_timers_a_rotation_and_destroy_work_with_it(tmp_path: Path) 
 def test_a_lockout_by_hand_a_killed_run_and_broken_tools_all_end_with_the_configured_rights(tmp_path: Path) -> None:
     with cluster("byhand", tmp_path) as (stack, machines):
         machines.run("m1", ENABLE_BY_HAND)
-        assert 'set authentication to "false"' in " ".join(stack.attempt_operation("status").stdout.split())
+        assert 'Set authentication to "false"' in " ".join(stack.attempt_operation("status").stdout.split())
         stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
         # The gateway restarts the members, so leadership moves before the leader has its new certificate.
         stack.configure({"authentication": False, "clients": CLIENTS})
@@ -120,8 +120,8 @@ def test_a_lockout_by_hand_a_killed_run_and_broken_tools_all_end_with_the_config
         printed = stack.failed_up()
         assert "So authentication is off again" in printed
         assert rights(stack, machines) == WITHOUT_LIMITS
-        [paths] = re.findall(r"Move (\S+ and \S+) away on m2", printed)[:1]
-        machines.run("m2", f"mv {paths.replace(' and ', ' ')} /root")
+        [move] = set(re.findall(r"On m2, move these files aside as root:\n +(aside=.+)", printed))
+        machines.run("m2", move)
         kill_up_at(stack, "s  turn authentication on")
         stack.up()
         assert rights(stack, machines) == RIGHTS
@@ -157,7 +157,8 @@ def test_a_foreign_snapshot_is_restored_also_after_an_abort_and_without_a_lost_h
         assert (machines.run("m1", "etcdctl get foreign"), rights(stack, machines)) == ("", RIGHTS)
 
         lab("machines", "--set", machines.name, "kill", "m3")
-        assert "Other users of the snapshot are deleted" in restore(stack, "--from", snapshot, "--lost", "m3").stderr
+        proposal = restore(stack, "--from", snapshot, "--lost", "m3").stderr
+        assert "Other users of the snapshot are deleted" in " ".join(proposal.split())
         assert machines.run("m1", "etcdctl get foreign --print-value-only") == "value\n"
         assert (access.users(machines), rights(stack, machines)) == (USERS, RIGHTS)
         for user in ("root", "calico"):
@@ -172,7 +173,7 @@ def test_a_new_stack_adopts_it_with_the_password_that_the_client_has(tmp_path: P
     with cluster("lost", tmp_path, **ON) as (lost, machines):
         new = Stack("access-found", tmp_path, machines.config("test", adopt=lost.output("cluster_id"), **ON))
         new.secret("ssh.private_key", machines.key)
-        assert "Set clients.patroni.password to the present password" in new.failed_up()
+        assert "Set clients.patroni.password to the current password" in new.failed_up()
         new.secret("clients.patroni.password", (access.files_of(lost, "patroni") / "password").read_text())
         with access.writing_as_api_server(lost, machines):
             new.up()
@@ -192,17 +193,17 @@ def test_a_cluster_of_etcd_3_4_with_its_own_users_is_adopted(tmp_path: Path) -> 
         by_hand += ["user add patroni:known", "user grant-role patroni pg", "auth enable"]
         for arguments in by_hand:
             former.former_etcdctl(machines, arguments)
-        for arguments in re.findall(r"'etcdctl (user [^']+)'", stack.failed_up())[:2]:
+        for arguments in former.printed_user_commands(stack.failed_up()):
             former.former_etcdctl(machines, f"--user root:theirs {arguments}")
         assert "has no key `authentication`" in stack.failed_up()
         stack.configure(ON | {"clients": {"apiserver": CLIENTS["apiserver"]}})
-        assert "does not name: patroni." in stack.failed_up()
+        assert "users that are not in the configuration: patroni." in stack.failed_up()
         stack.configure(ON)
         stack.secret("clients.patroni.password", "known")
         # All members and the former clients have one certificate, with the common name etcd.
-        [release_user] = re.findall(r"'etcdctl (role add [^']+)'", stack.failed_up())[:1]
+        [release_user] = re.findall(r"etcdctl (role add \S+)", stack.failed_up())[:1]
         stack.configure({"clients": CLIENTS | {"patroni": {"access": CLIENTS["patroni"]["access"]}}})
-        assert "take from patroni the role pg" in stack.pulumi("preview")
+        assert "revoke from patroni the role pg" in stack.pulumi("preview")
         with former.writing_as_before(machines):
             stack.up()
         stack.configure(ON)

@@ -42,8 +42,9 @@ def test_no_client_gets_more_than_its_rights_after_a_creation_an_adoption_and_a_
 
     machines.run("m2", BY_HAND)
     status = lost.attempt_operation("status")
-    assert (status.returncode, "has the rights of m2 without a login" in " ".join(status.stdout.split())) == (4, True)
-    assert "take from calico its password" in status.stdout
+    shown = " ".join(status.stdout.split())
+    assert (status.returncode, "has the permissions of m2 without a password" in shown) == (4, True)
+    assert "remove the password of calico" in shown
     lost.operation("backup")
 
     new = Stack("matrix-new", tmp_path, config | {"adopt": lost.output("cluster_id")})

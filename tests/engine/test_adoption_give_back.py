@@ -109,7 +109,7 @@ def move_the_disk_as_the_manual_says(machines: Machines, stack: Stack) -> None:
         r"```\n(systemctl stop etcd\n.*?)```", (PROJECT / "docs/adoption.md").read_text(), re.DOTALL
     )
     machines.run("m2", f"set -e\n{commands}")
-    assert "its data are not in /var/lib/etcd/" in machines.attempt("m2", GIVE_BACK).stdout
+    assert "its data is not in /var/lib/etcd/" in machines.attempt("m2", GIVE_BACK).stdout
     assert voters(machines) == ALL
     assert "can delete the data" not in stack.up()
 

@@ -152,7 +152,7 @@ def test_a_disk_that_cannot_move_outlives_the_printed_reset_and_is_restored_afte
         stack.configure({"limits": {"step": "90s"}})
         nodes.kubectl(machines, "m1", "create configmap before")
         machines.run("m1", "mkdir /var/lib/etcd/backups")
-        [safe_reset] = set(re.findall(r"can delete the data of m1.*? only as '(.*?)'", " ".join(stack.up().split())))
+        [safe_reset] = set(re.findall(r"can delete the data of m1.* this command:\n +(kubeadm .+)", stack.up()))
         fail_to_give_back(machines)
 
         before = processes(machines, "m1")

@@ -1,7 +1,6 @@
 """An adoption keeps what clients use: the gateway for real Patroni, and DNS names."""
 
 import json
-import re
 import shutil
 from pathlib import Path
 
@@ -58,7 +57,7 @@ def follow_the_advice_on_authentication(machines: Machines, folder: Path) -> Non
     assert "it was not checked whether the common name" in " ".join(advice.split())
     for member in NAMES:
         machines.run(member, "echo ETCD_CLIENT_CERT_AUTH=true >>/etc/etcd.env && systemctl restart etcd")
-    for arguments in re.findall(r"'etcdctl (user [^']+)'", advice):
+    for arguments in former.printed_user_commands(advice):
         former.former_etcdctl(machines, f"--user root:secret {arguments}")
     assert "has no key `authentication`" in former.init(machines, folder / "granted", "m1")[0].text
     former.former_etcdctl(machines, "auth disable")

@@ -25,6 +25,11 @@ def agent(machines: Machines, tmp_path: Path) -> Iterator[Path]:
     process.wait()
 
 
+def preview_text(stack: Stack) -> str:
+    """The output of a preview in one line. The findings of the preflight are always wrapped."""
+    return " ".join(stack.run("preview").text.split())
+
+
 def test_a_user_with_sudo_logs_in_through_a_jump_host_with_an_agent_key(
     machines: Machines, agent: Path, tmp_path: Path
 ) -> None:
@@ -46,7 +51,7 @@ def test_a_user_with_sudo_logs_in_through_a_jump_host_with_an_agent_key(
 def test_a_wrong_host_key_is_reported_as_a_possible_attack(machines: Machines, stack: Stack) -> None:
     other = machines.machines[0]["host_key"]
     stack.configure(only(machines, "m3", host_key=other) | {"limits": {"connect": "5s"}})
-    assert "another machine answers in its place, which may be an attack" in stack.run("preview").text
+    assert "another machine answers in its place, which may be an attack" in preview_text(stack)
     assert has_finding(stack.failed_up(), "m3", "ssh", "error", "which may be an attack")
     assert machines.attempt("m3", "ls /opt/etcd").returncode != 0
     stack.pulumi("destroy", "--yes", "--skip-preview")
@@ -55,7 +60,7 @@ def test_a_wrong_host_key_is_reported_as_a_possible_attack(machines: Machines, s
 @pytest.mark.soak
 def test_an_unknown_user_is_reported(machines: Machines, stack: Stack) -> None:
     stack.configure(only(machines, "m3", user="nobody-here") | {"limits": {"connect": "5s"}})
-    assert "the host rejects the SSH user or key" in stack.run("preview").text
+    assert "the host rejects the SSH user or key" in preview_text(stack)
     assert has_finding(stack.failed_up(), "m3", "ssh", "error", "the host rejects the SSH user or key")
     stack.configure(only(machines, "m3"))
     stack.up()
@@ -66,7 +71,7 @@ def test_a_user_without_sudo_is_reported(machines: Machines, stack: Stack) -> No
     lab("machines", "wipe", "--set", machines.name, "m3")
     machines.run("m3", "useradd -m plain; cp -r /root/.ssh /home/plain/; chown -R plain /home/plain/.ssh")
     stack.configure(only(machines, "m3", user="plain"))
-    assert "the user plain cannot use sudo without a password" in stack.run("preview").text
+    assert "the user plain cannot use sudo without a password" in preview_text(stack)
     assert has_finding(stack.failed_up(), "m3", "ssh", "error", "the user plain cannot use sudo without a password")
     assert machines.attempt("m3", "ls /opt/etcd").returncode != 0
     machines.run("m3", "echo 'plain ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/plain")

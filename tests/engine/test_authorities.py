@@ -149,7 +149,7 @@ def rotate_to_authorities_of_a_company(machines: Machines, stack: Stack, tmp_pat
         give_files(machines, "m1", files)
         with writing(stack, rate=5) as current:
             # One member then refuses clients of generation 2 until the next run.
-            kill_up_at(stack, "without the previous authority")
+            kill_up_at(stack, "without the previous CA")
             failed = diagnostics(stack.up())
             assert "warning: the check failed" in failed
             assert re.search(rf"{writer}, at m[12]: .*sends no certificate.*Give it its new files", failed), failed

@@ -17,7 +17,7 @@ main, events = (Cluster(name, **keys) for name, keys in {!r}.items())
 main.client_for_both("apiserver", events)
 """
 STOLEN = {"authority": {"generation": 2, "revoke_former": "now"}}
-STILL_OPEN = "the previous keys of main still open events"
+STILL_OPEN = "the previous private keys of main still give access to events"
 
 
 @pytest.mark.soak

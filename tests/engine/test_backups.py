@@ -183,7 +183,8 @@ def test_a_second_stack_rehearses_a_recovery_and_changes_no_file_in_the_store(
     rehearsal.secret("backup.credentials", machines.run(STORE, "cat /root/keeper"))
     rehearsal.secret("backup.password", stack.output("backup_password"))
     assert "backup.read_only is set, so this cluster makes no backups" in rehearsal.up()
-    assert f"from backup {newest}" in rehearsal.operation("restore", "--from", "latest", "--yes").stderr
+    proposal = rehearsal.operation("restore", "--from", "latest", "--yes").stderr
+    assert f"from backup {newest}" in " ".join(proposal.split())
     assert machines.run(STORE, "etcdctl get written --print-value-only") == "by-production\n"
     machines.run(STORE, RUN_TIMER)
     assert json.loads(machines.run(STORE, "/opt/etcd/backup/bin/drill"))["ended"] == "passed"
@@ -216,7 +217,7 @@ def test_failed_backups_are_warnings_in_status_and_up_and_change_nothing(stack: 
     machines.run("m2", "! /opt/etcd/backup/bin/backup")
     status = stack.attempt_operation("status")
     assert (status.returncode, stack.attempt_operation("status", "--strict").returncode) == (0, 4)
-    assert re.search(r"need attention:\s+m2.*: the last backup failed", status.stdout), status.stdout
+    assert re.search(r"need attention:\s+- m2.*: the last backup failed", status.stdout), status.stdout
     for command in (("preview",), ("up", "--yes", "--skip-preview")):
         assert re.search("m2.*: the last backup failed", stack.pulumi(*command, "--expect-no-changes"))
     machines.run(STORE, "mv /home/keeper/away /home/keeper/.ssh")
@@ -274,7 +275,7 @@ def refuse_a_destroy_without_the_required_last_backup(stack: Stack, machines: Ma
         machines.run(member, "systemctl start --no-block etcd")
     assert refused.code != 0
     assert "test has no last backup: no member answers." in refused.text
-    assert "Repair this, then run 'pulumi destroy' again." in refused.text
+    assert "1. Fix the cause. 2. Run 'pulumi destroy' again." in " ".join(refused.text.split())
     assert "test-rollout deleting" not in refused.text
     machines.run("m1", "timeout 60 sh -c 'until etcdctl endpoint health; do sleep 1; done' 2>&1")
 

@@ -80,7 +80,7 @@ def renew_with_a_check_that_fails_on_the_first_host(machines: Machines, stack: S
     stack.set_key("certificates.leaf.validity", "300d")
     assert "update app on m2 with a reload (client.crt), then update app on m3" in plan(stack.pulumi("preview"))
     failed = stack.failed_up()
-    assert "app on m2: after clients.app.timeout, 2 s: clients.app.check has the exit code 1" in failed
+    assert "app on m2: after clients.app.timeout, 2 s: clients.app.check exited with code 1" in failed
     assert "PRIVATE KEY" not in failed
     assert [files(machines, host) for host in HOSTS] == [before, before]
     assert [len(reloads(machines, host)) for host in HOSTS] == [3, 1]
@@ -115,7 +115,7 @@ def add_m3_and_replace_m1(machines: Machines, stack: Stack, client: dict) -> Non
 
 def leave_the_files_on_hosts(machines: Machines, stack: Stack, client: dict) -> None:
     stack.configure({"clients": {"app": client | {"hosts": {"m2": None}}}})
-    assert f"stay on their hosts, and no client is stopped:\n      app on m3: {DIRECTORY}\n" in stack.up()
+    assert f"stay on their hosts, and no client is stopped:\n      - app on m3: {DIRECTORY}\n" in stack.up()
     before = files(machines, "m2")
     assert f"app on m2: {DIRECTORY}" in stack.pulumi("destroy", "--yes", "--skip-preview")
     assert [files(machines, host) for host in HOSTS] == [before, before]

@@ -56,15 +56,16 @@ def restore_twice(machines: Machines, stack: Stack, first: dict[str, str], ackno
     """The first restore is killed and given up. The second one is without m4."""
     kill_restore_while_stopped(stack)
     assert processes(machines) == {"m5 ", "m6 "}
-    assert "These API servers are ready again" in stack.operation("restore", "--abort").stdout
+    assert "These API servers are ready again" in " ".join(stack.operation("restore", "--abort").stdout.split())
     assert_endpoints(machines, first, "m1", "m2", "m3", "m4")
 
     before = processes(machines)
     lab("machines", "kill", "m4", "--set", machines.name)
     restored = stack.operation("restore", "--yes", "--from", "m2", "--lost", "m4")
     print(restored.stderr, restored.stdout)  # noqa: T201
-    assert "These API servers are ready again: apiserver on m5, apiserver on m6." in restored.stdout
-    assert "Kubernetes: restart kube-scheduler" in restored.stdout
+    result = " ".join(restored.stdout.split())
+    assert "These API servers are ready again: apiserver on m5, apiserver on m6." in result
+    assert "Kubernetes: restart kube-scheduler" in result
     assert processes(machines).isdisjoint(before)
     assert_endpoints(machines, first, "m1", "m2", "m3")
     assert all(acknowledged <= nodes.config_maps(machines, node) for node in NODES)

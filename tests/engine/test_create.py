@@ -135,7 +135,7 @@ def test_destroy_deletes_all_resources_and_leaves_only_data_on_hosts(cluster: St
         left = machines.run(name, "find /opt/etcd -mindepth 1 -maxdepth 2").split()
         assert left[0] == "/opt/etcd/data"
         assert [path.startswith("/opt/etcd/data/left-") for path in left[1:]] == [True]
-        assert f" in {left[1]}. 'etcd-cluster help troubleshooting' has the way back" in text
+        assert f" in {left[1]}. 'etcd-cluster help troubleshooting' explains how to recover the cluster" in text
         assert "etcd" in machines.run(name, "getent passwd etcd")
     assert machines.attempt("m3", "ls -d /opt/etcd").returncode != 0
     assert machines.attempt("m3", "getent passwd etcd || getent group etcd").returncode != 0

@@ -43,7 +43,7 @@ def test_a_learner_that_has_never_started_blocks_no_rebuild_of_a_damaged_voter(s
     assert site.hosts.run("m1", f"until {add}; do sleep 1; done").returncode == 0
     site.hosts.run("m4", f"{STOP}; {DAMAGE['log']}; systemctl start etcd")
     site.disturbed()
-    assert "the data of m4 are damaged" in site.run(*UP).text
+    assert "the data of m4 is damaged" in site.run(*UP).text
     Administrator(site).repair()
     assert site.client.lost(site.restores) == []
     assert not site.restores

@@ -101,7 +101,7 @@ def test_other_ports_are_refused_also_without_a_preview(cluster: Stack) -> None:
     edit(cluster, ports={"client": 2479, "peer": 2480})
     output = cluster.failed_up()
     edit(cluster, ports=None)
-    assert 'Set ports.client to "2379", set ports.peer to "2380"' in output
+    assert '1. Set ports.client to "2379". 2. Set ports.peer to "2380".' in " ".join(output.split())
     cluster.pulumi("preview", "--expect-no-changes")
 
 
@@ -116,7 +116,7 @@ def test_fewer_members_a_rebuild_and_a_downgrade_have_cautions(cluster: Stack) -
     lab("release", "3.5.37")
     older = {"version": "3.5.37", "directory": ".cache/release/3.5.37", "downgrade": "3.5"}
     assert "3 members become 1" in review(cluster, 0, members={"m2": None, "m3": None})["cautions"][0]
-    assert review(cluster, 0, members={"m2": {"rebuild": 1}})["cautions"][0].endswith("less meanwhile: m2")
+    assert review(cluster, 0, members={"m2": {"rebuild": 1}})["cautions"][0].endswith("fewer during the rebuild: m2")
     assert "downgrade" in review(cluster, 0, release=older)["cautions"][0]
 
 
@@ -134,7 +134,7 @@ def test_a_preview_answers_with_the_most_clients_and_refuses_more(cluster: Stack
     edit(cluster, clients={f"app{number}": {} for number in range(MOST_CLIENTS + 1)})
     refused = cluster.run("preview")
     cluster.file.write_text(written)
-    assert f"write at most {MOST_CLIENTS}" in refused.text
+    assert f"Write at most {MOST_CLIENTS}" in refused.text
     clients = {f"app{number}": {} for number in range(MOST_CLIENTS)}
     assert len(review(cluster, 0, clients=clients)["changes"]) == MOST_CLIENTS
 

@@ -1,6 +1,7 @@
 """Hosts and SSH settings that change between two runs: `pulumi up` repairs them, or reports what it cannot repair."""
 
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -151,11 +152,12 @@ def destroy_with_an_unreachable_host_and_follow_the_advice(cluster: Stack, machi
     lab("machines", "kill", "m2", "--set", machines.name)
     assert "these hosts are unreachable: m2: " in cluster.failed_up(), "one of two members is no quorum"
     output = cluster.pulumi("destroy", "--yes", "--skip-preview").partition("Diagnostics:")[2]
-    assert "the host still has the keys of m2. If the host comes back, run 'systemctl disable --now etcd" in output
+    advice = r"still has the keys of m2\.\s+If the host comes back:\s+1\. On m2, run as root:\s+"
+    [stop] = set(re.findall(rf"{advice}(systemctl disable --now etcd.+)", output))
     assert "/opt/etcd, /usr/local/bin/etcdctl, and the etcd-cluster block in /etc/hosts" in output
     assert not (PROJECT / ".clients" / cluster.name).exists()
     lab("machines", "start", "m2", "--set", machines.name)
-    machines.run("m2", output.partition("If the host comes back, run '")[2].partition("'")[0])
+    machines.run("m2", stop)
     assert "etcd" not in machines.run("m2", "systemctl list-timers --all; ls /etc/systemd/system/*.wants")
     machines.run("m2", "! systemctl is-active etcd && ls /opt/etcd/data/member/wal/*.wal")
 

@@ -52,7 +52,8 @@ def expect_rollback(cluster: Breakable, bad: DesiredState, *, restarted: bool = 
     previous = file_sets[name].removeprefix("revisions/")
     assert f"{name} was not healthy with its new file set:\n" in output, output
     assert f"{name} was rolled back to file set {previous} and is healthy again." in output, output
-    assert "The remaining members were not changed.\nRemove the cause in the configuration" in output, output
+    advice = "To fix this:\n  1. Remove the cause in the configuration"
+    assert f"The remaining members were not changed.\n{advice}" in output, output
     assert "Traceback" not in output
     assert cluster.current() == file_sets
     restarted_members = {one for one, start in cluster.starts().items() if start != before[one]}

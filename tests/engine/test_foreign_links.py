@@ -14,7 +14,7 @@ from tests.operations.directory import Place
 pytestmark = pytest.mark.usefixtures("the_lab")
 USER = 4711
 SECRET = "only for root\n"
-NOT_FOLLOWED = "is a symbolic link in a directory that another user than root can write"
+NOT_FOLLOWED = "is a symbolic link in a directory that users other than root can write to"
 WITH_USERS = "mount --bind passwd /etc/passwd && mount --bind group /etc/group && exec bash -s"
 REVISION = {"REVISION": "r", "RELEASE": "1", "SETTINGS": "s", "CREDENTIALS": "c", "RESTART": "r"}
 Done = subprocess.CompletedProcess[str]

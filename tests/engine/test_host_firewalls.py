@@ -135,11 +135,12 @@ def remove_the_key(machines: Machines, stack: Stack) -> None:
 
 
 def follow_the_advice(machines: Machines, stack: Stack) -> None:
-    cells = re.findall(r"│([^│]*)│$", stack.failed_up(), re.MULTILINE)
-    advice = " ".join(map(str.strip, cells))
-    assert "each zone that has members or clients: internal" in advice
-    firewalld, ufw = sorted(set(re.findall("run '([^']*)' on this host", advice)))
-    machines.run("m1", f"{firewalld} && {firewalld} --permanent && {firewalld.replace('public', 'internal')}")
+    advice = stack.failed_up()
+    assert "each zone that has members or clients: internal" in " ".join(advice.split())
+    firewalld, permanent, ufw = sorted(
+        set(re.findall(r"^ +((?:firewall-cmd --zone|ufw allow).+)", advice, re.MULTILINE))
+    )
+    machines.run("m1", f"{firewalld} && {permanent} && {firewalld.replace('public', 'internal')}")
     machines.run("m2", ufw)
     machines.run("m4", "rm -r /etc/app")
     assert "has no rule" not in stack.up()

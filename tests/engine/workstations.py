@@ -152,6 +152,7 @@ class Workstation:
             "PULUMI_SKIP_UPDATE_CHECK": "true",
             "no_proxy": "127.0.0.1,localhost",
             "GOGC": "400",
+            "COLUMNS": "4000",  # as in tests/conftest.py
         }
         user = ["setpriv", f"--reuid={USER}", "--regid=users", f"--groups={self.groups}"]
         environment = ["env", "-i", *(f"{name}={value}" for name, value in variables.items())]
