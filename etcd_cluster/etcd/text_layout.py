@@ -92,4 +92,4 @@ def wrap_line(line: str, first: str = "", later: str = "", width: int = WIDTH) -
 
 def wrap_for_pulumi(text: str, label: str = "") -> str:
     """Break a message that Pulumi indents, and prints after a label such as "warning: "."""
-    return wrap_text(text, output_width() - PULUMI_MARGIN, prefix=len(label))
+    return wrap_text(text, output_width() - PULUMI_MARGIN, prefix=len(label), hanging="")

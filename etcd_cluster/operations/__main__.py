@@ -13,7 +13,11 @@ from typing import Any
 
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions, Subcommand
-from etcd_cluster.operations.commands.shared.ending import end_with_verdict, followed_run
+from etcd_cluster.operations.commands.shared.ending import (
+    CommandRun,
+    end_with_verdict,
+    followed_run,
+)
 from etcd_cluster.operations.commands.shared.failures import separate_progress_from_errors
 from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal, read_selected_stack
@@ -56,7 +60,7 @@ def _read_command_line(arguments: list[str]) -> tuple[Subcommand[Any], CommandOp
 def _run_and_print(command: Subcommand[Any], options: CommandOptions) -> int:
     with followed_run() as run:
         try:
-            answer = _run_command(command, options)
+            answer = _run_command(command, options, run)
         except OperationError as error:
             if isinstance(error, RefusalError) and run.is_typed and not run.steps:
                 error.note_no_change()
@@ -72,7 +76,7 @@ def _run_and_print(command: Subcommand[Any], options: CommandOptions) -> int:
     return answer.code or verdict_code
 
 
-def _run_command(command: Subcommand[Any], options: CommandOptions) -> Answer:
+def _run_command(command: Subcommand[Any], options: CommandOptions, run: CommandRun) -> Answer:
     """Run the command on the stack from --stack, the selected stack, or the input on stdin.
 
     Without --stack, a user at a terminal means the selected stack, while a program sends the
@@ -84,7 +88,7 @@ def _run_command(command: Subcommand[Any], options: CommandOptions) -> Answer:
         return _run_on_stack(command, options)
     if not is_terminal():
         stdin = sys.stdin.read() if sys.stdin else ""
-        separate_progress_from_errors(options, stdin)
+        separate_progress_from_errors(options, stdin, run)
         return command.action(options, stdin)
     stack = read_selected_stack()
     if command.changes_cluster:

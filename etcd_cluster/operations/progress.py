@@ -46,7 +46,8 @@ def print_progress(message: str, *, last: bool = False) -> None:
 def _progress_line(message: str) -> str:
     seconds = f"{time.monotonic() - STARTED:5.1f}s  "
     width = output_width() - PULUMI_MARGIN
-    return f"{seconds}{wrap_text(bounded_text(message), width, prefix=len(seconds))}\n"
+    text = wrap_text(bounded_text(message), width, prefix=len(seconds), hanging="")
+    return f"{seconds}{text}\n"
 
 
 def print_step(text: str, action: str) -> None:

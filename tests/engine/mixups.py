@@ -19,10 +19,12 @@ def text_of(output: str) -> str:
 def refused_edit(stack: Stack, machines: Machines) -> Iterator[None]:
     """Undo the edit of this context. Then the state and the members must be as they were."""
     written, before = stack.file.read_text(), processes(machines, "m1", "m2", "m3")
+    outputs = stack.outputs()
     try:
         yield
     finally:
         stack.file.write_text(written)
+    assert stack.outputs() == outputs
     stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
     assert processes(machines, "m1", "m2", "m3") == before
 

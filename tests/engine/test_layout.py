@@ -51,5 +51,6 @@ def test_messages_fit_and_show_the_cause_once(
     assert "Nothing was changed" in messages["a refused edit"]
     crash = messages["a member that crashes"]
     assert crash.count("m2: etcd") == 1
+    assert "plan: start m2" in texts["a member that crashes"]
     assert "start m2" not in crash, "the progress log is not repeated"
     assert "To fix this: 1." in crash

@@ -229,8 +229,7 @@ def changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
     actions: list[Action] = [MoveAway(members=(name,), paths=changed)]
     if any(path.startswith(UNITS) for path in changed):
         actions.append(OnHost(members=(name,), command="systemctl daemon-reload"))
-    note = "Move the files to another directory."
-    return (way(*actions, UP, when="you do not need these changes", note=note),)
+    return (way(*actions, UP, when="you do not need these changes"),)
 
 
 def _memory_cause(host: ObservedHost, error: str) -> Cause | None:

@@ -12,17 +12,19 @@ import sys
 from contextlib import suppress
 
 from etcd_cluster.operations.commands.shared.declaration import CommandOptions, MemberOptions
+from etcd_cluster.operations.commands.shared.ending import CommandRun
 from etcd_cluster.operations.progress import LINE_DISPLAYS
 from etcd_cluster.operations.stack.pulumi_run import current_run, resource_urn
 
 
-def separate_progress_from_errors(options: CommandOptions, stdin: str) -> None:
+def separate_progress_from_errors(options: CommandOptions, stdin: str, run: CommandRun) -> None:
     """Redirect the messages of this process, if Pulumi has started it."""
     is_engine_listening = True
 
     def show(line: str, is_last: bool) -> bool:
         nonlocal is_engine_listening
-        if not current_run().engine:
+        # A command that has not read a cluster is short, and must import nothing slow.
+        if not (is_last or run.desired) or not current_run().engine:
             return False
         if is_last:
             with suppress(BrokenPipeError):

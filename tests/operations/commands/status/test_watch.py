@@ -46,6 +46,7 @@ def test_the_table_is_refreshed_over_one_connection_until_ctrl_c(
 ) -> None:
     (tmp_path / "sudo").write_text(SUDO)
     (tmp_path / "sudo").chmod(0o755)
+    monkeypatch.delenv("COLUMNS")  # the size of the terminal counts
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     terminal, other_end = pty.openpty()
     with SshServer(tmp_path) as server:
