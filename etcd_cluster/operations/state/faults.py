@@ -130,7 +130,7 @@ SENTENCES = {
     # A snapshot of a copy of its data
     "etcd_may_serve": Sentence(
         "etcd on {member} runs and may still serve clients, so it is not stopped",
-        f"If it hangs, run 'systemctl stop etcd' on this host{_AGAIN}",
+        "If it hangs, run this as root on the host, and try again:\n  systemctl stop etcd",
     ),
     "no_data": Sentence("{path} has no data of a member", _OTHER_SOURCE),
     "no_namespaces": Sentence(
