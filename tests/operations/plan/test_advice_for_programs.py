@@ -36,10 +36,10 @@ def test_copies_are_replaced_from_the_folder_of_their_cluster() -> None:
     previous, renewed = datetime(2030, 1, 1, tzinfo=UTC), datetime(2031, 1, 1, tzinfo=UTC)
     state = copy_with(wanted("events"), clients={"api": renewed}, client_copies={"api": previous})
     [warning] = expiry_warnings(state, 0)
-    assert f"from {Folders('s', 'events').clients / 'api'}," in str(warning)
+    assert f"from {Folders('s', 'events').clients / 'api'}.\n" in str(warning)
 
 
 def test_an_error_in_an_argument_has_no_command_for_the_file_of_the_stack() -> None:
-    with pytest.raises(InvalidConfigError, match="set the content of the key file, not its name") as error:
+    with pytest.raises(InvalidConfigError, match="Set the content of the key file, not its name") as error:
         parse_arguments("Cluster('c')", {"ssh": {"private_key": "~/.ssh/id"}}, {}, [])
     assert "pulumi config set" not in str(error.value)

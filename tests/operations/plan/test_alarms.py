@@ -33,7 +33,9 @@ def test_a_larger_quota_is_rolled_out_to_a_full_database_and_ends_the_alarm() ->
 def test_the_larger_quota_does_not_pause_while_the_database_is_full() -> None:
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
     wanted = copy_with(desired(3, file_set("larger")), preflight=DesiredPreflight(quota=4 * GIB), pause_after=1)
-    assert [str(way) for way in plan(full, wanted).fix] == ["Remove `pause_after`, then run 'pulumi up'."]
+    assert [str(way) for way in plan(full, wanted).fix] == [
+        "To fix this:\n  1. Remove `pause_after`.\n  2. In the project directory, run:\n       pulumi up"
+    ]
 
 
 @pytest.mark.parametrize("quota", [0, 2 * GIB])
@@ -41,14 +43,14 @@ def test_other_changes_are_refused_while_the_database_is_full(quota: int) -> Non
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
     refused = plan(full, copy_with(desired(3, file_set("other")), preflight=DesiredPreflight(quota=quota)))
     assert isinstance(refused, Refusal)
-    assert "Raise `settings.quota`" in refused.words
+    assert "Increase `settings.quota`" in refused.words
 
 
 def test_a_corrupt_alarm_is_refused_with_any_quota() -> None:
     corrupt = alarmed(confirmed()[0], "memberID:2 alarm:CORRUPT ")
     refused = plan(corrupt, copy_with(desired(3), preflight=DesiredPreflight(quota=4 * GIB)))
     assert isinstance(refused, Refusal)
-    assert "'etcdctl alarm disarm', raise `rebuild`" in refused.words
+    assert "  etcdctl alarm disarm\n     Then increment `rebuild`" in refused.words
 
 
 def test_no_member_gets_a_quota_that_one_database_has_reached() -> None:

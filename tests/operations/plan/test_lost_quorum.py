@@ -21,7 +21,9 @@ def test_the_command_names_the_member_that_is_left_and_the_lost_ones() -> None:
     _, desired = confirmed()
     text = printed(alone(), desired)
     assert "\n  etcd-cluster restore --from m1 --lost m2,m3 --stack s\n" in text
-    assert text.startswith("If it is impossible to bring a majority of the members (2 of 3) back, run:")
+    assert text.startswith(
+        "If it is impossible to bring a majority of the members (2 of 3) back, in the project directory, run:"
+    )
     assert "Do not restart etcd on m1 before that." in text
     assert words(alone(), desired).endswith(text)
 
@@ -30,9 +32,8 @@ def test_a_preview_that_cannot_plan_names_the_command_too() -> None:
     _, desired = confirmed()
     found = preview(alone(), desired)
     assert found.blind == "m2: no route to host; m3: no route to host"
-    assert (
-        found.advice == f"Make the hosts of m2, m3 reachable, then run the command again.\n{printed(alone(), desired)}"
-    )
+    bring_back = "To fix this:\n  1. Make the hosts of m2, m3 reachable.\n  2. Run the command again."
+    assert found.advice == f"{bring_back}\n{printed(alone(), desired)}"
 
 
 def test_the_data_come_from_the_member_that_has_applied_the_most() -> None:
@@ -64,4 +65,4 @@ def test_a_stopped_majority_beside_a_lost_host_is_started_before_any_restore() -
     lost = Observation(hosts=stopped.hosts[1:], unreachable=(Unreachable(name="m1", reason="no route to host"),))
     found = preview(lost, desired)
     assert [one.actions[0].action for one in found.fix] == ["bring_back", "repair", "command"]
-    assert "m3: Run 'systemctl start --no-block etcd' on m3.\n" in found.advice
+    assert "m3: On m3, run as root:\n  systemctl start --no-block etcd\n" in found.advice

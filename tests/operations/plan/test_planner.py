@@ -117,7 +117,7 @@ def test_a_recorded_member_without_its_data_is_never_started() -> None:
     assert isinstance(steps, tuple)
     assert [type(step) for step in steps] == [RemoveMember, ArchiveData, *JOIN]
     alone = changed(seen, "m3", status=None, entries=None)
-    assert "the data of m2 are missing, and without quorum the cluster cannot replace a member" in words(
+    assert "the data of m2 is missing, and without quorum the cluster cannot replace a member" in words(
         changed(alone, "m1", status=None, entries=None), wanted
     )
 

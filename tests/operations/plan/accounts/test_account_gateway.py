@@ -30,13 +30,13 @@ def test_the_user_of_one_member_is_deleted_before_the_restarts_that_turn_the_gat
     seen, desired = adopted(served)
     members = tuple(copy_with(one, revision=file_set("gateway")) for one in desired.members)
     first, *others = steps(seen, copy_with(desired, members=members))
-    assert (first, bool(others)) == (f"delete the user {served[0]}, with all rights", True)
+    assert (first, bool(others)) == (f"delete the user {served[0]}, with all permissions", True)
     assert steps(*adopted(served, client=CALICO)) == []
 
 
 def test_the_user_of_a_shared_certificate_keeps_the_gateway_off_until_a_person_releases_it() -> None:
-    assert "'etcdctl role add etcd-cluster:etcd'" in plan(*adopted(SHARED)).words
-    assert steps(*adopted(SHARED, "etcd-cluster:etcd")) == ["delete the user etcd, with all rights"]
+    assert "\n       etcdctl role add etcd-cluster:etcd\n" in plan(*adopted(SHARED)).words
+    assert steps(*adopted(SHARED, "etcd-cluster:etcd")) == ["delete the user etcd, with all permissions"]
 
 
 @pytest.mark.parametrize("served", [SHARED, ("root", "m2", "m3"), ("calico", "m2", "m3")])
@@ -45,11 +45,11 @@ def test_with_the_gateway_on_a_user_that_clients_may_need_stays_and_is_reported(
     status = build_status(seen, desired)
     assert (steps(seen, desired), status.as_desired, status.authentication.open_users) == ([], False, served[:1])
     assert 'adopted_certificates to "replace"' in str(status.preview.fix[0])
-    assert f"has the rights of {served[0]} without a login" in findings(seen, desired)[0].words
+    assert f"has the permissions of {served[0]} without a password" in findings(seen, desired)[0].words
 
 
 def test_the_phase_sign_ends_what_former_clients_may_have_needed() -> None:
     seen, desired = adopted(SHARED, has_gateway=True, stray_passwords=("root",))
     assert steps(seen, desired) == []
     signed = copy_with(desired, adopt="")
-    assert steps(seen, signed) == ["delete the user etcd, with all rights", "take from root its password"]
+    assert steps(seen, signed) == ["delete the user etcd, with all permissions", "remove the password of root"]

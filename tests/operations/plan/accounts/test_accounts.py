@@ -24,9 +24,9 @@ def with_new_certificates(desired: Desired) -> Desired:
 def test_rights_are_given_first_and_authentication_is_turned_on_when_all_hosts_have_their_certificates() -> None:
     seen, desired = situation(Accounts(), is_enabled=False)
     assert steps(seen, with_new_certificates(desired)) == [
-        "give root all rights",
-        "give admin all rights",
-        "give calico the right to read and write /calico/",
+        "give root all permissions",
+        "give admin all permissions",
+        "give calico the permission to read and write /calico/",
         *(f"update {name} without a restart" for name in ("m2", "m3", "m1")),
         "turn authentication on",
     ]
@@ -35,14 +35,16 @@ def test_rights_are_given_first_and_authentication_is_turned_on_when_all_hosts_h
 def test_the_preview_lists_each_right_that_is_given_or_taken() -> None:
     changed = DesiredUser(name="calico", read=("/calico/", "/a/"), write=("/b/",))
     assert preview(*situation(MATCHING, ADMIN, changed)).steps == (
-        "give calico the right to read /a/, and to read and write /b/, "
-        "then take from calico the right to write /calico/"
+        "give calico the permission to read /a/, and to read and write /b/, "
+        "then revoke from calico the permission to write /calico/"
     )
 
 
 def test_a_client_that_has_left_the_configuration_is_deleted_and_a_user_that_it_never_had_stays() -> None:
     accounts = Accounts(users=USERS | {"alice": ("root",)}, roles=ROLES)
-    assert steps(*situation(accounts, ADMIN)) == ["delete the user calico, with the right to read and write /calico/"]
+    assert steps(*situation(accounts, ADMIN)) == [
+        "delete the user calico, with the permission to read and write /calico/"
+    ]
 
 
 def test_a_role_with_the_mark_of_this_program_never_deletes_root() -> None:

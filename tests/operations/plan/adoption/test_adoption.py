@@ -50,9 +50,11 @@ def test_a_preview_says_what_runs_and_what_happens_on_each_host() -> None:
     seen, wanted = foreign("3.4.23", "3.5.37")
     shown = preview(with_process(seen, "m2", disk="/var"), wanted, joining=wanted.names)
     assert "3 of 3 members healthy, leader m1, etcd 3.4.23" in shown.state
-    assert "/pki/etcd.crt until 2031-01-02, authority /pki/ca.crt until 2030-03-04" in shown.advice
-    assert "m1: etcd restarts once, with its data and its certificates; the data move to /opt/etcd/data" in shown.advice
-    assert "the data stay on the disk of /var" in shown.advice
+    assert "/pki/etcd.crt until 2031-01-02, CA /pki/ca.crt until 2030-03-04" in shown.advice
+    assert (
+        "m1: etcd restarts once, with its data and its certificates; the data moves to /opt/etcd/data" in shown.advice
+    )
+    assert "the data stays on the disk of /var" in shown.advice
     assert "The last takeover cannot be undone" in shown.advice
 
 
@@ -103,12 +105,12 @@ OBSTACLES: dict[str, Callable[[Observation], Observation]] = {
         seen, "m3", peer=copy_with(seen["m3"].former.peer, addresses=())
     ),
     "without client-cert-auth": lambda seen: with_former(seen, "m3", is_denied=True, complaint="denied"),
-    "without a certificate of an authority": lambda seen: with_former(seen, "m3", peer=None),
+    "without a certificate signed by a CA": lambda seen: with_former(seen, "m3", peer=None),
     "runs with enable-v2": option("enable-v2", "true"),
     "runs with force-new-cluster": option("force-new-cluster", "true"),
     "runs with peer-crl-file": option("peer-crl-file", "/pki/crl"),
     "runs with peer-cert-allowed-cn": option("peer-cert-allowed-cn", "etcd"),
-    "its authority ends on 1970-01-01": lambda seen: with_certificates(seen, "m3", authority_expires=ENDED),
+    "its CA expires on 1970-01-01": lambda seen: with_certificates(seen, "m3", authority_expires=ENDED),
     "lacks one of the addresses": lambda seen: with_certificates(seen, "m3", addresses=("192.0.2.3",)),
     "is valid for clients": lambda seen: with_certificates(seen, "m3", is_for_clients=False),
     "the host does not have: /etcd-data": lambda seen: with_former(seen, "m3", elsewhere=("/etcd-data",)),

@@ -48,7 +48,7 @@ def test_a_generated_unit_is_not_taken_over() -> None:
 
 @pytest.mark.parametrize(
     ("user", "problem"),
-    [("pg_main", "does not name: pg_main"), ("system:db", "cannot be clients in the configuration")],
+    [("pg_main", "are not in the configuration: pg_main"), ("system:db", "cannot be clients in the configuration")],
 )
 def test_only_a_user_with_a_valid_name_has_to_be_written_as_a_client(user: str, problem: str) -> None:
     seen, wanted = foreign()

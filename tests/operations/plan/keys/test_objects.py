@@ -151,7 +151,7 @@ def test_the_notes_name_jobs_that_run_again_operators_and_an_unchecked_kms_key()
         "secrets/shop/db": b"k8s:enc:kms:v2:vault:x",
     }
     notes = "\n".join(object_notes(missing(objects), ()))
-    assert "out:\n  /prod/cronjobs/shop/report\n  /prod/jobs/shop/running\nPause" in notes
+    assert "skip one:\n  /prod/cronjobs/shop/report\n  /prod/jobs/shop/running\nPause" in notes
     assert "have written the objects: argocd, thing-operator." in notes
     assert "the ID of the KMS key is not checked" in notes
     assert "KMS" not in "".join(object_notes(missing({"secrets/shop/db": ENCRYPTED}), ()))
@@ -166,13 +166,13 @@ def test_only_a_claim_with_another_uid_is_refused_and_no_advice_leaves_out_its_n
     assert "--without" not in str(refuse_replaced_claims(with_tenth.differences).error())
 
 
-@pytest.mark.parametrize(("count", "written", "lost"), [(1, "1 key was", "1 key is"), (2, "2 keys were", "2 keys are")])
-def test_the_result_counts_one_key_in_the_singular(count: int, written: str, lost: str) -> None:
+@pytest.mark.parametrize(("count", "keys", "verb"), [(1, "1 key", "was"), (2, "2 keys", "were")])
+def test_the_result_counts_one_key_in_the_singular(count: int, keys: str, verb: str) -> None:
     outcome = KeyOutcome(written=count, losses=dict.fromkeys([b"/a", b"/b"][:count], "vanished"))
     assert list(outcome_lines(outcome, compared({}), overwrites=False))[:4] == [
-        f"{written} written, and read back.",
-        f"The restore is not complete: {lost} not back.",
-        f"Deleted again ({lost.rpartition(' ')[0]}):",
+        f"{keys} {verb} written, and read back.",
+        f"The restore is not complete: {keys} {verb} not restored.",
+        f"Deleted again ({keys}):",
         "  /a",
     ]
 

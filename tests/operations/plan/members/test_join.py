@@ -77,7 +77,7 @@ def test_data_that_this_stack_did_not_create_are_not_changed() -> None:
     _, wanted = confirmed()
     preview = plan_join(changed(newcomer(), "m2", data=True), wanted, "m2")
     assert isinstance(preview, Refusal)
-    assert "the data on m2 are from another bootstrap" in preview.words
+    assert "the data on m2 is from another bootstrap" in preview.words
 
 
 def test_data_on_a_data_volume_are_from_the_previous_machine_and_are_archived() -> None:

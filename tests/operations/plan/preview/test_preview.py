@@ -27,7 +27,7 @@ def test_a_change_that_pauses_shows_the_waiting_members() -> None:
     seen, wanted = confirmed()
     told = preview(seen, copy_with(with_settings(wanted, "other"), pause_after=1))
     assert told.steps.startswith(
-        "restart m2, then pause: m1, m3 wait until pause_after is raised or removed; one member"
+        "restart m2, then pause: m1, m3 wait until pause_after is increased or removed; one member"
     )
 
 
@@ -37,7 +37,7 @@ def test_a_change_of_the_minor_shows_its_snapshot_and_the_change_of_the_data() -
     told = preview(seen, up).steps
     assert told.startswith("restart m2 with etcd 3.7 after a snapshot, then restart m3, then move")
     assert told.endswith(
-        "restart m1, then wait until all data have the version 3.7; one member restarts at a time, and the cluster "
+        "restart m1, then wait until all data has the version 3.7; one member restarts at a time, and the cluster "
         "keeps its quorum (2 of 3)"
     )
     status = seen["m1"].status
@@ -58,8 +58,8 @@ def test_unhealthy_members_are_marked_and_change_first() -> None:
 def test_a_member_that_lost_its_data_is_unhealthy() -> None:
     seen, wanted = confirmed()
     told = preview(changed(seen, "m2", **DOWN, data=False), wanted)
-    assert told.state == "c: 2 of 3 members healthy, leader m1, etcd 3.6.16; m2: the data are missing"
-    assert told.steps.startswith("remove m2 (its data are missing)")
+    assert told.state == "c: 2 of 3 members healthy, leader m1, etcd 3.6.16; m2: the data is missing"
+    assert told.steps.startswith("remove m2 (its data is missing)")
 
 
 def test_a_cluster_of_one_is_unavailable_during_a_restart() -> None:
@@ -108,7 +108,7 @@ def test_a_member_that_is_rebuilt_on_its_host_leaves_and_joins_again() -> None:
     seen, wanted = confirmed()
     assert preview(seen, wanted, joining={"m2"}).steps == "m2 leaves, and joins again without data"
     bare = preview(changed(seen, "m2", **BARE), wanted, joining={"m2"})
-    assert bare.steps.startswith("remove m2 (its data are missing)")
+    assert bare.steps.startswith("remove m2 (its data is missing)")
     assert "leaves" not in bare.steps
 
 

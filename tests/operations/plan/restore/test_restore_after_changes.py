@@ -83,7 +83,7 @@ def test_a_restore_that_the_second_release_left_with_the_failed_file_set_is_fini
     for number, host in enumerate(one.hosts, 1):
         one = one.launch(number, current="refused", restore=host.restore._replace(undo="", saved=None))
     assert file_sets(one) == [None] * 3
-    assert "an earlier version of this program began it" in aborting(one).words
+    assert "an earlier version of this program started it" in aborting(one).words
     for killed in reachable(one, 0):
         assert file_sets(finished(killed)) == ["plain"] * 3
 
@@ -100,4 +100,5 @@ def test_a_reinstalled_host_gets_the_configured_file_set_and_then_the_corrected_
 def test_a_restore_is_not_given_up_if_previous_data_were_deleted() -> None:
     stuck = as_far_as_possible(changed("refused").put(3, **Host()._asdict()))
     stuck = stuck.put(1, restore=stuck.hosts[0].restore._replace(aside=None))
-    assert "cannot be given up: the previous data of m1 do not exist any more. Run:" in aborting(stuck).words
+    problem = "cannot be aborted: the previous data of m1 does not exist any more."
+    assert f"{problem}\nIn the project directory, run:" in aborting(stuck).words

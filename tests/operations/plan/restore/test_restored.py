@@ -36,7 +36,7 @@ def consent(wanted: Desired, cluster_id: str = "c2") -> Desired:
 
 def test_a_restored_cluster_is_refused_with_the_line_that_accepts_it() -> None:
     seen, wanted = restored("m1", "m2", "m3")
-    accept = "set restored_cluster to \"c2\", then run 'pulumi up'."
+    accept = 'Set restored_cluster to "c2".\n  2. In the project directory, run:\n       pulumi up'
     assert words(seen, wanted).endswith(accept)
     assert words(seen, consent(wanted, "c9")).endswith(accept)
     assert "c1" in words(seen, copy_with(wanted, known_cluster="")), "the records on the hosts are enough"
@@ -93,7 +93,7 @@ def test_a_lost_host_that_returns_with_its_previous_data_is_named_in_every_refus
     joined = plan_early_joins(seen, wanted, "m3")
     assert isinstance(joined, Refusal)
     for text in (words(seen, wanted), joined.words):
-        assert text.startswith("the data on m2 are from before the restore of this cluster")
+        assert text.startswith("the data on m2 is from before the restore of this cluster")
     issues = {issue.member: issue.words for issue in health_issues(seen, wanted)}
-    assert issues["m2"] == "its data are from before the restore of this cluster"
+    assert issues["m2"] == "its data is from before the restore of this cluster"
     assert "cluster ID" not in issues.get("m1", "")

@@ -100,7 +100,7 @@ def test_a_search_that_found_clients_runs_again() -> None:
 @pytest.mark.parametrize(
     ("last", "generation", "words"),
     [
-        (FIRST, 3, "the authorities have generation 1. Write 1 to keep them, or 2 to replace them"),
+        (FIRST, 3, "the CAs have generation 1. Write 1 to keep them, or 2 to replace them"),
         (Rotation(generation=2), 1, "Write 2 to keep them, or 3 to replace them"),
         (Rotation(generation=2, phase="trust"), 3, "Write 2 to continue, or 1 to cancel this"),
         (Rotation(generation=2, phase="sign"), 1, "already signed by generation 2. Write 2 to finish the rotation"),
