@@ -13,7 +13,6 @@ from pathlib import Path
 import pulumi
 import pulumi_command as command
 
-from etcd_cluster.etcd.text_layout import paragraphs, with_commands
 from etcd_cluster.remote.host import SshLogin, SshTarget
 from etcd_cluster.remote.shell_input import shell_input
 from etcd_cluster.shell import library
@@ -79,13 +78,13 @@ def agent_problem(path: str) -> str:
             if path:
                 agent.connect(path)
     except OSError as error:
-        problem = (
+        return (
             f"no SSH agent answers at {path}, the value of SSH_AUTH_SOCK "
-            f"({error.strerror or error}), so Pulumi cannot upload files."
+            f"({error.strerror or error}), so Pulumi cannot upload files.\n"
+            "If the hosts need a key from the agent, start one. Otherwise, run in this shell:\n"
+            "  unset SSH_AUTH_SOCK\n"
+            "Then run 'pulumi up' again."
         )
-        lead = "If the hosts need a key from the agent, start one. Otherwise, run in this shell"
-        fix = with_commands(lead, "unset SSH_AUTH_SOCK")
-        return paragraphs([problem, fix, "Then run 'pulumi up' again."])
     return ""
 
 

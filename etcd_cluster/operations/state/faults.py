@@ -108,7 +108,7 @@ SENTENCES = {
     # A defragmentation. The timer, etcd/defrag/run, has the same words.
     "no_space_for_defrag": Sentence(f"a defragmentation needs {_SPACE}", f"Free up space{_AGAIN}"),
     "defrag_too_slow": Sentence(
-        "the defragmentation did not end within {seconds} s, and etcd may still continue it",
+        "the defragmentation did not finish within {seconds} s, and etcd may still be running it",
         f"Check the load of the disk{_AGAIN}",
     ),
     "defrag_failed": Sentence("etcd reports: {output}", f"Check the journal of the member{_AGAIN}"),

@@ -61,7 +61,7 @@ class Pulumi(Record):
 
     def __str__(self) -> str:
         """Return the instruction."""
-        return with_commands(IN_PROJECT, shlex.join(["pulumi", *self.arguments]))
+        return with_commands(IN_PROJECT, f"pulumi {shlex.join(self.arguments)}")
 
 
 class Command(Record):
