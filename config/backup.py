@@ -7,7 +7,6 @@ from typing import Annotated, Literal
 from pydantic import AfterValidator, Field, SecretStr
 
 from etcd_cluster.config.types import (
-    CHECKSUM_HELP,
     HostKey,
     Sha256,
     Text,
@@ -132,9 +131,7 @@ class Restic(Strict):
         description="The URL of the restic binary, its `.bz2` archive or a Debian package.",
         examples=["https://example.org/restic_0.18.0_linux_amd64.bz2"],
     )
-    sha256: Sha256 | None = Field(
-        default=None, description=f"The SHA-256 checksum of the file. {CHECKSUM_HELP}"
-    )
+    sha256: Sha256 | None = Field(default=None, description="The SHA-256 checksum of the file.")
     delivery: Literal["pull", "push"] | None = Field(
         default=None,
         description="Like `release.delivery`: with `push`, this machine downloads `url` and "

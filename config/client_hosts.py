@@ -16,13 +16,7 @@ from etcd_cluster.config.logins import (
     LoginUser,
     ProxyCommand,
 )
-from etcd_cluster.config.types import (
-    HOST_KEY_HELP,
-    HostKey,
-    Label,
-    Text,
-    pattern_check,
-)
+from etcd_cluster.config.types import Label, SshHostKey, Text, pattern_check
 from etcd_cluster.etcd.model import Kind, Malformed, Strict, file_validator
 
 
@@ -85,9 +79,9 @@ class ClientHostConfig(Strict):
     )
     port: int = Field(default=22, ge=1, le=65535, description="The SSH port.")
     user: LoginUser = Field(default="root", description=USER_HELP)
-    host_key: HostKey | None = Field(
+    host_key: SshHostKey | None = Field(
         default=None,
-        description=f"The SSH host key. Required with `address`. {HOST_KEY_HELP}",
+        description="The SSH host key. Required with `address`.",
         examples=[EXAMPLE_KEY],
     )
     key: Label | None = Field(default=None, description=KEY_HELP)

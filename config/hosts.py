@@ -18,14 +18,13 @@ from etcd_cluster.config.logins import (
 )
 from etcd_cluster.config.served_names import ENDPOINT_HELP, NAMES_HELP, EndpointName, ServedName
 from etcd_cluster.config.types import (
-    CHECKSUM_HELP,
-    HOST_KEY_HELP,
     HostAddress,
     HostKey,
     HostSubnet,
     Label,
     Mac,
     Sha256,
+    SshHostKey,
     Text,
     Uri,
     User,
@@ -110,7 +109,7 @@ class Image(Strict):
     )
     sha256: Annotated[Sha256 | None, Effect.REBUILD] = Field(
         default=None,
-        description=f"The SHA-256 checksum of `source`. {CHECKSUM_HELP}",
+        description="The SHA-256 checksum of `source`.",
     )
     kernel: Annotated[Text | None, Effect.NEW_VM] = Field(
         default=None,
@@ -118,13 +117,13 @@ class Image(Strict):
         examples=["vmlinuz"],
     )
     kernel_sha256: Annotated[Sha256 | None, Effect.NEW_VM] = Field(
-        default=None, description=f"The SHA-256 checksum of `kernel`. {CHECKSUM_HELP}"
+        default=None, description="The SHA-256 checksum of `kernel`."
     )
     initrd: Annotated[Text | None, Effect.NEW_VM] = Field(
         default=None, description="The initial RAM disk for `kernel`.", examples=["initrd.img"]
     )
     initrd_sha256: Annotated[Sha256 | None, Effect.NEW_VM] = Field(
-        default=None, description=f"The SHA-256 checksum of `initrd`. {CHECKSUM_HELP}"
+        default=None, description="The SHA-256 checksum of `initrd`."
     )
     cmdline: Annotated[Text | None, Effect.NEW_VM] = Field(
         default=None,
@@ -237,8 +236,8 @@ class SshMember(Strict):
         default=22, ge=1, le=65535, description="The SSH port."
     )
     user: Annotated[LoginUser, Effect.RUNS] = Field(default="root", description=USER_HELP)
-    host_key: Annotated[HostKey, Effect.REBUILD] = Field(
-        description=f"The SSH host key of the host. {HOST_KEY_HELP}", examples=[EXAMPLE_KEY]
+    host_key: Annotated[SshHostKey, Effect.REBUILD] = Field(
+        description="The SSH host key of the host.", examples=[EXAMPLE_KEY]
     )
     former_host_key: Annotated[HostKey | None, Effect.REBUILD] = Field(
         default=None,

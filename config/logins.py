@@ -1,12 +1,20 @@
 """Schema for SSH access to existing hosts: private keys, sudo, jump hosts and proxy commands."""
 
 import re
+from ipaddress import ip_network
 from typing import Annotated, Protocol
 
 from pydantic import AfterValidator, Field, SecretStr
 
 from etcd_cluster.config.addresses import Address, parse_login_address
-from etcd_cluster.config.types import HOST_KEY_HELP, HostKey, Label, PrivateKey, Text, pattern_check
+from etcd_cluster.config.types import (
+    ADDRESS_KIND,
+    Label,
+    PrivateKey,
+    SshHostKey,
+    Text,
+    pattern_check,
+)
 from etcd_cluster.etcd.model import Kind, Malformed, Strict, file_validator
 
 EXAMPLE_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBG4dkYYbxd8TkYYBXb8RRW8yYZ+XkUhpGVBzxvBlpV9"
@@ -41,9 +49,11 @@ def parse_sudo_password(secret: SecretStr) -> SecretStr:
     return SecretStr(text)
 
 
-LoginAddress = Annotated[Address, file_validator(parse_login_address), Kind("IP address")]
+LoginAddress = Annotated[Address, file_validator(parse_login_address), ADDRESS_KIND]
 JumpAddress = Annotated[
-    Address | str, file_validator(parse_jump_address), Kind("IP address or host name")
+    Address | str,
+    file_validator(parse_jump_address),
+    Kind("IP address or host name", str, ip_network),
 ]
 SudoPassword = Annotated[SecretStr, AfterValidator(parse_sudo_password), Kind("secret text")]
 LoginUser = Annotated[  # users of a directory service can have their domain in their name
@@ -76,9 +86,8 @@ class JumpHop(Strict):
     user: LoginUser = Field(
         default="root", description="The SSH user. No command is run on the jump host."
     )
-    host_key: HostKey = Field(
-        description=f"The SSH host key of the jump host. {HOST_KEY_HELP}",
-        examples=[EXAMPLE_KEY],
+    host_key: SshHostKey = Field(
+        description="The SSH host key of the jump host.", examples=[EXAMPLE_KEY]
     )
     key: Label | None = Field(default=None, description=KEY_HELP)
     identity_file: Text | None = Field(default=None, description=IDENTITY_HELP)

@@ -3,6 +3,6 @@
 NAMESPACE = "etcd-cluster"
 
 
-def set_secret_command(key: str) -> str:
+def set_secret_command(key: str, stack_option: str = "") -> str:
     """Return the `pulumi config set` command that stores this key as a secret."""
-    return f"pulumi config set --secret --path '{NAMESPACE}:{key}'"
+    return f"pulumi config set{stack_option} --secret --path '{NAMESPACE}:{key}'"

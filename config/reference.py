@@ -82,8 +82,6 @@ EFFECTS = {
     Effect.REBUILD: "The member leaves, rejoins, and copies its data from the other members.",
     Effect.FIXED: "The change is refused. The preview suggests an alternative.",
 }
-# Errors print these texts as part of a key's description. The page shows them once, under "Values".
-SHARED_TEXTS = (HOST_KEY_HELP, CHECKSUM_HELP)
 # These mappings are not expanded: their descriptions say where their keys are listed.
 LISTED_ELSEWHERE = {"<name>.jump", "<name>.hosts.<host>.jump"}
 CONSENTS = {
@@ -137,7 +135,7 @@ def _edit_text(field: FieldInfo, inherited: str = "") -> str:
 
 def _section(name: str, field: FieldInfo) -> Iterator[str]:
     """Yield the Markdown for a top-level key: its description, then its subkeys or its type."""
-    yield f"## `{NAMESPACE}:{name}`\n\n{_description(field)}\n"
+    yield f"## `{NAMESPACE}:{name}`\n\n{field.description}\n"
     annotation = bare_type(field.annotation)
     if get_origin(annotation) is dict:
         yield from _entry_tables(bare_type(get_args(annotation)[1]))
@@ -182,15 +180,8 @@ def _rows(prefix: str, model: type[BaseModel], inherited: str) -> Iterator[str]:
 
 
 def _row(key: str, field: FieldInfo, edit: str) -> str:
-    description = _description(field) + _example(field)
+    description = (field.description or "") + _example(field)
     return f"| `{key}` | {_type_name(field)} | {_default(field)} | {edit} | {description} |"
-
-
-def _description(field: FieldInfo) -> str:
-    description = field.description or ""
-    for text in SHARED_TEXTS:
-        description = description.replace(f" {text}", "")
-    return description
 
 
 def _example(field: FieldInfo) -> str:

@@ -4,7 +4,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
-from etcd_cluster.config.types import CHECKSUM_HELP, Release, Sha256, Text, WebUrl
+from etcd_cluster.config.types import Release, Sha256, Text, WebUrl
 from etcd_cluster.etcd.effects import Effect, RefusedIf
 from etcd_cluster.etcd.model import Strict
 
@@ -33,7 +33,7 @@ class ReleaseSource(Strict):
         examples=["https://example.org/etcd-v3.6.18-linux-amd64.tar.gz"],
     )
     sha256: Annotated[Sha256 | None, Effect.RESTART] = Field(
-        default=None, description=f"The SHA-256 checksum of the archive or package. {CHECKSUM_HELP}"
+        default=None, description="The SHA-256 checksum of the archive or package."
     )
     delivery: Annotated[Literal["pull", "push"] | None, Effect.LIVE] = Field(
         default=None,

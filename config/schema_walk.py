@@ -85,6 +85,12 @@ def kind_of(field: FieldInfo) -> Kind | None:
     return _first_kind(field.metadata) or _annotated_kind(field.annotation)
 
 
+def description_of(field: FieldInfo) -> str:
+    """Return the field's description, followed by the advice of its Kind."""
+    kind = kind_of(field)
+    return " ".join(filter(None, [field.description, kind.advice if kind else ""]))
+
+
 def _first_kind(metadata: Sequence[object]) -> Kind | None:
     return next((entry for entry in metadata if isinstance(entry, Kind)), None)
 

@@ -1,6 +1,7 @@
 """Types of individual configuration values. Their errors state the problem and the fix."""
 
 import re
+from ipaddress import ip_network
 from typing import Annotated
 
 from pydantic import AfterValidator, SecretStr
@@ -30,6 +31,8 @@ SHA256_DIGITS = 64
 SHA512_DIGITS = 128
 FIRST_UNPRIVILEGED_PORT = 1024
 LAST_PORT = 65535
+NAME_KIND = Kind("name")
+ADDRESS_KIND = Kind("IP address", parse_public=ip_network)  # a bug report anonymizes it later
 
 
 def pattern_check(pattern: str, problem: str, fix: str) -> AfterValidator:
@@ -94,12 +97,12 @@ Text = Annotated[
     ),
 ]
 Label = Annotated[
-    str, pattern_check(LABEL, "is not a valid name", f"write {LABEL_FORM}"), Kind("name")
+    str, pattern_check(LABEL, "is not a valid name", f"write {LABEL_FORM}"), NAME_KIND
 ]
 ClientName = Annotated[
     str,
     pattern_check(CLIENT_NAME, "is not a valid name", f"write {CLIENT_NAME_FORM}"),
-    Kind("name"),
+    NAME_KIND,
 ]
 Directory = Annotated[
     str,
@@ -129,10 +132,10 @@ User = Annotated[
     Kind("user name"),
 ]
 Mac = Annotated[str, AfterValidator(parse_mac), Kind("MAC address")]
-Sha256 = Annotated[str, AfterValidator(parse_sha256), Kind("SHA-256")]
-HostAddress = Annotated[Address, file_validator(parse_address), Kind("IP address")]
-HostSubnet = Annotated[Subnet, file_validator(parse_subnet), Kind("subnet")]
-Release = Annotated[Version, file_validator(parse_version), Kind("release")]
+Sha256 = Annotated[str, AfterValidator(parse_sha256), Kind("SHA-256", advice=CHECKSUM_HELP)]
+HostAddress = Annotated[Address, file_validator(parse_address), ADDRESS_KIND]
+HostSubnet = Annotated[Subnet, file_validator(parse_subnet), Kind("subnet", str, ip_network)]
+Release = Annotated[Version, file_validator(parse_version), Kind("release", str, parse_version)]
 Uri = Annotated[
     str,
     pattern_check(
@@ -158,5 +161,6 @@ WebUrl = Annotated[  # http is as safe as https, because every download has a ch
     Kind("URL"),
 ]
 HostKey = Annotated[str, AfterValidator(parse_host_key), Kind("host key")]
+SshHostKey = Annotated[str, AfterValidator(parse_host_key), Kind("host key", advice=HOST_KEY_HELP)]
 PrivateKey = Annotated[SecretStr, AfterValidator(with_last_newline), Kind("secret text")]
 Port = Annotated[int, AfterValidator(parse_port), Kind("port")]

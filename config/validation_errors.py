@@ -14,6 +14,7 @@ from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.schema_walk import (
     Location,
     bare_type,
+    description_of,
     is_model,
     key_path,
     keys_at,
@@ -178,5 +179,5 @@ def _description(location: Location) -> str:
     """Return the key's description in a form that fits into a sentence."""
     if location.field is None or not location.field.description:
         return "a value"
-    text = location.field.description
+    text = description_of(location.field)
     return text[0].lower() + text[1:].rstrip(".")

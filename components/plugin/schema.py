@@ -17,7 +17,14 @@ from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs
 from etcd_cluster.config.late import may_be_late
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.schema import Configuration
-from etcd_cluster.config.schema_walk import bare_type, is_model, keys_of, kind_of, variants
+from etcd_cluster.config.schema_walk import (
+    bare_type,
+    description_of,
+    is_model,
+    keys_of,
+    kind_of,
+    variants,
+)
 from etcd_cluster.operations.stack.recorded import COMPONENT
 from etcd_cluster.version import VERSION
 
@@ -80,9 +87,9 @@ def _description(field: FieldInfo) -> str:
     if get_origin(annotation) is tuple:
         annotation = bare_type(get_args(annotation)[0])
     if get_origin(annotation) is not Literal:
-        return field.description or ""
+        return description_of(field)
     choices = ", ".join(f"`{choice}`" for choice in get_args(annotation))
-    return f"{field.description} Values: {choices}."
+    return f"{description_of(field)} Values: {choices}."
 
 
 def _field_type(field: FieldInfo, keys: Keys, types: Schema) -> Schema:

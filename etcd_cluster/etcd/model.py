@@ -22,6 +22,8 @@ class Kind:
 
     name: str
     write: Callable[[Any], str] = str
+    parse_public: Callable[[str], object] | None = None  # bug reports show the values it accepts
+    advice: str = ""  # follows the description of each key; the reference has it once
 
 
 def file_validator(parse: Callable[[object], Any]) -> PlainValidator:

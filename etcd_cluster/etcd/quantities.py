@@ -3,6 +3,7 @@
 import re
 from datetime import timedelta
 from fractions import Fraction
+from functools import partial
 from typing import Annotated
 
 from etcd_cluster.etcd.model import Kind, Malformed, file_validator
@@ -170,9 +171,11 @@ def _format_seconds(count: float) -> str:
     return format_duration(timedelta(seconds=count))
 
 
-Size = Annotated[int, file_validator(parse_size), Kind("size", format_size)]
-Mebibytes = Annotated[int, file_validator(_parse_mebibytes), Kind("size", _format_mebibytes)]
-Gibibytes = Annotated[int, file_validator(_parse_gibibytes), Kind("size", _format_gibibytes)]
-Duration = Annotated[timedelta, file_validator(parse_duration), Kind("duration", format_duration)]
-Days = Annotated[timedelta, file_validator(_parse_days), Kind("duration", format_duration)]
-Seconds = Annotated[float, file_validator(_parse_seconds), Kind("duration", _format_seconds)]
+_size_kind = partial(Kind, "size", parse_public=parse_size)
+_duration_kind = partial(Kind, "duration", parse_public=parse_duration)
+Size = Annotated[int, file_validator(parse_size), _size_kind(format_size)]
+Mebibytes = Annotated[int, file_validator(_parse_mebibytes), _size_kind(_format_mebibytes)]
+Gibibytes = Annotated[int, file_validator(_parse_gibibytes), _size_kind(_format_gibibytes)]
+Duration = Annotated[timedelta, file_validator(parse_duration), _duration_kind(format_duration)]
+Days = Annotated[timedelta, file_validator(_parse_days), _duration_kind(format_duration)]
+Seconds = Annotated[float, file_validator(_parse_seconds), _duration_kind(_format_seconds)]

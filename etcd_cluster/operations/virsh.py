@@ -19,7 +19,6 @@ NO_ANSWER = (
     "Connection refused",
     "timed out",
     "Could not resolve hostname",
-    "did not answer",
 )
 COMPARE_KEY = with_commands(
     "accept the key only if this command shows the same fingerprint on the hypervisor's console",
@@ -33,6 +32,10 @@ VirshCommand = tuple[str, ...]
 
 class HypervisorError(Exception):
     """A request to a hypervisor failed."""
+
+    def __init__(self, message: str, *, is_timeout: bool = False) -> None:
+        super().__init__(message)
+        self.is_timeout = is_timeout
 
 
 def is_over_ssh(uri: str) -> bool:
@@ -73,7 +76,8 @@ async def virsh(uri: str, *arguments: str, seconds: int = SECONDS) -> tuple[int,
         ) from None
     except TimeoutError:
         verb = arguments[0].split()[0]
-        raise HypervisorError(f"{uri} did not answer 'virsh {verb}' within {seconds} s") from None
+        problem = f"{uri} did not answer 'virsh {verb}' within {seconds} s"
+        raise HypervisorError(problem, is_timeout=True) from None
 
 
 @dataclass(frozen=True)
@@ -121,26 +125,27 @@ def _error_text(printed: str) -> str:
     return "; ".join(line.removeprefix("error: ") for line in lines)
 
 
-def connection_problem(name: str, uri: str, errors: str) -> str:
+def connection_problem(name: str, uri: str, error: HypervisorError) -> str:
     """Explain virsh's connection errors, or return an empty string if the cause is unknown."""
-    cause, host = _connection_cause(uri, errors), urlsplit(uri).hostname
+    cause, host = _connection_cause(uri, error), urlsplit(uri).hostname
     place = f"{name} ({host})" if host else name
     return with_period(f"the hypervisor {place} {cause}") if cause else ""
 
 
-def _connection_cause(uri: str, errors: str) -> str:
+def _connection_cause(uri: str, error: HypervisorError) -> str:
     """Return the cause and fix for these errors, or "" if they may affect only virsh."""
-    place = urlsplit(uri)
+    place, errors = urlsplit(uri), str(error)
     login = f"{place.username}@{place.hostname}" if place.username else place.hostname
     if not is_over_ssh(uri):
-        return _cause_without_ssh(errors)
+        return _cause_without_ssh(errors, is_timeout=error.is_timeout)
     if "virt-ssh-helper: cannot connect" in errors:
         return with_commands(
             "accepts the SSH connection, but libvirt does not answer.\n"
             "Start libvirt there, and make sure that this command works on this machine",
             f"ssh {login} virsh --connect qemu://{place.path} list",
         )
-    if reason := next((words for words in NO_ANSWER if words in errors), None):
+    timeout = "did not answer" if error.is_timeout else ""
+    if reason := next((words for words in NO_ANSWER if words in errors), timeout):
         return (
             f"is unreachable: {reason}.\nStart the hypervisor, or correct its `uri`. "
             f'If it does not come back, see "If a hypervisor is lost" in {manual_page("members")}'
@@ -167,22 +172,22 @@ def _connection_cause(uri: str, errors: str) -> str:
     return ""
 
 
-def _cause_without_ssh(errors: str) -> str:
+def _cause_without_ssh(errors: str, *, is_timeout: bool) -> str:
     has_no_socket = "Failed to connect socket" in errors
     if (has_no_socket and "Permission denied" in errors) or "polkit" in errors:
         return with_commands(
             "refuses this user.\nOn this machine, run this command, then log in again",
             "sudo usermod -aG libvirt $USER",
         )
-    if has_no_socket or "did not answer" in errors:
+    if has_no_socket or is_timeout:
         return f"does not answer: {errors.splitlines()[-1]}.\nStart libvirt"
     return ""
 
 
-async def connection_errors(uri: str) -> str:
-    """Try to connect with virsh, and return its errors, or an empty string on success."""
+async def connection_error(uri: str) -> HypervisorError | None:
+    """Try to connect with virsh, and return its error, or None on success."""
     try:
         failed, _, errors = await virsh(uri, "uri")
     except HypervisorError as error:
-        return str(error)
-    return (errors or f"virsh exited with code {failed}") if failed else ""
+        return error
+    return HypervisorError(errors or f"virsh exited with code {failed}") if failed else None

@@ -1,7 +1,8 @@
 """docs/configuration.md matches the schema."""
 
-from etcd_cluster.config.reference import CONSENTS, SHARED_TEXTS, reference
+from etcd_cluster.config.reference import CONSENTS, reference
 from etcd_cluster.config.schema import Configuration
+from etcd_cluster.config.types import CHECKSUM_HELP, HOST_KEY_HELP
 from tests.config.fixtures import HERE
 
 ROOT = HERE.parent.parent
@@ -24,7 +25,7 @@ def test_the_description_of_a_top_level_key_stands_once() -> None:
 
 
 def test_a_text_that_several_keys_share_stands_once() -> None:
-    for text in SHARED_TEXTS:
+    for text in (HOST_KEY_HELP, CHECKSUM_HELP):
         assert reference().count(text) == 1
 
 

@@ -20,7 +20,7 @@ from etcd_cluster.operations.hypervisors.programs import check_programs
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.finding import Finding, Level
 from etcd_cluster.operations.state.names import group_by_text
-from etcd_cluster.operations.virsh import connection_errors, connection_problem, is_over_ssh
+from etcd_cluster.operations.virsh import connection_error, connection_problem, is_over_ssh
 
 WAY_BACK = with_commands(
     "If this first run fails, 'pulumi up' continues it. To abandon it, run 'pulumi destroy'. "
@@ -36,13 +36,13 @@ async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
         return
     report = await _read_report(spec, memory)
     refusals = _lines(report.findings, "error")
-    for name, errors in report.unread.items():
-        if problem := connection_problem(name, spec.hypervisors[name].uri, errors):
+    for name, error in report.unread.items():
+        if problem := connection_problem(name, spec.hypervisors[name].uri, error):
             refusals.append(problem)
         else:
             messages.warn(
                 f"the hypervisor {name} was not checked, because virsh cannot read it "
-                f"({manual_page('create')}): {errors}"
+                f"({manual_page('create')}): {error}"
             )
     for line in _lines(report.findings, "warning"):
         messages.warn(line)
@@ -64,8 +64,8 @@ async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
         return await check_hypervisors(spec, vms, recorded_prefix(memory))
     uris = {name: spec.hypervisors[name].uri for name in spec.used_hypervisors}
     remote = [name for name in uris if is_over_ssh(uris[name])]
-    errors = await asyncio.gather(*(connection_errors(uris[name]) for name in remote))
-    unread = {name: text for name, text in zip(remote, errors, strict=True) if text}
+    errors = await asyncio.gather(*(connection_error(uris[name]) for name in remote))
+    unread = {name: error for name, error in zip(remote, errors, strict=True) if error}
     return HypervisorReport(findings=(), unread=unread, reservations=())
 
 

@@ -37,7 +37,7 @@ from etcd_cluster.operations.stack.clusters import RecordedCluster, recorded_clu
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.stack.recorded import HYPERVISOR, of_type, rollout_output
 from etcd_cluster.operations.stack.vms import recorded_domains
-from etcd_cluster.operations.virsh import connection_errors, connection_problem
+from etcd_cluster.operations.virsh import connection_error, connection_problem
 
 # Modules that `vacate` imports lazily.
 LATE_IMPORTS = ("ssh.library", "stack.current_config")
@@ -115,14 +115,14 @@ async def _require_hypervisors(cluster: RecordedCluster) -> None:
     with_volumes = {one.parent for one in cluster.resources if one.type.startswith("libvirt:")}
     hypervisors = [one for one in of_type(cluster.resources, HYPERVISOR) if one.urn in with_volumes]
     uris = {one.name: str(one.outputs["uri"]) for one in hypervisors if "uri" in one.outputs}
-    errors = await asyncio.gather(*map(connection_errors, uris.values()))
+    errors = await asyncio.gather(*map(connection_error, uris.values()))
     problems = []
-    for (resource, uri), printed in zip(uris.items(), errors, strict=True):
+    for (resource, uri), error in zip(uris.items(), errors, strict=True):
         name = resource.removeprefix(f"{cluster.name}-")
-        if problem := connection_problem(name, uri, printed):
+        if error and (problem := connection_problem(name, uri, error)):
             problems.append(problem)
-        elif printed:  # the provider needs no virsh, and may still connect
-            _warn_not_checked(f"the hypervisor {name} answers", printed)
+        elif error:  # the provider needs no virsh, and may still connect
+            _warn_not_checked(f"the hypervisor {name} answers", str(error))
     if problems:
         end = "Then run 'pulumi destroy' again. Nothing was deleted."
         raise RefusalError("\n".join([*problems, end]))

@@ -15,6 +15,7 @@ from etcd_cluster.operations.hypervisors.plugin_checks import check_plugin
 from etcd_cluster.operations.hypervisors.read import Interest, Reading, read_hypervisors
 from etcd_cluster.operations.hypervisors.work import HypervisorWork, VmWork
 from etcd_cluster.operations.preflight.finding import Finding
+from etcd_cluster.operations.virsh import HypervisorError
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -22,7 +23,7 @@ class HypervisorReport:
     """The result of the preflight."""
 
     findings: Sequence[Finding]  # their `host` is the name of a hypervisor
-    unread: Mapping[str, str]  # the errors of virsh, by the name of the hypervisor
+    unread: Mapping[str, HypervisorError]  # the errors of virsh, by the name of the hypervisor
     reservations: Sequence[str]  # sentences about the DHCP reservations that the run adds
 
 
@@ -63,7 +64,7 @@ def evaluate_readings(
             work = HypervisorWork(name=name, cluster=spec, facts=facts, vms=own, prefix=prefix)
             works.append(work)
         else:
-            unread[name] = str(facts)
+            unread[name] = facts
     image = read_image(spec.vm_image, searches=any(map(machine_checks.cannot_reach_mirror, works)))
     return HypervisorReport(
         findings=[

@@ -31,7 +31,7 @@ def refuse_alarms(seen: Observation, desired: Desired) -> Refusal | None:
     refusal = refusals.lasting_alarms(alarms, desired.stack, is_corrupt=is_corrupt)
     alarmed = [name for name, one in seen.statuses.items() if all(map(is_alarm, one.errors))]
     issues = health_issues(seen, desired)
-    stated = tuple(issue for issue in issues if issue.member in alarmed and is_alarm(issue.words))
+    stated = tuple(issue for issue in issues if issue.member in alarmed and issue.alarms)
     return refusals.IssueRefusal(problem=refusal.problem, fix=refusal.fix, stated=stated)
 
 

@@ -67,6 +67,7 @@ class Cause(Record):
     fix: Fix = ()  # none: the member waits for others, or the plan repairs it
     # Identifies the cause if `words` contains the state of the unit, which keeps changing.
     topic: str = Field(default="", exclude=True)
+    alarms: tuple[str, ...] = Field(default=(), exclude=True)  # those that `words` quotes
 
 
 def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:

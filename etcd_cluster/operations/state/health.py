@@ -11,7 +11,7 @@ from pydantic import Field
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.text_layout import paragraphs, with_commands
 from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state.alarms import lasting_errors
+from etcd_cluster.operations.state.alarms import is_alarm, lasting_errors
 from etcd_cluster.operations.state.causes import (
     Cause,
     damage_cause,
@@ -49,6 +49,7 @@ class HealthIssue(Record):
     final: bool = False  # waiting does not help
     has_other_host_key: bool = Field(default=False, exclude=True)  # so its host is unreachable
     topic: str = Field(default="", exclude=True)  # see Cause
+    alarms: tuple[str, ...] = Field(default=(), exclude=True)  # see Cause
 
     @property
     def headline(self) -> str:
@@ -103,6 +104,7 @@ def issue_of(host: ObservedHost, cause: Cause, *, final: bool = False) -> Health
         words=cause.words,
         fix=cause.fix,
         topic=cause.topic,
+        alarms=cause.alarms,
         journal=host.journal,
         restarts=host.unit.restarts,
         has_ended=not host.status and (host.unit.has_failed or host.unit.restarts > 0),
@@ -223,8 +225,11 @@ def _cause(
         return _silence_cause(host, seen, desired)
     if cause := link_cause(host, seen):
         return cause
+    if errors := lasting_errors(host, desired):
+        alarms = tuple(error.strip() for error in errors if is_alarm(error))
+        return Cause(words=f"etcd reports {'; '.join(errors)}", alarms=alarms)
     problem = (
-        _status_problem(host, host.status, desired)
+        _status_problem(host, host.status)
         or _cluster_problem(host, seen, desired)
         or _version_problem(host, host.status, target)
     )
@@ -266,9 +271,7 @@ def _certificate_problem(host: ObservedHost) -> str:
     return ""
 
 
-def _status_problem(host: ObservedHost, status: EndpointStatus, desired: Desired) -> str:
-    if errors := lasting_errors(host, desired):
-        return f"etcd reports {'; '.join(errors)}"
+def _status_problem(host: ObservedHost, status: EndpointStatus) -> str:
     if status.leader == "0" or not host.has_quorum:
         detail = f"; {host.complaint}" if host.complaint else ""
         return f"etcd reports no leader, or has no quorum{detail}"

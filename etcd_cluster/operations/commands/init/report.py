@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from etcd_cluster.config.rules.backup import SET_SECRET
+from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.text_layout import WIDTH, sentence, wrap_text
@@ -234,7 +234,7 @@ def _next_commands(result: InitResult) -> list[str]:
     if result.needs_install:
         commands.append("pulumi install")
     if result.store_login:
-        commands.append(SET_SECRET.replace(" --secret", f"{option} --secret"))
+        commands.append(f"{set_secret_command('backup.credentials', option)} < FILE")
     if cluster := result.proposal.cluster:
         adopt = f"pulumi config set{option} etcd-cluster:adopt {cluster.cluster_id}"
         return [*commands, adopt, f"pulumi preview{option}"]

@@ -4,27 +4,18 @@ The configuration may be invalid, so both the type of a key and the format of it
 """
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from ipaddress import ip_network
 from typing import Literal, get_args, get_origin
 
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.schema_walk import field_below, kind_of, tag_field, variants
 from etcd_cluster.config.spelling import normalize_mapping
-from etcd_cluster.config.types import parse_version
-from etcd_cluster.etcd.quantities import parse_duration, parse_size
+from etcd_cluster.config.types import NAME_KIND
+from etcd_cluster.etcd.model import Kind
 
 LEFT_OUT = "left out"
 NAME = re.compile(r"[\w.-]+", re.ASCII)
-PARSERS: dict[str, Callable[[str], object]] = {  # for the kinds of values that are shown
-    "duration": parse_duration,
-    "size": parse_size,
-    "release": parse_version,
-    "IP address": ip_network,  # addresses are anonymized with the rest of the report
-    "IP address or host name": ip_network,
-    "subnet": ip_network,
-}
 
 
 @dataclass
@@ -42,7 +33,9 @@ def harmless_configuration(raw: Mapping[str, object]) -> tuple[dict[str, object]
     return shown, private
 
 
-def _harmless_value(value: object, annotation: object, kind: str, private: PrivateWords) -> object:
+def _harmless_value(
+    value: object, annotation: object, kind: Kind | None, private: PrivateWords
+) -> object:
     if isinstance(value, Mapping):
         return _harmless_mapping(value, annotation, private)
     if isinstance(value, list):
@@ -51,7 +44,7 @@ def _harmless_value(value: object, annotation: object, kind: str, private: Priva
     if value is None or _is_harmless(value, annotation, kind):
         return value
     if isinstance(value, str) and value != LEFT_OUT:
-        (private.names if kind == "name" else private.texts).add(value)
+        (private.names if kind == NAME_KIND else private.texts).add(value)
     return LEFT_OUT
 
 
@@ -64,7 +57,7 @@ def _harmless_mapping(
     for number, (key, value) in enumerate(mapping.items(), start=1):
         known, value_type = field_below(annotation, key)
         kind = kind_of(known) if known else None
-        harmless = _harmless_value(value, value_type, kind.name if kind else "", private)
+        harmless = _harmless_value(value, value_type, kind, private)
         if known:
             shown[key] = harmless
         elif get_origin(annotation) is dict and NAME.fullmatch(key):
@@ -75,13 +68,13 @@ def _harmless_mapping(
     return shown
 
 
-def _is_harmless(value: object, annotation: object, kind: str) -> bool:
+def _is_harmless(value: object, annotation: object, kind: Kind | None) -> bool:
     if get_origin(annotation) is Literal:
         return value in get_args(annotation)
-    if kind not in PARSERS:
+    if kind is None or kind.parse_public is None:
         return annotation in (bool, int) and isinstance(value, int)
     try:
-        PARSERS[kind](str(value))
+        kind.parse_public(str(value))
     except ValueError:
         return False
     return True

@@ -68,6 +68,7 @@ class MemberStatus(Record):
     db_size: int | None = None
     quota: int | None = None
     alarms: tuple[str, ...] = ()
+    alarms_in_health: tuple[str, ...] = Field(default=(), exclude=True)
     revision: str = ""  # the file set that the next start uses
     running: str = ""  # the file set that the process was started from
     wanted: str  # the configured file set; empty if the member is not configured
@@ -231,6 +232,7 @@ def _member_status(
         name=target.name,
         host=_host_address(target),
         health=issue.words if issue else HEALTHY,
+        alarms_in_health=issue.alarms if issue else (),
         fix=issue.fix if issue else next(iter(own), ()),
         wanted=target.revision.id,
     )

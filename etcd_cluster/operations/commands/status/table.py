@@ -106,7 +106,7 @@ def status_notes(status: ClusterStatus) -> list[str]:
 def _health_notes(status: ClusterStatus) -> list[str]:
     findings = [(member.name, member.health) for member in status.members if not member.is_healthy]
     for member in status.members:
-        alarms = [alarm for alarm in member.alarms if alarm not in member.health]
+        alarms = [alarm for alarm in member.alarms if alarm not in member.alarms_in_health]
         findings += [(member.name, f"alarm {alarm}") for alarm in alarms]
     in_refusal = {(issue.member, issue.words) for issue in status.preview.issues}
     return group_by_text(finding for finding in findings if finding not in in_refusal)

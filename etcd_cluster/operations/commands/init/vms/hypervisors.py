@@ -20,7 +20,7 @@ from etcd_cluster.operations.hypervisors.programs import check_programs
 from etcd_cluster.operations.hypervisors.read import Interest, read_hypervisors
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.progress import print_progress
-from etcd_cluster.operations.virsh import connection_problem, remote_host
+from etcd_cluster.operations.virsh import HypervisorError, connection_problem, remote_host
 
 PROGRAMS = ("pulumi", "virsh", "mkisofs", "xsltproc")
 DEFAULT = "default"  # the pool and the network that libvirt's tools create
@@ -66,7 +66,8 @@ def read_facts(names: Mapping[str, str]) -> dict[str, HypervisorFacts]:
     print_progress(f"reading {', '.join(names)}")
     readings = asyncio.run(read_hypervisors(dict.fromkeys(names, Interest())))
     facts = {uri: one for uri, one in readings.items() if isinstance(one, HypervisorFacts)}
-    refuse_unread({(names[uri], uri): str(readings[uri]) for uri in names if uri not in facts})
+    errors = {uri: one for uri, one in readings.items() if isinstance(one, HypervisorError)}
+    refuse_unread({(names[uri], uri): error for uri, error in errors.items()})
     for uri, one in facts.items():
         if one.architecture != ARCHITECTURE:
             raise RefusalError(
@@ -75,11 +76,11 @@ def read_facts(names: Mapping[str, str]) -> dict[str, HypervisorFacts]:
     return facts
 
 
-def refuse_unread(errors: Mapping[tuple[str, str], str]) -> None:
+def refuse_unread(errors: Mapping[tuple[str, str], HypervisorError]) -> None:
     """Raise OperationError if there are virsh errors. `errors` is keyed by name and URI."""
     problems = [
-        connection_problem(name, uri, text) or f"virsh cannot read {uri}: {text}"
-        for (name, uri), text in errors.items()
+        connection_problem(name, uri, error) or f"virsh cannot read {uri}: {error}"
+        for (name, uri), error in errors.items()
     ]
     if problems:
         raise OperationError(paragraphs(problems))

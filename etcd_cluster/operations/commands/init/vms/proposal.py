@@ -127,7 +127,7 @@ def _emulating(named: Sequence[NamedHypervisor]) -> list[str]:
 def _preflight_findings(spec: ClusterSpec) -> Sequence[Finding]:
     print_progress("checking the hypervisors")
     report = asyncio.run(check_hypervisors(spec, dict.fromkeys(spec.members, VmWork())))
-    errors = {(name, spec.hypervisors[name].uri): text for name, text in report.unread.items()}
+    errors = {(name, spec.hypervisors[name].uri): error for name, error in report.unread.items()}
     hypervisors.refuse_unread(errors)
     return report.findings
 
