@@ -10,10 +10,13 @@ import pytest
 
 from etcd_cluster.operations.commands import help as help_command
 from etcd_cluster.operations.commands.help import OPEN_LINKS
+from etcd_cluster.operations.commands.shared.catalog import MODULES, load_command
+from etcd_cluster.operations.commands.shared.declaration import CommandGroup
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from tests.operations.commands.calls import PROGRAM, PROJECT, answer_of, run_program
 
 PAGES = {path.stem: path.read_text() for path in (PROJECT / "docs").glob("*.md")}
+PAGES["changelog"] = (PROJECT / "CHANGELOG.md").read_text()
 REFERENCE = re.compile(r"""(?:etcd-cluster help |manual_page\(["'])([a-z][a-z-]*)(?:#([\w-]+))?""")
 
 
@@ -75,6 +78,19 @@ def test_without_a_topic_all_topics_are_listed_with_their_titles() -> None:
 def test_an_unknown_topic_names_the_nearest_one(typed: str, nearest: str) -> None:
     with pytest.raises(InvalidInputError, match=f"no topic '{typed}'. Did you mean 'etcd-cluster help {nearest}'"):
         answer_of("help", typed)
+
+
+@pytest.mark.parametrize("internal", [name for name in MODULES if load_command(name).group is CommandGroup.PULUMI])
+def test_an_unknown_topic_suggests_no_internal_command(internal: str) -> None:
+    for typed in (internal[:-1], f"{internal}x"):  # the start of the name, and a similar name
+        with pytest.raises(InvalidInputError, match=f"no topic '{typed}'") as error:
+            answer_of("help", typed)
+        assert f"help {internal}'" not in str(error.value)
+
+
+def test_an_unknown_topic_suggests_a_command_for_users() -> None:
+    with pytest.raises(InvalidInputError, match="Did you mean 'etcd-cluster help free-space'"):
+        answer_of("help", "free-spac")
 
 
 @pytest.mark.parametrize("typed", ["???", "../README.md"])

@@ -134,7 +134,9 @@ def test_the_cluster_can_be_changed_while_a_backup_runs(programs, tmp_path: Path
 def test_without_backups_the_key_of_the_configuration_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     observed(monkeypatch, confirmed()[0])
     for command in ("backups", "backup", "drill"):
-        with pytest.raises(RefusalError, match=r"c has no backups\. Set etcd-cluster:backup in the configuration"):
+        with pytest.raises(
+            RefusalError, match=r"c has no backups\.\nTo fix this:\n  1\. Set etcd-cluster:backup in the configuration"
+        ):
             answered(command)
 
 
@@ -165,5 +167,5 @@ def test_the_backups_of_another_cluster_are_listed_apart(programs) -> None:
     programs("list", f"echo '{json.dumps([NEW | {'cluster_id': 'f0'}, OLD])}'")
     own, other = answered("backups").text.split("backups of another cluster with this name, f0:")
     assert (OLD["id"] in own, NEW["id"] in own, NEW["id"] in other) == (True, False, True)
-    assert "forget --cluster f0'" in other
+    assert other.endswith("\n  /opt/etcd/backup/bin/forget --cluster f0")
     assert [backup["own"] for backup in json.loads(answered("backups", "--json").text)] == [False, True]

@@ -107,8 +107,10 @@ def test_without_quorum_the_member_with_the_newest_data_saves_the_snapshot(end, 
 @pytest.mark.usefixtures("etcdctl")
 def test_if_no_member_answers_only_a_required_backup_stops_the_end(end, capsys, monkeypatch) -> None:
     assert {path.suffix for path in end(GONE)} == {"", ".md"}, "the store may have older backups"
-    assert "c has no last backup: no member answers. m1: no answer\n" in capsys.readouterr().err
-    with pytest.raises(RefusalError, match=f"no member answers.*\n.*\n.*variable {last_backup.WAIVER}=yes"):
+    assert "c has no last backup: no member answers.\nm1: no answer\n" in capsys.readouterr().err
+    with pytest.raises(
+        RefusalError, match=f"(?s)no member answers.*without a last backup:\n[^\n]*variable {last_backup.WAIVER}=yes"
+    ):
         end(GONE, required=True)
     monkeypatch.setenv(last_backup.WAIVER, "yes")
     end(GONE, required=True)
@@ -119,7 +121,7 @@ def test_if_no_member_answers_only_a_required_backup_stops_the_end(end, capsys, 
 def test_only_yes_waives_the_last_backup(end, monkeypatch, value: str) -> None:
     monkeypatch.setenv(last_backup.WAIVER, value)
     with pytest.raises(
-        RefusalError, match=f"{last_backup.WAIVER}=yes, then .*. Its value '{value}' does not allow this"
+        RefusalError, match=rf"{last_backup.WAIVER}=yes\.\n  2\. Run .*\nIts value '{value}' does not allow this"
     ):
         end(GONE, required=True)
 
@@ -135,7 +137,7 @@ def test_other_spellings_of_yes_waive_it_too(end, monkeypatch, capsys, value: st
 def test_data_that_could_be_saved_are_not_given_up_because_of_an_error(end, etcdctl: Path, programs) -> None:
     etcdctl.write_text("#!/bin/bash\necho 'the disk is full' >&2; exit 1\n")
     programs("backup", "echo 'the backup store is away' >&2; exit 1")
-    with pytest.raises(RefusalError, match=r"(?s)the disk is full.*the backup store is away.*Repair this"):
+    with pytest.raises(RefusalError, match=r"(?s)the disk is full.*the backup store is away.*Fix the cause"):
         end(hosts())
 
 
@@ -166,7 +168,7 @@ def test_a_snapshot_that_was_damaged_on_the_way_leaves_no_file(damage: Damage, t
             yield bytes([byte])
         yield sent[40:]
 
-    with pytest.raises(OperationError, match="was damaged on its way"):
+    with pytest.raises(OperationError, match="was damaged during the transfer"):
         asyncio.run(recovery_files.save_snapshot(Folders("o/p/s").recovery / "c.db", parts()))
     assert [path.name for path in tmp_path.rglob("*") if path.is_file()] == [".gitignore"]
 

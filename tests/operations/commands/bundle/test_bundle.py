@@ -88,7 +88,7 @@ def refusal_at_the_site(*arguments: str) -> str:
 def test_one_command_installs_the_program_pulumi_its_plugins_and_the_releases(mirror: Mirror) -> None:
     files = mirror.bundle()["files"]
     assert {"wheels/pip", "wheels/setuptools", "wheels/wheel"} <= {name.partition("-")[0] for name in files}
-    assert "shelf exists, and is no virtual environment" in refusal_at_the_site("shelf")
+    assert "shelf exists, and is not a virtual environment" in refusal_at_the_site("shelf")
     done = run_installer("my tools")
     assert done.returncode == 0, done.stderr
     assert Path("my tools/bin/etcd-cluster").exists()
@@ -123,7 +123,7 @@ def test_a_bundle_for_another_platform_has_its_wheels_and_is_not_installed_here(
     files = mirror.bundle("--platform", "darwin-arm64")["files"]
     assert [name.endswith("macosx_11_0_arm64.whl") for name in files if "pydantic" in name] == [True]
     assert "is for darwin-arm64, but this machine is linux-amd64" in refusal_at_the_site()
-    with pytest.raises(RefusalError, match="has a bundle for other versions or machines"):
+    with pytest.raises(RefusalError, match="contains a bundle for other versions or machines"):
         mirror.bundle()
 
 
@@ -143,7 +143,7 @@ def test_a_wrong_file_of_the_mirror_does_not_get_into_the_bundle(mirror: Mirror,
 
 def test_a_folder_with_files_of_the_user_is_refused(mirror: Mirror) -> None:
     Path("the bundle/wheels").mkdir(parents=True)
-    with pytest.raises(RefusalError, match="has other files"):
+    with pytest.raises(RefusalError, match="contains other files"):
         mirror.bundle()
     assert os.listdir("the bundle") == ["wheels"]
 

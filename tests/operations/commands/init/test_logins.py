@@ -105,7 +105,7 @@ def test_only_the_first_jump_host_of_a_list_has_its_own_way(ssh_folder: Path) ->
 
 @pytest.mark.parametrize(
     ("setting", "error"),
-    [("ProxyJump a\nHost a\n ProxyJump db1", "in a circle"), ("ProxyCommand x\n ProxyUseFdpass yes", "ProxyUseFdpass")],
+    [("ProxyJump a\nHost a\n ProxyJump db1", "form a loop"), ("ProxyCommand x\n ProxyUseFdpass yes", "ProxyUseFdpass")],
 )
 def test_a_login_that_a_stack_cannot_repeat_is_refused(ssh_folder: Path, setting: str, error: str) -> None:
     (ssh_folder / "config").write_text(f"Host db1\n {setting}\n")
@@ -177,7 +177,9 @@ def test_all_hosts_that_cannot_be_used_are_named_at_once(serve: Serve) -> None:
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         silent = f"127.0.0.1:{closed.getsockname()[1]}"
-        with pytest.raises(OperationError, match=f"{silent} .+ refused.\n{only_rsa} .+ssh-keygen -A"):
+        with pytest.raises(
+            OperationError, match=f"{silent} .+ refused.\n{only_rsa} .+\nOn the host, run as root:\n  ssh-keygen -A"
+        ):
             trusted_keys(serve(ED25519), silent, only_rsa, yes=True)
 
 

@@ -90,7 +90,7 @@ def test_without_internet_it_names_the_files_to_fetch(monkeypatch: pytest.Monkey
     ("typed", "error"),
     [
         ("3.6.99", "etcd has no release 3.6.99"),
-        ("3.6", "no version such as 3.6.18"),
+        ("3.6", "not a file, a directory, a URL, or a version such as 3.6.18"),
         ("http://me:hush@127.0.0.1/etcd.tar.gz", "without a password"),
         (f"{{}}/v3.6.18/{ARM}", "does not run on the hosts"),
         ("{}/v3.6.18/etcd.tar.gz", "has no checksum of etcd.tar.gz"),

@@ -60,5 +60,5 @@ def test_without_a_published_checksum_a_url_is_refused_and_a_file_is_pinned_as_n
 
 
 def test_another_format_is_refused() -> None:
-    with pytest.raises(OperationError, match="is no qcow2 image"):
+    with pytest.raises(OperationError, match="is not a qcow2 image"):
         pin_image("SHA512SUMS")

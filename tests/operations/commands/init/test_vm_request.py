@@ -20,7 +20,7 @@ def request(line: str):
     ("line", "error"),
     [
         ("qemu:///system db1", "either hosts or hypervisors"),
-        ("db1 --add --company-folder ca", "leave out --company-folder"),
+        ("db1 --add --company-folder ca", "omit --company-folder"),
         ("db1 --company-folder ' '", "is not a folder"),
         ("db1 --pool fast", "--pool is for VMs"),
         ("qemu:///system --members 4", "invalid choice"),

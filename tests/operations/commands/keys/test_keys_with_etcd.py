@@ -185,7 +185,7 @@ def test_the_next_run_finishes_one_that_has_ended_between_two_writes(cluster: Cl
 def test_bad_input_and_a_full_quota_are_refused_before_the_first_write(cluster: Cluster) -> None:
     source = cluster.put({b"/a/1": b"x" * 100_000})
     cluster.delete("/a/")
-    with pytest.raises(RefusalError, match="no key that begins with '/b/'"):
+    with pytest.raises(RefusalError, match="no key that starts with '/b/'"):
         cluster.restore(source, "/a/", "/b/")
     with pytest.raises(RefusalError, match="no namespace shop"):
         cluster.restore(source, "--namespace", "Shop")
@@ -228,7 +228,7 @@ def test_a_namespace_comes_back_with_owners_first_and_without_its_pods(cluster: 
         (SECRET, b"k8s:enc:aescbc:v1:old:x", {}, "aescbc:v1:old"),
         (SECRET, b"k8s\0", {b"/registry/secrets/a/b": b"k8s:enc:aescbc:v1:new:x"}, "not encrypted"),
         (SECRET, b"k8s:enc:aescbc:v1:old:x", {b"/registry/secrets/a/b": b"k8s:enc:aescbc:v1:old:y"}, ""),
-        (SECRET, b"k8s\0", {NAMESPACE: b"k8s\0\x1a\x0d\x0a\x0bTerminating"}, "terminates"),
+        (SECRET, b"k8s\0", {NAMESPACE: b"k8s\0\x1a\x0d\x0a\x0bTerminating"}, "is terminating"),
         (b"/registry/secrets/gone/db", b"k8s\0", {}, "namespace gone does not exist"),
         (THING, b'{"apiVersion": "example.org/v1"}', {}, "things.example.org is missing"),
         (THING, b'{"apiVersion": "example.org/v1"}', {DEFINITION: b'{"spec": {"versions": [{"name": "v2"}]}}'}, "v1"),
@@ -358,4 +358,4 @@ def test_an_undo_leaves_a_namespace_to_kubernetes_but_takes_back_its_secrets(clu
 def test_a_run_that_writes_nothing_says_why(cluster: Cluster) -> None:
     arguments = ("restore-keys", "--yes", "--from", cluster.put({b"/a/1": b"same"}), "/a/")
     assert "none of the chosen keys of this source is missing" in cluster.answer(*arguments).text
-    assert "--without leaves out all keys" in cluster.answer(*arguments, "--without", "/a").text
+    assert "--without excludes all keys" in cluster.answer(*arguments, "--without", "/a").text

@@ -192,7 +192,7 @@ def test_recreated_machines_restore_the_quorum_one_at_a_time() -> None:
     place.machines["m3"].rebuild()
     with pytest.raises(NotHealthyError, match="m3: etcd is installed, but has not been started yet") as error:
         waited(place, "m3")
-    assert "raise `limits.step`" in str(error.value)
+    assert "increase `limits.step`" in str(error.value)
     assert "journalctl" not in str(error.value), "the journal is empty before the first start"
 
 

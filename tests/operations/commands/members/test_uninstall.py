@@ -175,13 +175,13 @@ def test_a_failed_part_is_named_and_all_others_are_done(place: Place, program: s
 
 @pytest.mark.parametrize(("program", "argument"), [("systemctl", "etcd.service"), ("mv", "/data/member")])
 def test_data_that_cannot_be_archived_stay_usable_but_no_key_stays(place: Place, program: str, argument: str) -> None:
-    assert "Read-only file system. The keys of m1 were deleted" in warnings_after(place, program, argument)
+    assert "Read-only file system. The private keys of m1 were deleted" in warnings_after(place, program, argument)
     names = ("credentials", "backup", "data/member", "initial.yml")
     assert [name for name in names if (place.root / name).exists()] == ["data/member", "initial.yml"]
 
 
 def test_keys_that_cannot_be_deleted_are_named(place: Place) -> None:
-    assert "The keys of m1 are still on the host" in warnings_after(place, "rm", "/credentials")
+    assert "The private keys of m1 are still on the host" in warnings_after(place, "rm", "/credentials")
 
 
 def test_a_member_is_installed_without_the_link_to_etcdctl(tmp_path: Path) -> None:
@@ -220,7 +220,7 @@ def failing(error: Exception, wanted: Desired | None = None) -> None:
 def test_an_unreachable_host_causes_a_warning_with_the_remaining_files(capsys: pytest.CaptureFixture[str]) -> None:
     failing(UnreachableError("m1", "no route to host"))
     said = capsys.readouterr().err
-    assert "no route to host. etcd was not uninstalled from this host, and the host still has the keys of m1" in said
+    assert "no route to host\netcd was not uninstalled from this host, which still has the keys of m1" in said
     assert "systemctl disable --now etcd" in said
 
 
@@ -228,7 +228,7 @@ def test_the_advice_for_an_unreachable_host_keeps_its_data_and_stops_its_timers(
     failing(UnreachableError("m1", "no route to host"))
     said = capsys.readouterr().err
     assert "etcd-*.timer" in said
-    assert said.index("move /opt/etcd/data and /opt/etcd/snapshots to a safe place") < said.index("then delete")
+    assert said.index("Move /opt/etcd/data and /opt/etcd/snapshots to a safe place") < said.index(". Delete ")
 
 
 def test_a_reinstalled_host_gets_no_advice_that_would_delete_its_new_member(capsys) -> None:

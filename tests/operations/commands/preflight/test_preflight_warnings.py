@@ -29,14 +29,14 @@ def test_members_that_share_one_look_report_all_warnings_once(monkeypatch, repor
         lambda *_, **__: {name: SharedResult("", FINDINGS) for name in ("m1", "m2", "m3")},
     )
     checks.check_without_waiting(None, "m1", again=False)
-    assert reported == ["preflight of m1, m2: p99 is 68 ms. What to do: use a faster disk"]
+    assert reported == ["preflight of m1, m2: p99 is 68 ms.\nUse a faster disk."]
 
 
 def test_a_member_that_waited_for_its_host_reports_only_the_warnings_of_this_host(monkeypatch, reported) -> None:
     monkeypatch.setattr(checks, "run_preflight", lambda *_, **__: FINDINGS)
     checks.check_after_boot(None, "m2", again=False)
     checks.check_after_boot(None, "m3", again=False)
-    assert reported == ["preflight of m2: p99 is 68 ms. What to do: use a faster disk"]
+    assert reported == ["preflight of m2: p99 is 68 ms.\nUse a faster disk."]
 
 
 def test_a_host_that_one_run_checks_twice_is_reported_once_and_again_by_the_next_run(

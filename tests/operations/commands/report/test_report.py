@@ -145,4 +145,4 @@ def test_status_and_plan_have_no_user_role_or_prefix(report, monkeypatch: pytest
     monkeypatch.setattr(f"{commands}.status.model.observe_with_clients", lambda *_: asyncio.sleep(0, confirmed()[0]))
     text = report({"clients": None}, authentication=True, users=(DesiredUser(name="shop", write=("/acme/",)),))
     assert not [word for word in ("shop", "acme", "carol", "auditors", "payroll") if word in text]
-    assert "the right to read text-" in text
+    assert "the permission to read text-" in text

@@ -78,10 +78,10 @@ def snapshot_has(monkeypatch: pytest.MonkeyPatch, contents: SnapshotContents) ->
 
 
 def question(capsys: pytest.CaptureFixture[str], *argv: str, **desired: object) -> str:
-    """What the command prints before it asks."""
+    """What the command prints before it asks, without the line breaks within a paragraph."""
     with pytest.raises(StoppedError):
         answered(*argv, typed="no\n", **desired)
-    return capsys.readouterr().err
+    return capsys.readouterr().err.replace("\n  ", " ")
 
 
 def answered(*argv: str, typed: str | None = None, **changes: object) -> None:
@@ -119,7 +119,10 @@ def test_a_timer_is_refused_before_the_hosts_read_the_backup(programs) -> None:
 
 def test_a_backup_that_a_host_cannot_read_is_refused_and_leaves_no_file(programs, tmp_path: Path) -> None:
     programs("fetch", f'{FETCH}; echo "the disk is full" >&2; exit 1')
-    with pytest.raises(OperationError, match=r"^m1: the disk is full\.\nCorrect this, then run the command again"):
+    with pytest.raises(
+        OperationError,
+        match=r"^m1: the disk is full\.\nTo fix this:\n  1\. Correct this\.\n  2\. Run the command again",
+    ):
         answered("--yes")
     assert not (tmp_path / FILE).exists()
 
@@ -140,7 +143,9 @@ def test_an_interrupt_while_the_hosts_read_the_backup_leaves_no_file(programs, t
 
 
 def test_names_of_lost_members_are_checked() -> None:
-    with pytest.raises(InvalidInputError, match=r"c has no member m9\. Its members are m1\. Correct --lost"):
+    with pytest.raises(
+        InvalidInputError, match=r"c has no member m9\. Its members are m1\.\nTo fix this:\n  1\. Correct --lost"
+    ):
         answered("--lost", "M1, m9")
     with pytest.raises(RefusalError, match=r"the hosts of m1 answer, so they are not lost"):
         answered("--lost", " M1 ")
@@ -231,7 +236,7 @@ def test_users_that_lock_a_certificate_out_are_refused_before_the_question(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys, changed: dict[str, tuple[str, ...]], named: str
 ) -> None:
     snapshot_has(monkeypatch, SnapshotContents(accounts=Accounts(users=USERS | changed, roles=ROLES), auth_switch=99))
-    with pytest.raises(RefusalError, match=f": {named} would get 'permission denied'.* with --disable-auth"):
+    with pytest.raises(RefusalError, match=f": {named} would get 'permission denied'.\n.* with --disable-auth"):
         answered("--yes", clients=CLIENTS)
     assert not (tmp_path / FILE).exists()
     assert "it is on in the snapshot, and is turned off" in question(capsys, "--disable-auth", clients=CLIENTS)
@@ -262,7 +267,7 @@ def test_the_alarm_corrupt_in_a_snapshot_is_named(monkeypatch: pytest.MonkeyPatc
 @pytest.mark.parametrize(
     ("error", "advice"),
     [
-        ("etcdserver: permission denied", "run 'etcdctl --user root auth disable'"),
+        ("etcdserver: permission denied", "run:\n  etcdctl --user root auth disable\n"),
         ("etcdserver: mvcc: database space exceeded", "settings.quota to .*free-space --stack s"),
         ("context deadline exceeded", "status --stack s"),
     ],
@@ -305,7 +310,7 @@ def test_a_later_backup_with_a_higher_revision_is_offered_without_a_warning(prog
 
 def test_a_backup_of_another_cluster_replaces_all_data(programs, capsys) -> None:
     listed(programs, {"cluster_id": "f0"})
-    assert "The backup is of another cluster, so all data that this cluster has now are lost too." in question(capsys)
+    assert "The backup is from another cluster, so all data that this cluster has now is lost too." in question(capsys)
 
 
 def test_a_shared_store_is_named_before_the_question(programs, capsys) -> None:
@@ -333,7 +338,7 @@ def test_the_configured_login_to_the_store_is_used_first_and_the_host_keeps_its_
 
 
 def test_giving_up_needs_a_restore_that_has_begun_and_takes_no_source() -> None:
-    with pytest.raises(RefusalError, match="c has no unfinished restore, so there is nothing to give up"):
+    with pytest.raises(RefusalError, match="c has no unfinished restore, so there is nothing to abort"):
         answered("--abort")
     with pytest.raises(SystemExit):
         answered("--abort", "--from", "m1")

@@ -115,17 +115,19 @@ def test_unpacking_stops_at_the_free_space_of_the_hosts(pack: Callable[[bytes], 
         pytest.param(tar(a=SNAPSHOT, b=SNAPSHOT), "2 files that can be the snapshot, such as '../backup/a'", id="two"),
         pytest.param(tar(a=SNAPSHOT, b=gzip.compress(SNAPSHOT)[:20]), "2 files that can be", id="a damaged second"),
         pytest.param(tar(a=SNAPSHOT) + tar(b=SNAPSHOT), "more data after the end", id="two archives"),
-        pytest.param(zipped(a=SNAPSHOT).replace(b"\x14\0\0\0\x08", b"\x14\0\0\0\x09"), "a method", id="deflate64"),
+        pytest.param(
+            zipped(a=SNAPSHOT).replace(b"\x14\0\0\0\x08", b"\x14\0\0\0\x09"), "a zip compression method", id="deflate64"
+        ),
         pytest.param(zipped(state=b"{}"), "it has no snapshot of etcd", id="none"),
-        pytest.param(b"age-encryption.org/v1\n", "If it is encrypted, or packed with another program", id="age"),
-        pytest.param(b"\x28\xb5\x2f\xfd", "the program zstd is not on PATH", id="zstd"),
+        pytest.param(b"age-encryption.org/v1\n", "If it is encrypted, or packed with a tool other than", id="age"),
+        pytest.param(b"\x28\xb5\x2f\xfd", "the zstd command is not on PATH", id="zstd"),
     ],
 )
 def test_what_cannot_be_unpacked_is_left_to_the_user(
     monkeypatch: pytest.MonkeyPatch, content: bytes, reason: str
 ) -> None:
     monkeypatch.setenv("PATH", "")
-    with pytest.raises(InvalidInputError, match=f"{reason}.*npack the file yourself"):
+    with pytest.raises(InvalidInputError, match=f"{reason}.*(\nU|, u)npack the file yourself"):
         read(content)
 
 
@@ -157,7 +159,7 @@ def test_what_is_no_snapshot_is_refused_by_its_first_bytes(pack: Callable[[bytes
 
 def test_a_temporary_file_that_cannot_be_written_is_not_called_a_damage(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(tempfile, "TemporaryFile", lambda **_: Path("/dev/full").open("r+b", buffering=0))  # noqa: SIM115
-    with pytest.raises(OperationError, match=r"No space left on device\. Set TMPDIR"):
+    with pytest.raises(OperationError, match=r"No space left on device\.\nTo fix this:\n  1\. Set TMPDIR"):
         read(gzip.compress(SNAPSHOT))
 
 
@@ -205,7 +207,7 @@ def test_a_copied_database_is_restored_only_with_the_option_that_the_refusal_nam
 @pytest.mark.parametrize("no_checksum", [False, True])
 def test_a_copied_database_that_was_cut_stays_refused(copied: Copied, no_checksum: bool) -> None:
     for length in (100, PAGE_SIZE, 3 * PAGE_SIZE + 32, copied.used - PAGE_SIZE, copied.used - 1):
-        with pytest.raises(InvalidInputError, match="is no complete snapshot") as error:
+        with pytest.raises(InvalidInputError, match="is not a complete snapshot") as error:
             read(copied.content[:length], no_checksum=no_checksum)
         assert "--no-checksum" not in str(error.value)
 

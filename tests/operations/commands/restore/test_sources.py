@@ -61,8 +61,8 @@ def test_a_backup_is_found_as_people_type_its_id(asked: str) -> None:
 @pytest.mark.parametrize(
     ("asked", "reason"),
     [
-        ("4f", "several backups whose IDs begin with '4f'"),
-        ("abcd", "no backup 'abcd'. Run:\n.* backups --stack s\n"),
+        ("4f", "several backups whose IDs start with '4f'"),
+        ("abcd", "no backup 'abcd'.\nTo fix this:\n.* run:\n.* backups --stack s\n"),
     ],
 )
 def test_an_id_that_names_no_single_backup_is_refused(asked: str, reason: str) -> None:
@@ -147,7 +147,7 @@ def test_a_file_with_the_name_of_a_backup_needs_a_path() -> None:
 @pytest.mark.parametrize("damage", [b"", b"hello\n", bytes(4096), bytes(4096 + 32), bytes(100)])
 def test_a_file_without_a_right_checksum_is_refused(damage: bytes) -> None:
     Path("x.db").write_bytes(damage)
-    with pytest.raises(InvalidInputError, match=r"^x\.db is no complete snapshot: its checksum is wrong or missing"):
+    with pytest.raises(InvalidInputError, match=r"^x\.db is not a complete snapshot: its checksum is wrong or missing"):
         chosen("x.db")
 
 

@@ -1,7 +1,9 @@
-"""Warnings that need an action appear in Pulumi's Diagnostics."""
+"""Warnings that need an action appear in Pulumi's Diagnostics, and progress does not."""
 
+import re
 import subprocess
 import sys
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextvars import copy_context
 from pathlib import Path
@@ -10,13 +12,16 @@ import grpc
 import pytest
 from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc
 
-from etcd_cluster.operations.commands.shared import diagnostics, failures
-from etcd_cluster.operations.commands.shared.arguments import parse_arguments
-from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations import progress
+from etcd_cluster.operations.commands.shared import failures
+from etcd_cluster.operations.commands.shared.ending import CommandRun
 from etcd_cluster.operations.invocation import TYPED_COMMAND
+from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.stack.pulumi_run import PulumiRun
 from etcd_cluster.operations.state.faults import Fault
 from etcd_cluster.operations.state.fixes import AGAIN
+from tests.operations.commands.calls import options_of
+from tests.operations.targets import desired
 
 PROJECT = Path(__file__).parents[4]
 WARN = "from etcd_cluster.operations.commands.shared.diagnostics import warn; warn('delete /opt/etcd on m1')"
@@ -69,23 +74,85 @@ def test_without_pulumi_a_warning_is_only_printed() -> None:
     assert done.stderr.endswith("delete /opt/etcd on m1\n")
 
 
+@pytest.fixture
+def reported(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[tuple[str, str, str, bool]]]:
+    """The messages to the engine of a Pulumi run that has started this process."""
+    messages = []
+
+    def report(_: PulumiRun, message: str, severity: str, urn: str, *, ephemeral: bool) -> bool:
+        messages.append((message, severity, urn, ephemeral))
+        return True
+
+    monkeypatch.setattr(PulumiRun, "report", report)
+    monkeypatch.setattr(failures, "current_run", lambda: PulumiRun(engine="engine"))
+    monkeypatch.setattr(progress, "_printed", 0)
+    displays = set(progress.LINE_DISPLAYS)
+    yield messages
+    progress.LINE_DISPLAYS.intersection_update(displays)
+
+
+def start_command(*arguments: str, has_read_cluster: bool = True) -> None:
+    run = CommandRun(desired=desired(3) if has_read_cluster else None)
+    failures.separate_progress_from_errors(options_of(*arguments), '{"stack": "o/p/s", "cluster": "c"}', run)
+
+
+def without_seconds(text: str) -> str:
+    return re.sub(r"(?m)^ *\d+\.\ds  ", "", text)
+
+
 @pytest.mark.parametrize(
-    ("arguments", "has_progress", "resources"),
+    ("arguments", "resource"),
     [
-        (["converge"], True, ["c-rollout"]),
-        (["leave", "m2"], True, ["c-m2-membership"]),
-        (["converge"], False, []),
-        (["status"], True, []),
+        (["converge"], "c-rollout"),
+        (["converge", "--bootstrap"], "c-bootstrap"),
+        (["join", "m2"], "c-m2-membership"),
+        (["leave", "m2"], "c-m2-membership"),
     ],
 )
-def test_a_reason_that_progress_would_bury_is_reported_for_its_resource(
-    arguments: list[str], has_progress: bool, resources: list[str], monkeypatch: pytest.MonkeyPatch
+def test_progress_goes_to_the_engine_line_by_line(reported, capsys, arguments: list[str], resource: str) -> None:
+    start_command(*arguments)
+    print_progress("plan: restart m1\n\nthen restart m2")
+    urn = f"urn:pulumi:s::p::etcd-cluster:index:Cluster$etcd:cluster:Cluster$command:local:Command::{resource}"
+    assert [(without_seconds(line), *rest) for line, *rest in reported] == [
+        ("plan: restart m1", "INFO", urn, True),
+        ("then restart m2", "INFO", urn, True),
+    ]
+    assert capsys.readouterr() == ("", "")
+
+
+@pytest.mark.parametrize("has_read_cluster", [True, False])
+@pytest.mark.parametrize("command", ["converge", "status"])
+def test_last_messages_go_to_standard_output(reported, capsys, command: str, has_read_cluster: bool) -> None:
+    start_command(command, has_read_cluster=has_read_cluster)
+    print_progress("m2 is down.\nRepair m2.", last=True)
+    printed = capsys.readouterr()
+    assert (without_seconds(printed.out), printed.err, reported) == ("m2 is down.\nRepair m2.\n", "", [])
+
+
+@pytest.mark.parametrize(("command", "has_read_cluster"), [("status", True), ("converge", False)])
+def test_progress_without_a_plan_or_a_cluster_goes_to_standard_error(
+    reported, capsys, command: str, has_read_cluster: bool
 ) -> None:
-    reported = []
-    monkeypatch.setattr(diagnostics, "report_to_engine", lambda *message: reported.append(message))
-    monkeypatch.setattr(failures, "has_printed_progress", lambda: has_progress)
-    _, options = parse_arguments(arguments)
-    with pytest.raises(OperationError), failures.reason_first(options, '{"stack": "o/p/s", "cluster": "c"}'):
-        raise OperationError("m2 is down")
-    prefix = "urn:pulumi:s::p::etcd-cluster:index:Cluster$etcd:cluster:Cluster$command:local:Command::"
-    assert reported == [("m2 is down", "ERROR", prefix + name) for name in resources]
+    start_command(command, has_read_cluster=has_read_cluster)
+    print_progress("checking m1")
+    printed = capsys.readouterr()
+    assert (printed.out, without_seconds(printed.err), reported) == ("", "checking m1\n", [])
+
+
+def test_without_an_engine_all_messages_go_to_standard_error(reported, capsys, monkeypatch) -> None:
+    monkeypatch.setattr(failures, "current_run", PulumiRun)
+    start_command("converge")
+    print_progress("restart m2")
+    print_progress("m2 is down", last=True)
+    printed = capsys.readouterr()
+    assert (printed.out, without_seconds(printed.err), reported) == ("", "restart m2\nm2 is down\n", [])
+
+
+def test_an_engine_that_has_stopped_answering_is_not_asked_again(reported, capsys, monkeypatch) -> None:
+    monkeypatch.setattr(PulumiRun, "report", lambda *message, **_: bool(reported.append(message)))
+    start_command("converge")
+    print_progress("restart m1")
+    print_progress("restart m2")
+    print_progress("m2 is down", last=True)
+    assert len(reported) == 1
+    assert [*map(without_seconds, capsys.readouterr())] == ["m2 is down\n", "restart m1\nrestart m2\n"]

@@ -95,7 +95,10 @@ def test_the_selected_stack_is_not_taken_where_it_could_be_a_mistake(calls: Path
 def test_without_a_selected_stack_the_error_has_both_ways_also_as_json(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SELECTED", "")
     done = in_terminal("plan", "--json")
-    error = "no stack is selected. Run 'pulumi stack select', or name the stack with --stack NAME"
+    error = (
+        "no stack is selected.\n"
+        "Either name the stack with --stack NAME, or run in the project directory:\n  pulumi stack select"
+    )
     assert done.returncode == 2
     assert error in done.stderr
     assert error in json.loads(done.stdout).values()
@@ -105,7 +108,7 @@ def test_a_variable_that_names_no_stack_is_named(monkeypatch: pytest.MonkeyPatch
     monkeypatch.setenv("PULUMI_STACK", "prodution")
     done = in_terminal("join", "m1")
     assert done.returncode == 2
-    assert "PULUMI_STACK is 'prodution', which is no stack of this project" in done.stderr
+    assert "PULUMI_STACK is 'prodution', which is not a stack of this project" in done.stderr
 
 
 def test_other_errors_of_pulumi_are_printed(calls: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -114,7 +117,7 @@ def test_other_errors_of_pulumi_are_printed(calls: Path, monkeypatch: pytest.Mon
     assert done.returncode == 1
     assert "the selected stack cannot be read: error: no Pulumi.yaml project file found" in done.stderr
     calls.with_name("pulumi").unlink()
-    assert "the program pulumi is not on PATH" in in_terminal("preflight").stderr
+    assert "cannot be read: pulumi is not on PATH" in in_terminal("preflight").stderr
 
 
 def test_a_script_never_gets_the_selected_stack(calls: Path) -> None:

@@ -1,4 +1,4 @@
-"""`status` while the certificate authorities are renewed."""
+"""`status` while the CAs are being rotated."""
 
 import base64
 import json
@@ -21,14 +21,14 @@ def test_status_shows_the_phase_and_when_each_authority_expires() -> None:
     [line] = [
         one
         for one in wide_table(build_status(copy_with(seen, inspections={"m1": inspected}), wanted)).splitlines()
-        if "authorities" in one
+        if "CAs" in one
     ]
     day = (inspected.certificates["peer-ca"]).date().isoformat()
-    phase = "the certificate authorities are renewed: generation 2, phase 'sign'"
+    phase = "the CAs are being rotated: generation 2, phase 'sign'"
     assert line == f"{phase}, peer-ca until {day}, peer-ca-company until {day}"
 
 
 def test_status_is_the_same_as_before_without_a_renewal() -> None:
     status = build_status(confirmed()[0], confirmed()[1])
-    assert "authorities" not in status_table(status)
+    assert "CAs" not in status_table(status)
     assert "renewal" not in json.loads(status.model_dump_json(by_alias=True))

@@ -55,8 +55,8 @@ def test_status_shows_the_newest_backup_and_every_warning() -> None:
     notes = wide_table(status).splitlines()[-5:-1]
     assert notes == [
         "warning: the backups of c need attention:",
-        "  the newest backup is 11 h old, but one is due every 1h. The command 'backup' makes one now",
-        "  m1: the last backup failed 1 h ago: no space left in the store",
+        "  - the newest backup is 11 h old, but one is due every 1h. The command 'backup' makes one now",
+        "  - m1: the last backup failed 1 h ago: no space left in the store",
         "newest backup: 11 h ago, 41 MiB, by m3; newest drill: none yet",
     ]
     assert status.as_desired, "old backups do not make a member unhealthy"

@@ -35,7 +35,7 @@ from tests.program import run
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1"), "backup": S3}
 THEN = "2026-01-01T00:00:00Z"
 READ_VALID_SPEC = current_config.read_valid_spec  # the simulated world replaces it
-WAIT = "edits of the configuration wait: members.m4"
+WAIT = "pending configuration edits: members.m4"
 
 
 def spec(change: dict[str, Any]) -> ClusterSpec:

@@ -120,11 +120,14 @@ def test_outdated_members_are_named_although_the_table_has_no_file_set() -> None
     assert "\nm1, m2, m3: the release, settings or certificates are outdated\nplan: restart m2\n      then " in told
 
 
-@pytest.mark.parametrize("command", ["'systemctl start --no-block etcd'", "etcd-cluster free-space --stack a"])
+@pytest.mark.parametrize(
+    "command", ["'systemctl start --no-block etcd'", "\n  etcd-cluster free-space --stack a-long-name-of-a-stack\n"]
+)
 def test_a_command_is_never_broken_into_lines(command: str) -> None:
     for words in range(20):
         assert command in wrap_text(f"the host's disk {'word ' * words}{command} on m1", 40)
-    assert wrap_text(f"run:\n  {command}", 40) == f"run:\n  {command}"
+    alone = f"run:\n  {command.strip()}"
+    assert wrap_text(alone, 40) == alone
 
 
 def test_changed_files_have_a_way_out_for_one_member_at_a_time() -> None:
@@ -224,7 +227,7 @@ def test_commands_refuse_a_stack_that_a_later_version_has_changed(
 
 
 def test_the_error_for_a_stack_without_a_cluster_has_a_fix() -> None:
-    with pytest.raises(OperationError, match=r"has no cluster yet\. Run 'pulumi up'"):
+    with pytest.raises(OperationError, match=r"has no cluster yet\.\nIn the project directory, run:\n  pulumi up"):
         newest({"deployment": {}})
     with pytest.raises(OperationError, match="has no cluster yet"):
         newest(exported(("c-m1-guard", "2026-01-02T00:00:00Z", "new")))

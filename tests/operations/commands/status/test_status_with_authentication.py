@@ -59,7 +59,7 @@ def test_rights_that_were_given_by_hand_are_named_with_what_an_open_watch_keeps(
     assert (status.authentication.differing, status.authentication.other_users) == (("calico",), ("alice",))
     assert not status.as_desired
     assert "a watch that is open keeps receiving values" in wide_table(status)
-    assert "plan: take from calico the role root" in wide_table(status)
+    assert "plan: revoke from calico the role root" in wide_table(status)
 
 
 def test_users_that_cannot_be_read_are_not_called_right() -> None:

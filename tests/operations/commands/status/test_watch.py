@@ -3,9 +3,12 @@
 import json
 import os
 import pty
+import select
 import signal
 import subprocess
 import sys
+import time
+from contextlib import ExitStack
 from datetime import datetime
 from pathlib import Path
 
@@ -35,7 +38,11 @@ def wanted(server: SshServer) -> str:
 
 def output(terminal: int, until: str, times: int) -> str:
     text = b""
+    deadline = time.monotonic() + 60
     while text.count(until.encode()) < times:
+        left = deadline - time.monotonic()
+        is_readable = left > 0 and select.select([terminal], [], [], left)[0]
+        assert is_readable, f"{until!r} was not printed {times} times: {text[-2000:]!r}"
         text += os.read(terminal, 65536)
     return text.decode()
 
@@ -49,12 +56,14 @@ def test_the_table_is_refreshed_over_one_connection_until_ctrl_c(
     monkeypatch.delenv("COLUMNS")  # the size of the terminal counts
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     terminal, other_end = pty.openpty()
-    with SshServer(tmp_path) as server:
+    with SshServer(tmp_path) as server, ExitStack() as cleanup:
         running = subprocess.Popen(COMMAND, cwd=PROJECT, stdin=subprocess.PIPE, stdout=other_end, text=True)
+        cleanup.callback(running.wait)
+        cleanup.callback(running.kill)  # after a failed assertion, the command would run forever
         assert running.stdin
         running.stdin.write(wanted(server))
         running.stdin.close()
-        output(terminal, "Ctrl-C ends", 4)
+        output(terminal, "Ctrl-C quits", 4)
         running.send_signal(signal.SIGINT)
         last = output(terminal, CLOSE, 1).partition(CLOSE)[2]
         assert running.wait(20) == 0
@@ -76,7 +85,7 @@ def test_without_a_terminal_the_error_names_the_command_for_scripts() -> None:
 def test_a_frame_overwrites_the_previous_one_without_clearing_it_first() -> None:
     drawn = frame("c: healthy\n\nplan: nothing", 40, 10, NOON)
     assert drawn.startswith("\x1b[Hc: healthy\x1b[K\r\n")
-    assert drawn.endswith("12:00:00  Ctrl-C ends\x1b[J")
+    assert drawn.endswith("12:00:00  Ctrl-C quits\x1b[J")
 
 
 @pytest.mark.parametrize(("lines", "shown"), [(6, ["abcdefgh", "ij", "2", "3"]), (5, ["abcdefgh", "ij", "(2 more "])])
