@@ -155,7 +155,7 @@ def close_client_port_of_m2(place, monkeypatch, is_closed):
 def test_a_run_stops_at_the_first_host_whose_client_port_closes(command, script, monkeypatch):
     place = maintained()
     close_client_port_of_m2(place, monkeypatch, lambda: place.ran(script))
-    with pytest.raises(RefusalError, match=r"(?s)has got worse.*Open TCP port 2379 in the firewall of m2"):
+    with pytest.raises(RefusalError, match=r"(?s)got worse during this run.*Open TCP port 2379 in the firewall of m2"):
         INTERRUPT_THE_LEADER[command](place)
     assert place.ran(script) == ["m2"]
 

@@ -83,7 +83,7 @@ def test_a_dry_run_prints_the_steps_and_locks_nothing():
         "defragment m3",
         "move leadership from m1 to m2",
         "defragment m1",
-        "disarm the alarms (if the data fit into the quota)",
+        "disarm the alarms (if the data fits into the quota)",
         "test a write",
     ]
     assert not place.held
@@ -100,7 +100,7 @@ def test_the_alarm_stays_if_the_current_values_fill_the_quota():
     answer = place.command("free-space")
     assert (answer.code, place.alarm) == (3, "NOSPACE")
     assert ["/a/", "1", "92", "MiB"] in [line.split() for line in answer.text.splitlines()]
-    assert "no writes. Without previous values, its database needs 92 % of settings.quota. Raise" in answer.text
+    assert "no writes. Without previous values, its database needs 92 % of settings.quota.\nIncrease" in answer.text
 
 
 def test_a_rollout_ends_with_the_warning_about_a_large_database():
@@ -141,7 +141,7 @@ def test_a_host_does_not_boot_into_a_file_set_that_has_passed_no_health_check():
 @pytest.mark.parametrize("size", [1, 2])
 def test_a_reboot_that_loses_the_quorum_needs_consent(size):
     place = maintained(size)
-    with pytest.raises(RefusalError, match=r"no quorum while a host reboots.*--yes"):
+    with pytest.raises(RefusalError, match=r"no quorum while a host reboots\.\n.*--yes"):
         place.command("reboot")
     place.command("reboot", "--yes")
     assert place.boots == dict.fromkeys(place.names, 1)

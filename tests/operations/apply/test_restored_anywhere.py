@@ -120,7 +120,9 @@ def test_a_restore_is_given_up_until_it_opens_a_port_also_if_that_is_killed_anyw
         if not (place := killed_restore(size, cut)).begun:
             continue
         if "impossible" in place.undo.values():
-            with pytest.raises(RefusalError, match=r"cannot be given up: .* client ports.* Run:\n.* restore --stack s"):
+            with pytest.raises(
+                RefusalError, match=r"cannot be aborted: .* client ports.*\n.*, run:\n.* restore --stack s"
+            ):
                 abort(place)
             continue
         for second in range(6 * size):
@@ -141,5 +143,5 @@ def test_a_restore_that_is_partly_given_up_is_not_finished_and_every_refusal_nam
         abort(place, 1)
     place.cut = None
     for command in (restore, converged):
-        with pytest.raises(RefusalError, match=r"is being given up.* Run:\n.* restore --abort --stack s$"):
+        with pytest.raises(RefusalError, match=r"is being aborted.*\n.*, run:\n.* restore --abort --stack s$"):
             command(place)

@@ -5,6 +5,7 @@
 
 import base64
 import hashlib
+import re
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -223,7 +224,7 @@ def _account_task(world: World, action: fixes.ByHand) -> list[Work] | None:
     users = world.machines[name].data.users
     match action.task:
         case "grant_root":
-            user = action.words.split()[4]
+            user = re.search(r"etcdctl user add (\S+)", action.words)[1]
             requests = [f"user add --no-password {user}", f"user grant-role {user} root"]
         case "name_clients" if "each of them" not in action.words:
             requests = []

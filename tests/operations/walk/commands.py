@@ -18,6 +18,7 @@ from tests.operations.walk.client_hosts import kubeadm_init
 from tests.operations.walk.engine import Up, run_command
 from tests.operations.walk.etcd import write
 from tests.operations.walk.hosts import Run
+from tests.operations.walk.layout import check_once, check_output
 from tests.operations.walk.states import seen_states, state_of
 from tests.operations.walk.vm_engine import UpOnVms
 from tests.operations.walk.world import World
@@ -50,6 +51,7 @@ def command(world: World, *line: str, killed_after: int | None = None) -> Outcom
     error = f": {outcome.words}" if outcome.code and outcome.words else ""
     world.history.append(f"$ {' '.join(line)} -> {ending}{error}")
     laws.check(before, world, outcome)
+    check_output(outcome.progress)
     if line[:2] == UP and not outcome.code:
         kubeadm_init(world)
     write(world)
@@ -64,6 +66,7 @@ def _outcome(run: Run, line: Line) -> Outcome:
         try:
             outcome = _answer(run, line)
         except OperationError as error:
+            check_once(str(error))
             repairs = {issue.member: issue.fix for issue in error.issues}
             outcome = Outcome(line, error.exit_code, str(error), fix=error.fix, repairs=repairs)
         except KilledError:
@@ -76,6 +79,8 @@ def _answer(run: Run, line: Line) -> Outcome:
         answer = run_command(*line, "--stack", "s")
         if line == STATUS:
             return _status(answer)
+        if "--json" not in line:
+            check_once(answer.text)
         fix = json.loads(answer.text).get("fix", ()) if "--json" in line else ()
         return Outcome(line, answer.code, answer.text, fix=FIX.validate_python(fix))
     up = UpOnVms(run) if run.world.configuration.vms else Up(run)

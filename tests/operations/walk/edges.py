@@ -13,6 +13,7 @@ import pytest
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.apply.interrupt import Interrupts
+from etcd_cluster.operations.commands.status.model import ClusterStatus, with_edits
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.client_hosts.parse import parse_client_host
 from etcd_cluster.operations.observe.parse import parse_host
@@ -23,6 +24,7 @@ from etcd_cluster.operations.stack.pulumi_run import PulumiRun
 from etcd_cluster.operations.state.accounts import Accounts
 from etcd_cluster.operations.state.health import health_issues
 from tests.operations.walk.hosts import Connections, Run
+from tests.operations.walk.layout import check_status
 from tests.operations.walk.preflight import run_preflight
 from tests.operations.walk.stack import Configuration, written
 
@@ -63,6 +65,12 @@ def _preview(seen, desired, *more: object) -> Preview:
     return found
 
 
+def _checked_status(*arguments) -> ClusterStatus:
+    status = with_edits(*arguments)
+    check_status(status)
+    return status
+
+
 def _without_lock(*arguments):
     return arguments[-1]()
 
@@ -91,6 +99,7 @@ STAND_INS = {
     "etcd_cluster.operations.commands.restore.command:change_under_lock": _without_lock,
     "etcd_cluster.operations.commands.shared.diagnostics:current_run": PulumiRun,
     "secrets:token_hex": lambda _: f"{runs[-1].world.count():08x}",
+    "etcd_cluster.operations.commands.status.show:with_edits": _checked_status,
     # These only save time.
     "etcd_cluster.operations.observe.cluster:parse_host": cache(parse_host),
     "etcd_cluster.operations.observe.client_hosts.parse:parse_client_host": cache(parse_client_host),

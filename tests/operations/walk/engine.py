@@ -42,6 +42,7 @@ from etcd_cluster.operations.state.observed import Observation
 from tests.operations.walk.edges import previews
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.hosts import Connections, Run
+from tests.operations.walk.layout import check_once
 from tests.operations.walk.preflight import run_preflight
 from tests.operations.walk.stack import Declared, Recorded, Resources, common, file_set, target, wanted
 
@@ -140,6 +141,8 @@ class Up:
         self._check_departures()
         seen, *facts = self._facts_of_engine()
         review = probe.review_run(seen, *facts, probe.NO_CHANGES)
+        for text in (review.text, *review.cautions):
+            check_once(text)
         if review.refusal:
             raise previews[-1]
         if newest_desired(find_cluster(self.memory.resources, "c")) is None:

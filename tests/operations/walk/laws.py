@@ -79,7 +79,7 @@ def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") ->
         return
     match outcome.line:
         case ["pulumi", *_] if not _has_warning(outcome):  # such as a pause, or an unreachable host
-            left_out = re.findall("were left out: (.*)", outcome.progress)
+            left_out = re.findall("were skipped: (.*)", outcome.progress)
             claimed = [name for name in after.configuration.names if f"{name}: " not in "".join(left_out)]
         case ["status", *_]:
             claimed = list(outcome.repairs)

@@ -97,7 +97,10 @@ def test_a_restore_after_a_failed_change_gives_rights_to_the_tools_of_the_last_g
 
 @pytest.mark.parametrize(
     ("keys", "words"),
-    [({"authentication": None}, "has no key `authentication`"), ({"other_client": ""}, "does not name: other.")],
+    [
+        ({"authentication": None}, "has no key `authentication`"),
+        ({"other_client": ""}, "are not in the configuration: other."),
+    ],
 )
 def test_a_cluster_with_authentication_is_adopted_if_the_configuration_names_its_clients(
     keys: dict[str, object], words: str

@@ -28,7 +28,7 @@ from tests.operations.walk.vm_state import Hardware
 from tests.operations.walk.world import Machine, World
 
 PLAN = Path(steps.__file__).parent
-COMPONENTS = Path(probe.__file__).parent
+COMPONENTS = Path(probe.__file__).parents[1]
 History = Callable[[World], object]
 
 
@@ -139,7 +139,7 @@ def test_every_kind_of_refusal_has_a_case_or_a_reason() -> None:
 
 def test_no_other_check_of_the_program_refuses_only_in_a_preview() -> None:
     """EXEMPT is also `probe: false`: no host is asked before the commands, whose own guards decide."""
-    refusing = {"run_error", "show_review", "print_preview"}
+    refusing = {"RunError", "RefusedRunError", "run_error", "_failed_check", "show_review", "print_preview"}
     found = {name for _, name, called in functions_in(COMPONENTS) if "is_dry_run" in called and called & refusing}
     assert found == {*ONLY_IN_PREVIEW, *NOT_IN_EVERY_PREVIEW}
 

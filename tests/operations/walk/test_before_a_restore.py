@@ -41,7 +41,9 @@ def test_in_a_paused_change_the_quota_of_the_members_that_wait_counts(monkeypatc
     command(world, *UP)
     refused = command(world, *RESTORE)
     assert "a quota of 2048 MiB" in refused.words
-    assert str(refused.fix[0]).startswith("Remove `pause_after`, run 'pulumi up'")
+    assert str(refused.fix[0]).startswith(
+        "To fix this:\n  1. Remove `pause_after`.\n  2. In the project directory, run:\n       pulumi up\n"
+    )
     assert command(world, *RESTORE, "--as-configured").code == 0
 
 

@@ -140,7 +140,7 @@ def test_a_check_that_fails_brings_the_previous_files_back_and_ends_the_run() ->
     failed = command(world, *UP)
     assert "apiserver on cp1: after clients.apiserver.timeout, 2 s: the API server is not ready" in failed.words
     assert "the log of process 2\nIt has its" in failed.words, "the log is from before the rollback"
-    assert "raise clients.apiserver.timeout to 120s" in failed.words
+    assert "Increase clients.apiserver.timeout to 120s" in failed.words
     assert [node.files for node in world.nodes.values()] == [node.files for node in before.nodes.values()]
     assert processes(world)[1:] == processes(before)[1:]
     assert_leads_out(world)
@@ -152,7 +152,7 @@ def test_the_last_ready_api_server_gets_a_renewal_but_no_restart() -> None:
     add_m4(world)
     configure(world, leaf=2)
     progress = up(world)
-    assert "apiserver on cp1: it needs a restart for its authorities or endpoints, but it is the last" in progress
+    assert "apiserver on cp1: it needs a restart for its CAs or endpoints, but it is the last" in progress
     assert (world.nodes["cp1"].process, world.nodes["cp1"].files["client.crt"]) == (1, "1g1 2")
     assert_leads_out(world)
 
@@ -170,7 +170,7 @@ def test_an_unreachable_client_stops_a_rotation_before_done_unless_it_is_revoked
     configure(world, generation=2)
     progress = [up(world) for _ in range(5)][-1]
     assert (world.stack.completed.phase, working(world)) == ("check", ALL)
-    assert "the check has not begun" in progress
+    assert "the check has not started" in progress
     assert steps(progress) == []
     assert_leads_out(world)
     configure(world, revoke=True)
@@ -233,7 +233,7 @@ def test_an_api_server_of_another_etcd_is_switched_only_to_the_cluster_that_is_n
     for other in ("", "abc"):
         configure(world, switch_to=other)
         progress = up(world)
-        assert f'set clients.apiserver.switch_to to "{world.stack.cluster_id}"' in progress
+        assert f'Set clients.apiserver.switch_to to "{world.stack.cluster_id}"' in progress
         assert command(world, *RESTORE, "--again").code == 0
         assert (node.process, node.record) == (0, "")
     configure(world, switch_to=re.search(r'switch_to to "(\w+)"', command(world, "status").words.replace("\n", " "))[1])
@@ -268,7 +268,7 @@ def test_a_restore_stops_the_api_servers_and_starts_them_without_the_lost_member
     assert [step.split(" on ")[0] for step in steps(done.progress)] == [
         "close the client port and stop etcd",
         "stop apiserver",
-        "replace the data of m1, m2, and keep the previous data beside them",
+        "replace the data of m1, m2, and keep the previous data next to it",
         "start apiserver",
         "open the client port",
         "update db",

@@ -243,7 +243,10 @@ def test_a_rollback_that_fails_because_of_an_alarm_has_the_fix_of_the_alarm() ->
     configure(world, generation=2)
     failed = command(world.copy(), *UP)
     assert "rolled back" in failed.words
-    assert str(failed.fix[0]) == "Raise `settings.quota`, then run 'pulumi up'."
+    assert (
+        str(failed.fix[0])
+        == "To fix this:\n  1. Increase `settings.quota`.\n  2. In the project directory, run:\n       pulumi up"
+    )
     assert_leads_out(world)
 
 

@@ -54,7 +54,7 @@ def test_the_release_of_the_bootstrap_is_the_previous_one_although_no_run_has_su
 def test_data_of_an_unfinished_bootstrap_are_not_started_with_another_minor_version(version: str) -> None:
     world = killed_when(lambda later: later.serving, new_stack())
     configure(world, version=version)
-    assert "began with etcd 3.6.16" in command(world, *UP, "--skip-preview").words
+    assert "started with etcd 3.6.16" in command(world, *UP, "--skip-preview").words
     assert_leads_out(world)
 
 

@@ -35,7 +35,7 @@ def test_a_renewal_reaches_the_others_and_the_next_run_reaches_the_host() -> Non
     configure(world, renewals=1)
     done = command(world, *UP)
     assert (done.code, renewed(world)) == (0, ["m1", "m2"])
-    assert "were left out: m3: no route to host" in done.progress
+    assert "were skipped: m3: no route to host" in done.progress
     assert (command(world, *STATUS).code, command(world, "converge").code) == (4, 3)
     up_with_m3(world)
     assert (renewed(world), command(world, *STATUS).code) == (["m1", "m2", "m3"], 0)
@@ -73,7 +73,7 @@ def test_no_phase_of_a_rotation_ends() -> None:
         assert world.stack.completed.phase == after
     previous = world.machines["m1"].last_good
     world = killed_when(lambda later: all(later.machines[name].last_good != previous for name in later.serving), world)
-    assert "cannot end without m3" in command(without_m3(world), *UP).words
+    assert "cannot finish without m3" in command(without_m3(world), *UP).words
     assert_leads_out(world)
 
 
@@ -81,7 +81,7 @@ def test_free_space_is_offered_with_its_cost_and_ends_the_outage() -> None:
     world = full_without_m3()
     refused = command(world, "free-space")
     assert (refused.code, world.serving) == (3, [])
-    assert "All clients, also readers, can get no answer" in refused.words
+    assert "All clients, also readers, may get no answer" in refused.words
     assert command(world, *STATUS).fix[-1] == refused.fix[-1]
     assert (command(world, *refused.fix[-1].actions[0].arguments).code, world.serving) == (0, ["m1", "m2"])
 

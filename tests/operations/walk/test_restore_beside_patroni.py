@@ -16,7 +16,7 @@ from tests.operations.walk.world import World
 
 RESTORE = ("restore", "--yes", "--from", "m1")
 SKIP = "--skip-patroni-check"
-START = "Patroni: start it in this order"
+START = "it can start Patroni. Start it in this order"
 HOST = stack.CLIENT_HOSTS[-1]
 
 
@@ -134,7 +134,7 @@ def test_a_restore_that_is_killed_anywhere_ends_the_locks_only_before_a_port_ope
         outside.closed_at_deletions.clear()
         if command(world, *RESTORE, killed_after=changes).code != KILLED:
             return
-        assert START in command(world, *RESTORE).words
+        assert START in " ".join(command(world, *RESTORE).words.split())
         assert set(outside.closed_at_deletions) == {True}
     raise AssertionError("the restore never ends")
 
@@ -147,6 +147,6 @@ def test_a_begun_restore_does_not_go_on_beside_patroni_but_can_be_given_up(outsi
             break
     outside.runs_on = "m1"
     assert "Patroni runs on m1." in command(world, *RESTORE).words
-    words = command(world, "restore", "--abort").words
+    words = " ".join(command(world, "restore", "--abort").words.split())
     assert START in words
     assert "These clients must log in again" in words

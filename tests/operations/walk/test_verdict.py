@@ -21,6 +21,7 @@ from tests.operations.walk import edges
 from tests.operations.walk.engine import run_command
 from tests.operations.walk.histories import cluster
 from tests.operations.walk.hosts import Run
+from tests.operations.walk.layout import check_output
 from tests.operations.walk.scripts import Shell
 from tests.operations.walk.world import World
 
@@ -55,15 +56,18 @@ def ending(world: World, *line: str) -> tuple[int, str]:
     edges.runs[:] = [Run(world)]
     progress._printed = 0
     with redirect_stderr(io.StringIO()) as output, redirect_stdout(output):
-        return _run_and_print(*parse_arguments(line)), output.getvalue()
+        code = _run_and_print(*parse_arguments(line))
+    check_output(output.getvalue())
+    return code, output.getvalue()
 
 
 def verdict_of_status() -> str:
     status = json.loads(run_command("status", "--json", "--stack", "s").text)
     if not status["problems"]:
-        return f"{status['cluster']} is well: {status['state']}\n"
+        return f"{status['cluster']} is healthy: {status['state']}\n"
     problems = "; ".join(status["problems"])
-    return f"{status['cluster']} is NOT well: {problems}. This shows what to do:\n  etcd-cluster status --stack s\n"
+    advice = "For the cause and the fix, run:\n  etcd-cluster status --stack s\n"
+    return f"{status['cluster']} needs attention: {problems}. {advice}"
 
 
 def close_client_ports(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -113,16 +117,19 @@ def test_a_command_that_fails_ends_with_the_verdict(name: str, monkeypatch: pyte
     fail_the_next_script(monkeypatch)
     code, output = ending(world, name, *CHANGING[name], "--stack", "s")
     assert code == 1
-    assert output.endswith(f"{name} is not done. {verdict_of_status()}"), output
+    assert output.endswith(f"s  {verdict_of_status()}"), output
+    assert f"s  {name} failed: " in output
 
 
 def test_a_rollout_of_pulumi_that_fails_ends_with_the_verdict(monkeypatch: pytest.MonkeyPatch) -> None:
     world = cluster()
     monkeypatch.setattr(sys, "stdin", io.StringIO(world.stack.rollout.stdin))
     fail_the_next_script(monkeypatch)
-    assert ending(world, "converge")[1].endswith(verdict_of_status())
+    assert ending(world, "converge")[1].endswith(f"converge did not finish. {verdict_of_status()}")
 
 
 @pytest.mark.parametrize("line", [("defrag", "--dry-run"), ("reboot",), ("defrag", "m9")])
 def test_a_command_that_has_changed_nothing_ends_with_its_own_words(line: tuple[str, ...]) -> None:
-    assert " well: " not in ending(cluster(1), *line, "--stack", "s")[1]
+    _, output = ending(cluster(1), *line, "--stack", "s")
+    assert " is healthy: " not in output
+    assert " needs attention: " not in output

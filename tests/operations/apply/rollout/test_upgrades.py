@@ -40,7 +40,7 @@ def test_every_member_of_a_cluster_from_3_5_writes_a_raft_snapshot_before_the_fi
 def test_no_member_switches_to_3_7_if_one_writes_no_raft_snapshot() -> None:
     place = at("3.5.35", "3.6.16")
     place.stuck = True
-    with pytest.raises(NotHealthyError, match="m1: its newest raft snapshot is of entry 0, but"):
+    with pytest.raises(NotHealthyError, match="m1, m2, m3: its newest raft snapshot is of entry 0, but"):
         go(place, "3.7.3")
     assert place.lowering == ""
     assert {machine.running for machine in place.machines.values()} == {file_set(release="3.6.16").id}
@@ -76,7 +76,7 @@ def test_a_patch_needs_no_snapshot() -> None:
 
 def test_a_skipped_minor_and_v2_data_are_refused_before_any_change() -> None:
     place = at("3.5.35")
-    with pytest.raises(RefusalError, match=r"Change to the latest release of 3.6, then"):
+    with pytest.raises(RefusalError, match=r"Change to the latest release of 3.6\.\n  2\. .*\n +pulumi up"):
         go(place, "3.7.3")
     place.old_data = {"m3"}
     with pytest.raises(RefusalError, match=r"m3: etcd 3.6 cannot read the data of this member: detected custom"):
@@ -87,7 +87,7 @@ def test_a_skipped_minor_and_v2_data_are_refused_before_any_change() -> None:
 @pytest.mark.parametrize(("above", "below"), [("3.7.3", "3.6.16"), ("3.6.16", "3.5.35")])
 def test_an_earlier_minor_needs_release_downgrade_and_uses_the_downgrade_of_etcd(above: str, below: str) -> None:
     place = at(above)
-    with pytest.raises(RefusalError, match=rf'set release.downgrade to "{minor(below)}"'):
+    with pytest.raises(RefusalError, match=rf'Set release.downgrade to "{minor(below)}"'):
         go(place, below)
     done = go(place, below, downgrade=minor(below))
     assert [verb for verb, _ in done[:3]] == ["snapshot", "etcdctl", "etcdctl"], "snapshot, validate, enable"
@@ -149,7 +149,7 @@ def test_an_upgrade_to_3_7_that_was_killed_anywhere_is_finished_or_undone_by_the
 def test_a_downgrade_that_etcd_does_not_finish_restarts_no_member() -> None:
     place = at("3.7.3")
     place.stuck = True
-    with pytest.raises(NotHealthyError, match=r"m1: its storage version is not 3.6 yet"):
+    with pytest.raises(NotHealthyError, match=r"m1, m2, m3: its storage version is not 3.6 yet"):
         go(place, "3.6.16", downgrade="3.6")
     assert {machine.running for machine in place.machines.values()} == {file_set(release="3.7.3").id}
 
