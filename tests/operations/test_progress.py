@@ -24,10 +24,14 @@ def printed(code: str) -> str:
     return text
 
 
+def unwrapped(text: str) -> str:
+    return " ".join(text.split())
+
+
 @pytest.mark.parametrize("character", ["x", "└", "🙂"])
 def test_one_long_line_is_cut_and_keeps_its_beginning(character: str) -> None:
-    text = printed(f"print_progress('m1: the host printed ' + {character!r} * 200_000)")
-    assert "m1: the host printed " in text
+    text = unwrapped(printed(f"print_progress('m1: the host printed ' + {character!r} * 200_000)"))
+    assert f"m1: the host printed {character}" in text
     assert "more characters]" in text
 
 
@@ -63,5 +67,5 @@ def test_the_traceback_of_an_unexpected_error_is_cut_too() -> None:
         [sys.executable, "-c", dedent(code)], cwd=PROJECT, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True
     )
     assert done.returncode == 1
-    assert "ValueError: xxx" in done.stderr
+    assert "ValueError: xxx" in unwrapped(done.stderr)
     assert len(done.stderr) < LONGEST_LINE

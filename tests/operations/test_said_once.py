@@ -13,15 +13,15 @@ from etcd_cluster.operations.observe.wait import wait_until
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.steps import ArchiveData
 from etcd_cluster.operations.state.desired import DesiredLimits
-from etcd_cluster.operations.state.health import HealthIssue
+from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.observed import Unit
 from tests.operations.drawn import confirmed
-from tests.operations.observations import BARE, changed
+from tests.operations.observations import BARE, DOWN, changed
 from tests.operations.symptoms import MISMATCH, crashed
 
 
 def test_status_has_a_cause_once_although_it_is_also_the_reason_of_the_refusal() -> None:
-    assert status_table(build_status(crashed(MISMATCH), confirmed()[1])).count("are damaged") == 1
+    assert status_table(build_status(crashed(MISMATCH), confirmed()[1])).count("is damaged") == 1
 
 
 def test_status_has_one_line_for_members_without_quorum() -> None:
@@ -35,8 +35,12 @@ def test_a_wait_prints_no_line_twice_although_the_unit_changes_its_state(capsys:
     seconds, looks = count(step=5), count()
 
     async def look() -> tuple[HealthIssue, ...]:
-        unit = Unit(sub="start" if next(looks) % 2 else "auto-restart")
-        return tuple(HealthIssue(member=name, words=f"etcd does not answer ({unit})") for name in ("m1", "m2"))
+        unit = Unit(load="loaded", active="activating", sub="start" if next(looks) % 2 else "auto-restart")
+        seen, desired = confirmed()
+        for name in ("m1", "m2"):
+            seen = changed(seen, name, **DOWN | {"unit": unit, "journal": "info: starting"})
+        issues = health_issues(seen, desired)
+        return tuple(issue for issue in issues if str(unit) in issue.words)
 
     hosts = SimpleNamespace(clock=lambda: next(seconds), sleep=lambda _: asyncio.sleep(0))
     with pytest.raises(NotHealthyError):

@@ -66,7 +66,7 @@ def test_a_new_profile_waits_for_its_values_and_not_for_its_name() -> None:
     assert not waiting(run((0, ETCD)), KUBERNETES, run((0, BY_HAND)))
     assert waiting(run((0, ETCD)), KUBERNETES, run((0, SLOW))) == (
         "profile: default (etcd) -> kubernetes\n"
-        f"    {WATCH}: 10m -> 5s: staging runs 10m, and has never run the new value; make this change in staging "
+        f"    - {WATCH}: 10m -> 5s: staging runs 10m, and has never run the new value; make this change in staging "
         "first, then wait for 1d"
     )
 

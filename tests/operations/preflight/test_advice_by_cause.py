@@ -7,7 +7,7 @@ import pytest
 
 from etcd_cluster.operations.preflight.advice import download_advice, login_advice, reach_advice
 from etcd_cluster.operations.ssh.attempts import Attempts
-from etcd_cluster.operations.ssh.auth import NO_KEY, NoAccessError, failure_reason, jump_host_error
+from etcd_cluster.operations.ssh.auth import NO_KEY, NoAccessError, failure_kind, jump_host_error
 from etcd_cluster.operations.ssh.no_shell import NO_SUDO, no_shell_reason
 from tests.operations.looks import wanted
 
@@ -28,8 +28,8 @@ TARGET = wanted().members[0]
     ],
 )
 def test_a_failed_login(error: Exception, advice: str) -> None:
-    reason = failure_reason(Attempts(is_vm=False).reason(error, 5))
-    assert advice in login_advice(reason, TARGET)
+    kind = failure_kind(Attempts(is_vm=False).reason(error, 5))
+    assert advice in login_advice(kind, TARGET)
 
 
 @pytest.mark.parametrize(

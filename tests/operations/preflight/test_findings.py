@@ -7,6 +7,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings
 from etcd_cluster.operations.preflight.facts import Reach, UnreachableHost
 from etcd_cluster.operations.preflight.finding import findings_table
+from etcd_cluster.operations.ssh.failure_kinds import FailureKind
 from etcd_cluster.operations.state.desired import DesiredLimits
 from etcd_cluster.operations.state.packets import PacketLoss
 from tests.operations.looks import GIB, bad, look, wanted
@@ -55,7 +56,7 @@ CASES: dict[str, tuple[dict[str, Any], str, str, str]] = {
     "foreign unit": ({"unit": "/etc/systemd/system/etcd.service"}, "leftovers", "error", "unit of another etcd"),
     "timer": ({"timers": ("etcd-snapshot.timer",)}, "leftovers", "warning", "etcd-snapshot.timer"),
     "read-only /usr": ({"can_link_etcdctl": False}, "system", "warning", "no link to etcdctl"),
-    "destroyed": ({"archives": ("/opt/etcd/data/left-1Z",)}, "data", "warning", "are in /opt/etcd/data/left-1Z"),
+    "destroyed": ({"archives": ("/opt/etcd/data/left-1Z",)}, "data", "warning", "is in /opt/etcd/data/left-1Z"),
     "package": ({"leftovers": ("the package etcd-server",)}, "leftovers", "warning", "package etcd-server"),
 }
 
@@ -132,7 +133,7 @@ def test_a_login_that_breaks_uploads_is_an_error_with_its_output() -> None:
     assert [(one.host, one.check, one.level) for one in (noisy, without)] == [
         (m, "release", "error") for m in ("m1", "m2")
     ]
-    assert "the login prints 'Welcome to prod' before SFTP starts" in noisy.found
+    assert "the login shell prints 'Welcome to prod' before SFTP starts" in noisy.found
     assert "offers no SFTP" in without.found
 
 
@@ -185,7 +186,7 @@ def test_slow_answers_do_not_cause_a_clock_finding() -> None:
     assert "behind the clock of m1" in found[1].found
 
 
-def test_the_table_has_a_row_for_each_finding() -> None:
+def test_the_list_has_each_finding_once_and_the_errors_first() -> None:
     seen = look("foreign 7 /usr/bin/etcd", free=GIB, lacks=("nft",))
     assert findings_table(all_findings(wanted(), seen)) + "\n" == GOLDEN.read_text()
 
@@ -205,7 +206,7 @@ def test_one_command_installs_all_missing_programs(command: str) -> None:
     lacks = ("ip", "ss", "cmp", "useradd", "openssl", "mkfs.ext4", "ssh", "bzip2", "dpkg-deb")
     [found] = bad(look(f"package_manager {command[:3]}", lacks=lacks))
     assert (found.level, found.found) == ("error", "cmp, ip, openssl, ss, useradd are not installed")
-    assert found.fix == f"run '{command}' on this host"
+    assert found.fix == f"on the host, run as root:\n  {command}\n"
 
 
 def test_downloads_and_backups_need_further_programs() -> None:
@@ -213,7 +214,7 @@ def test_downloads_and_backups_need_further_programs() -> None:
     told = all_findings(copy_with(wanted(), preflight=needs), look(lacks=("ssh", "bzip2", "dpkg-deb")))
     [found] = [one for one in told if one.check == "programs"]
     assert found.found == "dpkg-deb, ssh are not installed"
-    assert found.fix.endswith("With `delivery: push` in `release` and `backup.restic`, hosts need no dpkg-deb")
+    assert found.fix.endswith("With `delivery: push` in `release` and `backup.restic`, hosts need no dpkg-deb.")
 
 
 @pytest.mark.parametrize(("marks", "level"), [((), "ok"), (("identity.json",), "error")])
@@ -226,7 +227,8 @@ def test_a_vm_may_lack_nftables_until_it_has_a_member(marks: tuple[str, ...], le
 
 
 def test_a_host_without_a_route_gets_advice_about_its_address_and_not_about_the_login() -> None:
-    no_route = UnreachableHost(why="the host is unreachable: Network is unreachable", refuses=False)
+    why = "the host is unreachable: Network is unreachable"
+    no_route = UnreachableHost(why=why, refuses=False, kind=FailureKind.NO_ROUTE)
     [found, *_] = all_findings(wanted(), copy_with(look(), hosts={}, unreachable={"m1": no_route}))
     assert "`ssh_address`" in found.fix
     assert "log in" not in found.fix

@@ -43,7 +43,10 @@ def found(visit: HostVisit, **keys: object) -> list[Finding]:
 def test_one_member_that_no_client_can_reach_is_an_error_with_the_command(lines: tuple[str, ...]) -> None:
     [finding] = found(look(*lines), **ALONE)
     program, _, rest = finding.found.partition(" ")
-    commands = {"ufw": "'ufw allow 2379,2380/tcp'", "firewalld": "--zone=public --add-port=2379/tcp --add-port=2380/"}
+    commands = {
+        "ufw": "\n  ufw allow 2379,2380/tcp\n",
+        "firewalld": "--zone=public --add-port=2379/tcp --add-port=2380/",
+    }
     assert (finding.level, rest) == ("error", "has no rule that lets clients reach port 2379")
     assert commands[program] in finding.fix
     assert not found(look(*lines), **ALONE, open_firewall=True)
@@ -95,4 +98,4 @@ def test_members_that_are_cut_off_get_the_command_also_with_the_key() -> None:
     visit = look(*ufw(), "mark identity.json", reaches=BLOCKED)
     visit.hosts["m2"] = facts("m2", "mark identity.json")
     [finding] = found(visit, open_firewall=True)
-    assert finding.fix.startswith("if the cluster has no quorum, run 'ufw allow")
+    assert finding.fix.startswith("if the cluster has no quorum, on the host, run as root:\n  ufw allow")

@@ -7,11 +7,15 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.errors import ScriptError
+from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.operations.errors import ScriptError, UnreachableError
+from etcd_cluster.operations.preflight.evaluate import all_findings
 from etcd_cluster.operations.preflight.gather import visit_hosts
 from etcd_cluster.operations.ssh.script import Script
 from tests.minimal_host import path_without
-from tests.operations.looks import PRINTED, bad, wanted
+from tests.operations.looks import PRINTED, wanted
+
+SILENCE = "no answer within 40 s"
 
 
 @dataclass
@@ -19,6 +23,7 @@ class Host:
     name: str
     script: Script
     dies_at: str = ""
+    silent_at: str = ""
     path: str = ""  # with it, the facts are from the real script
     is_dead: bool = False
 
@@ -26,6 +31,11 @@ class Host:
         if self.is_dead or question.split(maxsplit=1)[0] == self.dies_at:
             reason, self.is_dead = "" if self.is_dead else "no memory", True
             raise ScriptError(self.name, "preflight", 1, reason)
+        request, *arguments = question.split()
+        if request == self.silent_at:
+            raise UnreachableError(self.name, SILENCE)
+        if request == "listen":
+            return " ".join(arguments)
         return self.facts() if question == "facts" else ""
 
     def facts(self) -> str:
@@ -38,12 +48,14 @@ class Host:
         pass
 
 
-def findings(**first: str):
+def findings(url: str = "", **first: str):
     class Hosts:
         async def open_session(self, name: str, script: Script) -> Host:
             return Host(name, script, **(first if name == "m1" else {}))
 
-    return bad(asyncio.run(visit_hosts(wanted(), Hosts())))
+    desired = copy_with(wanted(), preflight=copy_with(wanted().preflight, url=url))
+    visit = asyncio.run(visit_hosts(desired, Hosts()))
+    return [one for one in all_findings(desired, visit) if one.level != "ok"]
 
 
 @pytest.mark.parametrize("question", ["facts", "clock", "listen"])
@@ -51,6 +63,30 @@ def test_a_script_that_dies_is_an_error_of_its_host(question: str) -> None:
     [found] = findings(dies_at=question)
     assert (found.host, found.level, found.found) == ("m1", "error", "the script 'preflight' failed: no memory")
     assert "log in" not in found.fix
+
+
+REQUESTS = {  # in the order in which they are sent
+    "listen": ("reach", "connections from the other members"),
+    "reach": ("reach", "connections to the other members"),
+    "lost_packets": ("reach", "large packets to the other members"),
+    "download": ("release", "downloads of the release"),
+    "try_sandboxes": ("sandbox", "the sandboxes"),
+}
+
+
+@pytest.mark.parametrize("question", REQUESTS)
+def test_a_request_without_an_answer_is_a_warning_and_so_is_each_later_one(question: str) -> None:
+    """After a timeout, an answer can belong to an earlier request."""
+    found = findings(url="https://example.org/etcd.tar.gz", silent_at=question)
+    unchecked = list(REQUESTS.values())[list(REQUESTS).index(question) :]
+    assert [(one.host, one.level, one.check, one.found) for one in found] == [
+        ("m1", "warning", check, f"{subject} were not checked: {SILENCE}") for check, subject in unchecked
+    ]
+    assert all("SSH connection" in one.fix for one in found)
+
+
+def test_hosts_that_answer_each_request_get_no_warning() -> None:
+    assert not findings(url="https://example.org/etcd.tar.gz")
 
 
 def test_programs_that_the_preflight_needs_itself_are_named_with_the_others(tmp_path: Path) -> None:

@@ -36,7 +36,7 @@ def test_an_older_systemd_gets_only_its_own_settings() -> None:
     ("printed", "level", "text"),
     [
         ("member trial 217 Job failed.", "error", "etcd.service does not start: systemd cannot set up the user"),
-        ("member trial 228 Job failed.", "error", "its trial has failed (status 228)"),
+        ("member trial 228 Job failed.", "error", "its trial failed (status 228)"),
         ("member trial 0 Unknown assignment", "warning", "was not checked: Unknown assignment"),
         ("copy trial 226 Job failed.", "warning", "(status 226). Drills need it"),
         ("copy trial 1 no network namespaces", "warning", "does not start: no network namespaces"),

@@ -40,19 +40,19 @@ def test_after_a_passed_preflight_only_a_rejected_login_stops_a_member() -> None
     assert not again(live, "m2")
 
 
-def test_only_the_member_that_gathered_the_facts_prints_the_table() -> None:
+def test_only_the_member_that_gathered_the_facts_prints_the_list() -> None:
     def printed(seen: HostVisit, member: str) -> str:
         return str(preflight_refusal(all_findings(wanted(), seen), wanted(), seen, member))
 
     new = look(lacks=("nft",))
-    assert "┃ host" in printed(new, "m1")
+    assert "\nerror on m1 (check: programs):\n" in printed(new, "m1")
     assert printed(new, "m2") == (
-        "the errors in the table of m1 stop the run. Nothing was changed. "
-        "Repair these errors, then run the command again."
+        "the errors that the preflight of m1 lists stop the run. Nothing was changed.\n"
+        "To fix this:\n  1. Repair these errors.\n  2. Run the command again."
     )
     # With a running cluster m1 passes, so m1 does not print the errors of m3.
     live = {"m1": facts("m1", "ours 42"), "m2": facts("m2"), "m3": facts("m3", "foreign 7 /usr/bin/etcd")}
-    assert "┃ host" in printed(copy_with(new, hosts=live), "m3")
+    assert "\nerror on m3 (check: leftovers):\n" in printed(copy_with(new, hosts=live), "m3")
 
 
 def test_a_new_machine_that_still_boots_stops_only_its_own_member() -> None:

@@ -151,7 +151,7 @@ def test_a_member_is_one_row_and_a_key_of_a_newer_program_is_none() -> None:
     found = rows(edited({"members": members}))
     assert (list(found), found["members.m3"]) == (["members.m4", "members.m3"], "removed")
     assert found["members.m4"].startswith("added, kind ssh, address 192.0.2.24, host_key ssh-ed25519 ...")
-    assert "The keys of m3 work until the next rotation" in review(edited({"members": members})).text
+    assert "The private keys of m3 work until the next rotation" in review(edited({"members": members})).text
     older = {place: value for place, value in values({}).items() if place != ("defrag",)}
     assert rows(between(older, values({}))) == {}
 
@@ -234,28 +234,28 @@ def app(access: object) -> dict[str, Any]:
         ({"client_networks": ["10.20.0.0/16"]}, {"client_networks": ["10.0.0.0/8"]}, ""),
         ({"client_networks": ["10.20.0.0/16"]}, {"client_networks": []}, ""),
         ({}, {"settings": {"quota": "4GiB"}}, ""),
-        ({}, {"backup": None}, "no further backups"),
+        ({}, {"backup": None}, "no more backups"),
         ({}, {"backup": {"keep": {"within": "7d"}}}, "deletes the backups"),
         ({}, {"backup": {"keep": {"within": "90d"}}}, ""),
         ({}, USERS, "only the configured clients"),
-        (app("all"), app({"read": ["/a/"]}), "app loses rights"),
+        (app("all"), app({"read": ["/a/"]}), "app loses permissions"),
         (app({"read": ["/a/b/"]}), app({"write": ["/a/"]}), ""),
-        (app({"write": ["/a/"]}), app({"read": ["/a/"]}), "app loses rights"),
+        (app({"write": ["/a/"]}), app({"read": ["/a/"]}), "app loses permissions"),
         (app("all"), {"clients": {}}, "app is locked out"),
         ({"clients": {"app": {}}}, {"clients": {}}, ""),
-        ({"on_leave": "delete_data"}, REPLACED, "data of m3 are deleted"),
+        ({"on_leave": "delete_data"}, REPLACED, "data of m3 is deleted"),
         ({}, REPLACED, ""),
         ({}, {"members": {"m2": None, "m3": None}}, "3 members become 1"),
         ({"members": FIVE}, {"members": {}}, "the cluster stops if 2 of them fail"),
         ({}, {"members": FIVE}, ""),
-        ({}, {"members": {"m2": {"rebuild": 1}}}, "less meanwhile: m2"),
-        ({}, {"members": {"m2": {"host_key": host_key(9)}}}, "less meanwhile: m2"),
+        ({}, {"members": {"m2": {"rebuild": 1}}}, "fewer during the rebuild: m2"),
+        ({}, {"members": {"m2": {"host_key": host_key(9)}}}, "fewer during the rebuild: m2"),
         ({}, {"members": {"m2": {"host_key": host_key(9), "former_host_key": host_key(2)}}}, ""),
         ({}, {"release": {"version": "3.5.37", "downgrade": "3.5"}}, "downgrade"),
         ({}, {"release": {"version": "3.6.17"}}, ""),
         ({}, {"settings": {"quota": "512MiB"}}, "lower quota"),
         ({}, {"settings": {"max_txn_ops": 64}}, "transactions above"),
-        ({}, {"backup": {"password": "p" * 16}}, "a store keeps its password"),
+        ({}, {"backup": {"password": "p" * 16}}, "a backup store keeps its password"),
         ({"backup": None}, {"backup": {"password": "p" * 16}}, ""),
         ({}, {"hypervisors": VIRTUAL["hypervisors"]}, ""),
     ],

@@ -21,4 +21,4 @@ def test_each_line_has_its_place_in_every_run(run: RolloutOutput) -> None:
 
 def test_a_problem_comes_before_the_number_of_healthy_members() -> None:
     run = RolloutOutput(state="3 of 3 members healthy", problems=["a client port is closed"])
-    assert result_lines("c", Changes(), run, "status")[2].startswith("Now: NOT well: a client port is closed")
+    assert result_lines("c", Changes(), run, "status")[2].startswith("Now: needs attention: a client port is closed")

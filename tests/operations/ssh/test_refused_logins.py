@@ -98,7 +98,7 @@ def test_etcd_is_not_left_on_a_host_that_closes_connections() -> None:
     async def use(hosts: Connections) -> None:
         await uninstall_etcd("m1", desired(1), hosts)
 
-    with pytest.raises(UnreachableError, match=r"sshd or fail2ban blocks this machine; wait .* Then run the command"):
+    with pytest.raises(UnreachableError, match=r"sshd or fail2ban blocks this machine; wait .*\nThen run the command"):
         ask(Sshd(refuses=0), use)
 
 

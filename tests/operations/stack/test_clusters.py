@@ -75,7 +75,7 @@ def test_a_cluster_that_a_later_version_has_changed_is_refused(use: Use) -> None
 
 def test_a_command_does_not_guess_the_cluster(use: Use) -> None:
     use(BOTH)
-    with pytest.raises(RefusalError, match=r"several clusters: events, main\. Run the command again with --cluster"):
+    with pytest.raises(RefusalError, match=r"several clusters: events, main\.\nRun the command again with --cluster"):
         read("--stack", "s")
 
 
@@ -129,7 +129,7 @@ def test_advice_names_the_cluster_if_its_stack_can_have_several(
     context = copy_context()
     line, action = context.run(advice)
     assert line == f"etcd-cluster defrag{option} --stack s"
-    assert context.run(str, action) == f"run:\n  {line}\n"
+    assert context.run(str, action) == f"in the project directory, run:\n  {line}\n"
     assert action.model_dump()["arguments"] == tuple(f"defrag{option}".split())
 
 

@@ -33,7 +33,7 @@ def test_a_stack_has_its_file_where_pulumi_has_it(project: Path, stack: str) -> 
 
 
 def test_a_stack_of_another_project_has_no_file_here(project: Path) -> None:
-    with pytest.raises(OperationError, match=f"me/other/production is no stack of the project in {project}"):
+    with pytest.raises(OperationError, match=f"me/other/production is not a stack of the project in {project}"):
         configuration_file("me/other/production")
 
 

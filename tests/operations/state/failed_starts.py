@@ -60,6 +60,6 @@ FAILED_STARTS = {
     "disk read-only": FailedStart("mount -o bind,ro data data", "/opt/etcd/data is read-only"),
     "too few open files": FailedStart(in_unit("LimitNOFILE=12"), "too many open files|file descriptor limit"),
     "too little memory": FailedStart(in_unit("LimitDATA=60M"), "too little memory"),
-    "log damaged": FailedStart(f"{OVERWRITE} of=$(echo data/member/wal/*.wal) seek=24 count=64", "are damaged"),
-    "database damaged": FailedStart(f"{OVERWRITE} of=data/member/snap/db count=8192", "are damaged"),
+    "log damaged": FailedStart(f"{OVERWRITE} of=$(echo data/member/wal/*.wal) seek=24 count=64", "is damaged"),
+    "database damaged": FailedStart(f"{OVERWRITE} of=data/member/snap/db count=8192", "is damaged"),
 }

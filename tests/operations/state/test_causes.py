@@ -21,8 +21,8 @@ def reason(seen: Observation) -> str:
 
 def test_a_damaged_log_leads_to_the_rebuild_of_the_member() -> None:
     words = reason(crashed(MISMATCH))
-    assert "the data of m3 are damaged (walpb: crc mismatch" in words
-    assert "Raise `members.m3.rebuild`" in words
+    assert "the data of m3 is damaged (walpb: crc mismatch" in words
+    assert "Increment `members.m3.rebuild`" in words
 
 
 def test_the_errors_of_archived_data_count_for_nothing() -> None:
@@ -72,7 +72,7 @@ def test_the_journal_of_previous_data_does_not_count() -> None:
 def test_the_health_check_does_not_wait_for_a_member_with_damaged_data() -> None:
     [issue] = health_issues(crashed(MISMATCH), confirmed()[1])
     assert issue.final
-    assert "Raise `members.m3.rebuild`" in str(issue)
+    assert "Increment `members.m3.rebuild`" in str(issue)
 
 
 def named(seen: Observation) -> str:
@@ -114,7 +114,7 @@ def test_a_member_that_starts_again_is_not_blamed_for_its_previous_failure() -> 
 
 def test_damaged_data_are_refused_but_not_the_rebuild_that_the_refusal_advises() -> None:
     seen, wanted = crashed(MISMATCH), confirmed()[1]
-    assert "Raise `members.m3.rebuild`" in preview(seen, wanted).refusal
+    assert "Increment `members.m3.rebuild`" in preview(seen, wanted).refusal
     assert preview(seen, wanted, joining=["m3"]).steps.startswith("m3 leaves, and joins again without data")
 
 
@@ -136,7 +136,7 @@ def test_after_an_unknown_crash_the_rebuild_is_the_last_way() -> None:
     [issue] = health_issues(crashed("panic: runtime error: index out of range"), confirmed()[1])
     read, rebuild = map(str, issue.fix)
     assert "journalctl -u etcd" in read
-    assert "raise `members.m3.rebuild`" in rebuild
+    assert "Increment `members.m3.rebuild`" in rebuild
 
 
 def test_an_empty_journal_is_named_and_nobody_is_sent_to_read_it() -> None:

@@ -16,7 +16,9 @@ def test_a_database_gets_a_warning_from_80_percent_of_its_quota_on(size, warned)
     seen, desired = confirmed()
     desired = copy_with(desired, preflight=DesiredPreflight(quota=100 << 20))
     status = build_status(with_status(seen, "m2", db_size=size), desired)
-    assert ("warning: the database of m2 has 80 MiB, which is 80 % of settings.quota" in status_table(status)) == warned
+    assert (
+        "warning: the database of m2 uses 80 MiB, which is 80 % of settings.quota" in status_table(status)
+    ) == warned
     assert ("free-space --stack s" in status_table(status)) == warned
     assert status.as_desired
 
@@ -25,7 +27,7 @@ def test_a_member_that_defragments_is_not_taken_for_a_broken_one():
     seen, desired = confirmed()
     seen = changed(seen, "m2", status=None, entries=None, defragmenting=True)
     printed = status_table(build_status(seen, desired))
-    assert "m2: etcd defragments its database" in printed
+    assert "m2: etcd is defragmenting its database" in printed
     assert "m2: Wait until the defragmentation ends." in printed
 
 

@@ -79,7 +79,7 @@ def test_after_a_killed_run_a_failed_check_brings_back_no_password_that_is_gone(
         up(cluster, "second")
     cluster.killed_at = ""
     (cluster.folder / "db1/bad").write_text("second")
-    with pytest.raises(OperationError, match="check has the exit code 1"):
+    with pytest.raises(OperationError, match="check exited with code 1"):
         up(cluster, "second")
     assert_all_use(cluster, "second", ("db1",))
     (cluster.folder / "db1/bad").unlink()
@@ -91,6 +91,6 @@ def test_without_the_gateway_the_password_ends_and_its_file_goes_unless_a_person
     cluster: RealCluster,
 ) -> None:
     (cluster.folder / "db2/files/password").write_text("mine")
-    assert up(cluster, "") == ["update patroni on db1 with a reload", "take from patroni its password"]
+    assert up(cluster, "") == ["update patroni on db1 with a reload", "remove the password of patroni"]
     assert [path.read_text() for path in cluster.folder.glob("db?/**/password")] == ["mine"]
     assert cluster.rights("patroni", "first") == {"--"}

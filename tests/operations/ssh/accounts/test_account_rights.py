@@ -29,7 +29,7 @@ def test_the_rights_of_the_server_certificate_are_reported_and_taken(cluster: Re
     before = findings(*cluster.observe(PATRONI))
     cluster.up(PATRONI)
     assert (cluster.rights(), cluster.rights("patroni", "s3cret")) == ({"--"}, {"-w"})
-    assert f"has the rights of {SERVED} without a login" in before[0].words
+    assert f"has the permissions of {SERVED} without a password" in before[0].words
     assert not findings(*cluster.observe(PATRONI))
 
 
@@ -39,7 +39,7 @@ def test_passwords_that_the_configuration_does_not_have_stop_working(cluster: Re
     cluster.up(PATRONI)
     assert (cluster.rights("root", "theirs"), cluster.rights("patroni", "s3cret")) == ({"--"}, {"-w"})
     without_gateway = DesiredUser(name="patroni", write=PATRONI.write)
-    assert cluster.up(without_gateway) == ["take from patroni its password"]
+    assert cluster.up(without_gateway) == ["remove the password of patroni"]
     assert cluster.rights("patroni", "s3cret") == {"--"}
 
 

@@ -85,10 +85,10 @@ def test_users_become_the_desired_ones_whatever_was_changed_by_hand(host: Host) 
     host.as_root("user", "delete", "patroni")
     for name in ("patroni", "Jane Doe"):
         host.as_root("user", "add", name, "--no-password")
-    assert [words.partition(" the right")[0] for words in host.converge(*users)] == [
+    assert [words.partition(" the permission")[0] for words in host.converge(*users)] == [
         "give patroni",
         "set the password of patroni",
-        "take from server.crt",
+        "revoke from server.crt",
         r"delete the user Jane\x20Doe",
     ]
     assert (host.can("get", "z"), host.can("put", "--", "-read/a", "1"), host.can(*login)) == (False, False, True)

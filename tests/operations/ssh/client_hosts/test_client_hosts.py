@@ -44,7 +44,7 @@ def test_a_new_host_gets_all_files_as_they_are_and_a_second_plan_is_empty(node: 
 def test_a_check_that_fails_brings_back_the_previous_files_and_reloads_them(node: Node) -> None:
     node.update()
     before = node.files
-    with pytest.raises(OperationError, match="check has the exit code 1\nIt has its previous files again, and works"):
+    with pytest.raises(OperationError, match="check exited with code 1\nIt has its previous files again, and works"):
         node.update("bad")
     assert (node.files, node.reloads, node.plan()) == (before, ["one", "bad", "one"], ClientUpdates())
 
@@ -54,7 +54,7 @@ def test_a_check_that_fails_does_not_delete_a_file_again_that_the_host_had_lost(
     node.update()
     before = node.files
     (node.directory / name).unlink()
-    with pytest.raises(OperationError, match=f"works with them. It keeps the new {name}, which it did not have"):
+    with pytest.raises(OperationError, match=f"works with them.\nIt keeps the new {name}, which it did not have"):
         node.update("bad")
     assert node.files == before
 
@@ -62,9 +62,9 @@ def test_a_check_that_fails_does_not_delete_a_file_again_that_the_host_had_lost(
 @pytest.mark.parametrize(
     ("keys", "problem"),
     [
-        ({"reload": "echo no unit >&2; exit 5"}, "reload has the exit code 5, and this output:\n  no unit"),
-        ({"reload": "sleep 60"}, "reload did not end within 1 s"),
-        ({"check": "sleep 60"}, "check did not end within 1 s"),
+        ({"reload": "echo no unit >&2; exit 5"}, "reload exited with code 5, with this output:\n  no unit"),
+        ({"reload": "sleep 60"}, "reload did not finish within 1 s"),
+        ({"check": "sleep 60"}, "check did not finish within 1 s"),
     ],
 )
 def test_a_first_delivery_that_fails_names_its_cause_and_keeps_the_files(node: Node, keys: dict, problem: str) -> None:
@@ -84,7 +84,7 @@ def test_an_owner_that_the_host_does_not_have_gets_no_file(node: Node) -> None:
 def test_each_run_repeats_the_first_reload_until_the_client_was_started_with_its_files(node: Node) -> None:
     node.keys = {"reload": "test -e ../started && cat client.crt >>../reloads"}
     for _ in range(2):
-        with pytest.raises(OperationError, match="reload has the exit code 1"):
+        with pytest.raises(OperationError, match="reload exited with code 1"):
             node.update()
     (node.folder / "started").write_text(node.files["client.key"][0])
     node.update()

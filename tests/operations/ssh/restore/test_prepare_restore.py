@@ -179,7 +179,7 @@ def test_a_restore_that_has_begun_comes_first(place: Place) -> None:
     done = prepare(place, b"snapshot")
     assert (done.returncode, done.stderr) == (
         65,
-        "another restore has begun on this host. Run the command of that restore again: it continues\n",
+        "another restore has started on this host. Run the command of that restore again: it continues\n",
     )
     assert restored(place) == ["begun.json", "restored-t1"]
     assert prepare(place, b"snapshot", restore="t1").returncode == 0
@@ -194,7 +194,7 @@ def test_the_snapshot_has_to_be_that_of_the_restore_and_needs_space(place: Place
     (place.bin / "df").write_text("#!/bin/bash\necho Avail\necho $((9 << 20))\n")
     (place.bin / "df").chmod(0o755)
     done = prepare(place, b"snapshot")
-    assert f"need 128 MiB in {place.root}/data, but only 9 MiB are free. Free up space" in done.stderr
+    assert f"needs 128 MiB in {place.root}/data, but only 9 MiB are free. Free up space" in done.stderr
     assert not restored(place)
 
 

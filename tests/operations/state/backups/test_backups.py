@@ -93,7 +93,10 @@ def test_drills_that_stopped_are_a_warning() -> None:
 @pytest.mark.parametrize("printed", ["unknown", "{", '{"every": 60, "backup": {"time": "yesterday"}}', "[]"])
 def test_a_host_with_an_invalid_report_is_named_and_is_no_error(printed: str) -> None:
     [warning] = warnings(parse_host_backups(printed))
-    assert warning.startswith("m1: the host does not report its backups. Run '/opt/etcd/backup/bin/state'")
+    assert warning.startswith(
+        "m1: the host does not report its backups. To see the reason, run as root on the host:\n"
+        "  /opt/etcd/backup/bin/state\n"
+    )
 
 
 def test_keys_of_a_later_version_are_no_error() -> None:
