@@ -232,7 +232,7 @@ def test_a_layer_is_imported_by_the_name_of_the_package_alone() -> None:
     for path in tracked(".py"):
         short = {name for name in modules(path) if name.split(".")[0] in LAYERS}
         assert not short, f"{path.relative_to(PROJECT)} imports {short}: begin with {PACKAGE}."
-    assert {link.name for link in (PROJECT / PACKAGE).iterdir() if link.is_symlink()} == LINKED
+    assert {link.name for link in (PROJECT / PACKAGE).iterdir() if link.is_symlink()} == {*LINKED, "CHANGELOG.md"}
 
 
 def test_only_one_module_reads_the_configuration() -> None:

@@ -20,7 +20,7 @@ pytestmark = pytest.mark.slow
 def checkout(tmp_path: Path) -> Path:
     for name in SOURCES:
         shutil.copytree(PROJECT / name, tmp_path / name, symlinks=True)
-    for name in ("LICENSE", "README.md", "pyproject.toml", "setup.py"):
+    for name in ("CHANGELOG.md", "LICENSE", "README.md", "pyproject.toml", "setup.py"):
         shutil.copy(PROJECT / name, tmp_path)
     return tmp_path
 

@@ -114,7 +114,7 @@ def test_a_first_preview_has_all_resources_and_no_stand_in(program) -> None:
     [
         ("members=made('vms', HOSTS)", "members\n    is an Output, but every preview needs this value"),
         ("release=RELEASE | {'version': made('v', '3.6.18')}", "release.version\n    is an Output"),
-        ("settings={'qouta': '8GiB'}", "settings.qouta\n    is not a valid key; did you mean quota?"),
+        ("settings={'qouta': '8GiB'}", "settings.qouta\n    is not a valid key.\n    Did you mean quota?"),
         ("allow={'even_size'}", "allow\n    has a value of the type set"),
         (
             "members=HOSTS | {'m2': HOSTS['m2'] | {'address': made('ip', 'vm-2.example.org')}}",

@@ -51,7 +51,7 @@ def test_garbage_collection_pauses_only_while_etcd_cluster_is_created(tmp_path: 
 
 
 def test_a_second_cluster_in_a_stack_is_refused_with_the_fix(tmp_path: Path) -> None:
-    with pytest.raises(AssertionError, match=r"has an EtcdCluster already.* pulumi stack init NAME"):
+    with pytest.raises(AssertionError, match=r"has an EtcdCluster already.*\n.*:\n  pulumi stack init NAME"):
         run(CONFIG, program=own_program(tmp_path, "EtcdCluster()", "EtcdCluster()"))
 
 
@@ -91,5 +91,5 @@ def test_inside_apply_only_a_run_that_would_delete_the_authorities_is_refused(tm
     }
     recorded = {"pulumi:pulumi:readStackResourceOutputs": {"outputs": state}}
     assert "EtcdCluster is created inside apply" in run_with_messages(CONFIG, recorded, program)[1]
-    with pytest.raises(AssertionError, match=r"2 would delete the certificate authorities .* Set it to 1"):
+    with pytest.raises(AssertionError, match=r"2 would delete the certificate authorities .*\nSet it to 1"):
         run(CONFIG | {"certificates": {"authority": {"generation": 2}}}, recorded, program)

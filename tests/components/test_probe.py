@@ -90,7 +90,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
         check.finish_run(RolloutOutput())
         return capsys.readouterr().err
 
-    warning = "the backups of c need attention:\n  m2: the last backup failed"
+    warning = "the backups of c need attention:\n  - m2: the last backup failed"
     assert asyncio.run(up(rolled_out=False)).count(warning) == 1
     assert warning not in asyncio.run(up(rolled_out=True)), "a rollout prints the warnings itself"
 
@@ -161,7 +161,7 @@ def test_a_preview_ends_with_the_plan_in_one_step_a_line(capsys: pytest.CaptureF
 def test_an_unreachable_host_is_only_a_warning(capsys: pytest.CaptureFixture[str]) -> None:
     seen, wanted = confirmed()
     assert not differs(unreachable(seen, "m3"), wanted)
-    assert "these hosts are unreachable, and were left out: m3: no route to host" in capsys.readouterr().err
+    assert "these hosts are unreachable, and were skipped: m3: no route to host" in capsys.readouterr().err
 
 
 def test_a_stopped_member_is_started_even_if_another_host_is_unreachable() -> None:

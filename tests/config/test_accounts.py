@@ -9,6 +9,8 @@ import yaml
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.rules.accounts import access_warnings
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.state.accounts import READ_AND_WRITE, Permission, desired_permissions
+from etcd_cluster.operations.state.desired import DesiredUser
 from tests.config.fixtures import HERE, FakeFiles, base
 
 
@@ -30,7 +32,7 @@ def test_kubernetes_can_have_a_prefix_if_etcd_compacts() -> None:
 @pytest.mark.parametrize(
     ("clients", "warning"),
     [
-        ({"a": {"write": ["/a"]}}, "the prefix /a does not end with /, so it also opens keys such as /a-other/"),
+        ({"a": {"write": ["/a"]}}, "the prefix /a does not end with /, so it also covers keys such as /a-other/"),
         ({"a": {"write": ["/a/"]}, "b": {"read": ["/a/b/"]}}, "/a/ of a overlaps the prefix /a/b/ of b"),
         ({"a": {"write": ["/a/"]}, "b": {"write": ["/a/"]}}, "/a/ of a overlaps the prefix /a/ of b"),
         ({"a": {"read": ["/"]}}, "/ of a overlaps the prefix /registry/ of apiserver"),
@@ -46,10 +48,32 @@ def test_prefixes_without_authentication_get_a_warning() -> None:
     assert "has no effect without `authentication: true`" in printed
 
 
+def manual_examples() -> list[str]:
+    return re.findall(r"```yaml\n(.*?)```", (HERE.parents[1] / "docs/access.md").read_text(), re.DOTALL)
+
+
+def spec_of(example: str) -> ClusterSpec:
+    keys = {key.partition(":")[2]: value for key, value in yaml.safe_load(example).items()}
+    return parse(base() | keys, files=FakeFiles())
+
+
 def test_the_examples_of_the_manual_are_accepted_without_a_warning() -> None:
-    page = (HERE.parents[1] / "docs/access.md").read_text()
-    examples = re.findall(r"```yaml\n(  etcd-cluster:.*?)```", page, re.DOTALL)
+    examples = [example for example in manual_examples() if example.startswith("  etcd-cluster:")]
     assert len(examples) >= 2
     for example in examples:
-        keys = {key.partition(":")[2]: value for key, value in yaml.safe_load(example).items()}
-        assert access_warnings(parse(base() | keys, files=FakeFiles())) == []
+        assert access_warnings(spec_of(example)) == []
+
+
+def test_the_apisix_entry_of_the_manual_gets_its_prefix_without_a_slash() -> None:
+    """The manual tells the reader to put this entry in place of Patroni's, and to expect a warning."""
+    [entry] = [example for example in manual_examples() if example.startswith("    apisix:")]
+    [patroni] = [example for example in manual_examples() if "    patroni:" in example]
+    spec = spec_of(re.sub(r"    patroni:.*\n", entry, patroni))
+    assert list(spec.clients) == ["apisix"]
+    client = spec.clients["apisix"]
+    assert client.gateway
+    assert client.access
+    user = DesiredUser(name="apisix", read=client.access.read, write=client.access.write)
+    assert desired_permissions(user) == [Permission(kind=READ_AND_WRITE, key="/apisix", end="/apisiy")]
+    [warning] = access_warnings(spec)
+    assert "the prefix /apisix does not end with /" in warning

@@ -64,7 +64,7 @@ def test_credentials_are_never_printed() -> None:
     ["", "/", "backups", "s3:https://s3.example.org", "s3://bucket/path", "sftp:store:/srv", "sftp:a@b:srv", "/a b"],
 )
 def test_a_store_that_restic_would_read_in_another_way_is_refused(store: str) -> None:
-    with pytest.raises(InvalidConfigError, match="is not a store for backups"):
+    with pytest.raises(InvalidConfigError, match="is not a valid backup store"):
         backup(store=store)
 
 
@@ -106,7 +106,7 @@ def test_a_proxy_that_restic_would_not_understand_is_refused(proxy: str) -> None
 def test_a_proxy_with_a_login_is_refused_and_its_password_is_not_printed() -> None:
     written = S3 | {"restic": RESTIC, "proxy": "http://me:hush@proxy:3128"}
     with pytest.raises(
-        InvalidConfigError, match="has a login, but restic takes a proxy only from its environment"
+        InvalidConfigError, match="contains credentials, but restic reads the proxy only from its environment"
     ) as refused:
         parse(base() | {"backup": written}, files=FakeFiles())
     assert "hush" not in str(refused.value)

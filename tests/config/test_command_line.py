@@ -28,9 +28,10 @@ def error_of(change: dict, secrets=()) -> str:
     ],
 )
 def test_a_key_that_was_set_without_path_gets_two_commands(key: str, value: object, command: str) -> None:
-    title, _, problem, remove, write = map(str.strip, error_of({key: value}).splitlines())
+    title, _, problem, _, lead, remove, write = map(str.strip, error_of({key: value}).splitlines())
     assert title.endswith("has 1 error:")
     assert problem.startswith("was set without --path")
+    assert lead == "In the project directory, run:"
     assert remove.replace("'", "") == f"pulumi config rm etcd-cluster:{key}"
     assert write == f"pulumi config set {command}"
 
@@ -42,7 +43,7 @@ def test_an_encrypted_value_is_not_printed() -> None:
 @pytest.mark.parametrize(
     ("change", "fix"),
     [
-        ({"etcd-cluster": {"probe": False}}, "write a colon after the namespace"),
+        ({"etcd-cluster": {"probe": False}}, "Write a colon after the namespace"),
         ({"probe=false": ""}, "write a space between the key and its value"),
         ({"members": {"db1": {"example": {"org": {"rebuild": 1}}}}}, "put the whole name in brackets and quotes"),
         ({"machine": {"user": 1000}}, "add `--type string`"),

@@ -76,25 +76,25 @@ def test_another_spelling_restarts_no_member(clean, typed):
 @pytest.mark.parametrize(
     ("name", "value", "words"),
     [
-        ("max-lerners", 2, "did you mean max-learners?"),
+        ("max-lerners", 2, "Did you mean max-learners?"),
         ("max-learners", "two", "is not a whole number"),
         ("max-learners", True, "is not a whole number"),
         ("max-learners", 0, "is too small"),
         ("max-learners", None, "has no value"),
-        ("max-learners", {"m1": 2}, "write a single value"),
-        ("enable-pprof", "sometimes", "write true or false"),
+        ("max-learners", {"m1": 2}, "Write a single value"),
+        ("enable-pprof", "sometimes", "Write true or false"),
         ("grpc-keepalive-interval", 30, "has no unit"),
-        ("auth-token-ttl", "1500ms", "write whole seconds"),
+        ("auth-token-ttl", "1500ms", "Write whole seconds"),
         ("cors", "https://example.org", "with a port"),
         ("distributed-tracing-service-name", "a\nb", "one line"),
-        ("quota-backend-bytes", 1, "use settings.quota instead"),
+        ("quota-backend-bytes", 1, "Use settings.quota instead"),
         ("peer-cert-file", "/a", "is a part of TLS"),
         ("unsafe-no-fsync", True, "loses confirmed writes"),
-        (GATES, "InitialCorruptCheck=false", "use settings.initial_corrupt_check instead"),
+        (GATES, "InitialCorruptCheck=false", "Use settings.initial_corrupt_check instead"),
         (GATES, "LeaseCheckpoint", "has LeaseCheckpoint, which has no value"),
-        (GATES, "Turbo=true", "no feature gate"),
+        (GATES, "Turbo=true", "is not a feature gate"),
         (GATES, "LeaseCheckpoint=true,LeaseCheckpoint=false", "a second value"),
-        ("LeaseCheckpointPersist", True, "add `LeaseCheckpoint: true`"),
+        ("LeaseCheckpointPersist", True, "Add `LeaseCheckpoint: true`"),
         ("PriorityRequest", True, "choose a release of 3.7"),
     ],
 )
@@ -112,11 +112,11 @@ def test_all_bad_options_are_named_at_once_without_their_values():
 
 def test_a_downgrade_is_refused_while_it_would_drop_an_option():
     [error] = errors({"max-learners": 2}, "3.5.37")
-    assert "is not an option of etcd 3.5.37; remove this option" in error
+    assert "is not an option of etcd 3.5.37. Remove this option" in error
 
 
 @pytest.mark.parametrize(
-    ("key", "fix"), [("max_learners", "as settings.extra.max-learners"), ("quota_backend_bytes", "use settings.quota")]
+    ("key", "fix"), [("max_learners", "as settings.extra.max-learners"), ("quota_backend_bytes", "Use settings.quota")]
 )
 def test_an_option_of_etcd_in_settings_gets_its_place(key, fix):
     [error] = errors({}, settings={key: 2})

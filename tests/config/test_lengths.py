@@ -22,13 +22,13 @@ BACKUP = {
 @pytest.mark.parametrize(
     ("change", "key", "message"),
     [
-        ({"promotion": {"from": "s", "override": HUGE}}, "promotion.override", "has 5,000,000 characters; .* 65,536"),
+        ({"promotion": {"from": "s", "override": HUGE}}, "promotion.override", "has 5,000,000 characters.\n.* 65,536"),
         ({"ssh": {"private_key": HUGE}}, "ssh.private_key", "at most 65,536"),
         ({"time": {"servers": ["ntp", HUGE]}}, "time.servers[1]", "at most 65,536"),
         ({"hypervisors": {"lab": {"pool": "x" * 4097}}}, "hypervisors.lab.pool", "at most 4,096"),
         ({"metrics_textfile": "/x" * 2049}, "metrics_textfile", "at most 4,096"),
         ({"backup": BACKUP | {"ca": HUGE}}, "backup.ca", "at most 1,048,576"),
-        ({"members": {HUGE: {}}}, "members", "has a key of 5,000,000 characters; write at most 253"),
+        ({"members": {HUGE: {}}}, "members", "has a key of 5,000,000 characters.\n +Write at most 253"),
         ({HUGE: 1}, f"{'x' * 80}...", "is a key of 5,000,000 characters"),
     ],
     ids=["text", "secret", "entry of a list", "name", "path", "certificates", "name of a member", "unknown key"],
@@ -56,9 +56,9 @@ def test_a_long_text_that_can_work_is_accepted(change: dict[str, Any]) -> None:
 @pytest.mark.parametrize(
     ("change", "message"),
     [
-        ({"clients": {name: {} for name in CLIENTS}}, ":clients\n +has 20,000 entries; write at most 500"),
+        ({"clients": {name: {} for name in CLIENTS}}, ":clients\n +has 20,000 entries.\n +Write at most 500"),
         ({"certificates": {"clients": CLIENTS[:501]}}, "certificates.clients\n +has 501 entries"),
-        ({"client_networks": NETWORKS}, "client_networks\n +has 1,001 entries; write at most 1,000"),
+        ({"client_networks": NETWORKS}, "client_networks\n +has 1,001 entries.\n +Write at most 1,000"),
         ({"metrics_networks": ", ".join(NETWORKS)}, "metrics_networks\n +has 1,001 entries"),
     ],
     ids=["clients", "their certificates", "networks", "networks in one text"],

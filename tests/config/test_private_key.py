@@ -28,10 +28,10 @@ def test_a_key_without_a_passphrase_is_accepted(tmp_path: Path, form: list[str])
 
 @pytest.mark.parametrize("form", FORMS)
 def test_a_key_with_a_passphrase_is_an_error_that_suggests_the_ssh_agent(tmp_path: Path, form: list[str]) -> None:
-    with pytest.raises(InvalidConfigError, match=r"has a passphrase.*`ssh-add`"):
+    with pytest.raises(InvalidConfigError, match=r"has a passphrase.*\n.*`ssh-add`"):
         configured(tmp_path, form, "open sesame")
 
 
 def test_a_fido_key_is_an_error_that_suggests_the_ssh_agent() -> None:
-    with pytest.raises(InvalidConfigError, match=r"is a FIDO key.*`ssh-add`"):
+    with pytest.raises(InvalidConfigError, match=r"is a FIDO key.*\n.*`ssh-add`"):
         parse(changed(base(), {"ssh": {"private_key": fido.private_key()}}), secrets={"ssh"}, files=FakeFiles())

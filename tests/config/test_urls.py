@@ -1,9 +1,13 @@
 """No place that prints a URL prints its secrets."""
 
 from collections.abc import Callable
+from functools import cache
+from itertools import product
 
 import pytest
+from pydantic import create_model
 
+from etcd_cluster.config import partial
 from etcd_cluster.config.errors import InvalidConfigError, Violation, format_value
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.urls import hide_url_secrets
@@ -92,16 +96,26 @@ def configurations() -> list[dict]:
     return [*examples, *map(with_values, examples, lacking)]
 
 
+def places() -> list[tuple[str, dict]]:
+    """Return each key with one configuration for each variant of the section that contains the key."""
+    distinct: dict[tuple[str, str], tuple[str, dict]] = {}
+    for config, key in product(configurations(), DECLARED):
+        section = key.partition(".")[0]
+        if section in config or section == key:
+            distinct.setdefault((key, repr(config.get(section))), (key, config))
+    return list(distinct.values())
+
+
 @pytest.mark.slow
-def test_no_error_of_any_key_prints_the_secret_of_a_url() -> None:
+def test_no_error_of_any_key_prints_the_secret_of_a_url(monkeypatch: pytest.MonkeyPatch) -> None:
     """Any key can hold a URL by mistake, so all keys get valid, invalid and misplaced ones."""
+    # Otherwise, a third of the time goes into building the same models for invalid sections.
+    monkeypatch.setattr(partial, "create_model", cache(create_model))
     urls = ["https://mirror.example/etcd.tar.gz?token=HUSH", "https://me:HUSH@mirror/x", "me:HUSH@mirror/x"]
-    leaks = set()
-    for config in configurations():
-        for key in (key for key in DECLARED if key.partition(".")[0] in config or "." not in key):
-            for url in urls:
-                try:
-                    parse(with_values(config, {key: url}), files=FakeFiles(absent=frozenset(urls)))
-                except InvalidConfigError as refused:
-                    leaks.update(one.key for one in refused.violations if "HUSH" in str(one))
-    assert leaks == set()
+    violations: set[Violation] = set()
+    for (key, config), url in product(places(), urls):
+        try:
+            parse(with_values(config, {key: url}), files=FakeFiles(absent=frozenset(urls)))
+        except InvalidConfigError as refused:
+            violations.update(refused.violations)
+    assert {one.key for one in violations if "HUSH" in str(one)} == set()

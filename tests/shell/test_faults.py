@@ -2,6 +2,7 @@
 
 import re
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 from string import Formatter
 
@@ -17,10 +18,11 @@ from tests.operations.directory import Place
 
 SCRIPTS = "".join(library.script_text("for_commands", path) for path in sorted(FOLDER.rglob("*.sh")))
 CALL = re.compile(r"\bfault \d+ (\w+)(.*)")
+OWN_VALUES = {"typed", "again"}  # Fault fills these in, not the script
 
 
 def value_names(kind: str) -> frozenset[str]:
-    return frozenset(name for _, name, _, _ in Formatter().parse("".join(SENTENCES[kind])) if name) - {"typed"}
+    return frozenset(name for _, name, _, _ in Formatter().parse("".join(SENTENCES[kind])) if name) - OWN_VALUES
 
 
 def example(kind: str) -> Fault:
@@ -75,7 +77,8 @@ def test_a_typed_fix_replaces_the_advice_of_a_kind_that_exists() -> None:
     kinds = re.findall(r'(?:case |\| |^ +)"(\w+)"', Path(script_errors.__file__).read_text(), re.MULTILINE)
     assert kinds
     for fault in map(example, kinds):
-        error = script_errors.with_fix(ScriptError("m1", "stop", 66, f"before\n{fault}", fault), ())
+        reported = replace(fault, before="before\n")
+        error = script_errors.with_fix(ScriptError("m1", "stop", 66, f"before\n{fault}", reported), ())
         assert f"{error.problem}. {fault.advice}" == f"m1: before\n{fault}"
 
 

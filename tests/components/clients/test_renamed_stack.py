@@ -112,7 +112,7 @@ def test_snapshots_stay_with_a_warning_because_nothing_shows_whose_they_are(monk
     write(".recovery/old/m1-20260101T000000Z.db", "data")
     clear()
     assert Path(".recovery/old/m1-20260101T000000Z.db").exists()
-    assert [warning.startswith(".recovery/old still has snapshots") for warning in warnings] == [True]
+    assert [warning.startswith(".recovery/old still contains snapshots") for warning in warnings] == [True]
 
 
 def test_a_previous_name_that_is_the_same_folder_loses_nothing() -> None:
@@ -174,5 +174,6 @@ def test_an_earlier_or_broken_installation_stops_a_destroy_and_deletes_no_file()
     earlier, broken = pre_destroy("99.0.0"), pre_destroy(PYTHONPATH="broken")
     assert 0 not in {earlier.returncode, broken.returncode}
     assert "etcd-cluster 99.0.0 or later" in earlier.stderr
-    assert "is not complete: no libcrypto. Run 'pulumi install'" in broken.stderr
+    fix = "To fix this:\n  1. In the project directory, run:\n       pulumi install\n"
+    assert f"is not complete: no libcrypto.\n{fix}" in broken.stderr
     assert keys() == [".clients/new/admin"]

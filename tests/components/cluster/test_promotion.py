@@ -110,7 +110,7 @@ def test_an_override_that_is_switched_off_allows_nothing(word: str) -> None:
 @pytest.mark.parametrize(
     ("source", "reason"),
     [
-        ("test", "makes a circle, in which no stack can change first: test waits for test"),
+        ("test", "forms a cycle, in which no stack can change first: test waits for test"),
         ("none.json", r"none\.json cannot be read: No such file or directory"),
     ],
 )

@@ -58,6 +58,6 @@ def test_a_member_joins_again_after_its_machine_was_replaced(on_vms: Program) ->
 def test_a_command_that_pulumi_has_skipped_ends_the_run_with_the_reason(skipped: str, title: str) -> None:
     """With --continue-on-error, a command after a failed `install` has no output."""
     config = {"name": "c", "release": RELEASE, "members": existing("m1")}
-    with pytest.raises(AssertionError, match=f"RunError: this run is not complete, because {title} has") as failure:
+    with pytest.raises(AssertionError, match=f"RunError: this run is not complete, because {title} failed") as failure:
         run(config, {skipped: {}}, preview=False)
     assert "TypeError" not in str(failure.value)

@@ -114,7 +114,7 @@ def test_no_host_is_checked_for_another_machine_or_without_probe(monkeypatch: py
 
 def test_nothing_is_installed_through_a_login_shell_that_has_become_tcsh(host_has) -> None:
     host_has(login_shell="/usr/bin/tcsh")
-    with pytest.raises(pulumi.RunError, match=r"m1: the login shell of root is /usr/bin/tcsh.*usermod --shell"):
+    with pytest.raises(pulumi.RunError, match=r"(?s)m1: the login shell of root is /usr/bin/tcsh.*usermod --shell"):
         asyncio.run(recorded(probe=False).refuse_csh(None))
 
 

@@ -79,7 +79,7 @@ def test_a_file_without_a_whole_chain_for_the_request_is_refused_with_the_cause(
         (CA, "-days 1", "has expired"),
         (CA, "-sha1", "is signed with SHA-1"),
         ("basicConstraints=CA:FALSE", "", "cannot sign other certificates"),
-        ("basicConstraints=CA:TRUE\nkeyUsage=digitalSignature", "", "has a key usage without"),
+        ("basicConstraints=CA:TRUE\nkeyUsage=digitalSignature", "", "has a key usage that does not allow signing"),
         (f"{CA}\nextendedKeyUsage=serverAuth", "", "cannot sign for both"),
         (NAMES, "", "has name constraints"),
     ],

@@ -58,7 +58,9 @@ def test_only_keys_that_are_older_than_the_authority_of_their_certificate_are_na
     state.add_key("c-client-failed-key-g2", RENEWED)
     assert kept_keys.warn_of_kept_keys(memory(resources=state.resources), DONE) == {"2": ["client-admin"]}
     [warning] = state.warnings
-    assert "instead of replacing them: client-admin. If one of them was stolen, it still opens etcd" in warning
+    assert (
+        "instead of replacing them: client-admin. If one of them was stolen, it still gives access to etcd" in warning
+    )
 
 
 @pytest.mark.parametrize(

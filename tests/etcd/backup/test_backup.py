@@ -162,7 +162,7 @@ def test_a_program_that_is_missing_is_not_reported_as_an_interrupt(host: Host) -
     done = host.run("backup")
     assert done.returncode == 2
     assert "etcdutl: No such file or directory" in done.stderr
-    assert host.state()["backup"]["reason"].startswith("a program that backups need has failed. Run '")
+    assert host.state()["backup"]["reason"].startswith("a tool that backups need has failed. Run '")
 
 
 def test_a_backup_waits_while_another_host_removes_old_ones(host: Host) -> None:
@@ -265,7 +265,7 @@ def test_any_other_empty_cluster_makes_backups(host: Host, before: list[dict]) -
         (2**64 - 7, ("13 5", "12 5"), ""),
         (2**64 - 7, ("13 5", "13 5"), "no majority of the members has the same data"),
         (0, ("13 5", "14 5"), "no majority of the members has the same data"),
-        (None, ("13 5", "13 5"), "its data differ from those of the majority at revision 60"),
+        (None, ("13 5", "13 5"), "its data differs from that of the majority at revision 60"),
         (None, ("13 6", "13 6"), ""),
     ],
     ids=["blamed", "another is blamed", "the wrong one is blamed", "all differ", "before the alarm", "compaction"],

@@ -93,7 +93,7 @@ def test_only_members_with_the_data_of_the_majority_make_backups(cluster: Cluste
     host.program(host.bin / "etcdutl", f'#!/bin/bash\nexec {cluster.programs}/etcdutl "$@"\n')
     (host.root / "endpoints").write_text(",".join(cluster.clients.values()) + "\n")
 
-    assert "its data differ from those of the majority" in cluster.back_up(host, "m1").stderr
+    assert "its data differs from that of the majority" in cluster.back_up(host, "m1").stderr
     cluster.raise_alarm("m1")
     assert "etcd reports the alarm CORRUPT for its data" in cluster.back_up(host, "m1").stderr
     assert not host.calls("backup")

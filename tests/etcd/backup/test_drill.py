@@ -72,8 +72,8 @@ def test_no_other_user_can_reach_the_backup_on_its_way_into_the_sandbox(host: Dr
 
 FAILURES = {
     "count": "the number of keys at revision 60 is 3 after the restore, but was 4",
-    "hashkv": "the restored data are not the data of the cluster: at revision 60, their hash is 12 instead of 4",
-    "compact_revision": "the restored data are not the data of the cluster",
+    "hashkv": "the restored data differs from that of the cluster: at revision 60, its hash is 12 instead of 4",
+    "compact_revision": "the restored data differs from that of the cluster",
     "revision": "etcd cannot read revision 4 of the restored data: required revision has been compacted",
 }
 
@@ -138,7 +138,7 @@ def time_out(host: Drilled, seconds: float, **properties: int) -> None:
 
 @pytest.mark.parametrize(
     ("seconds", "reason"),
-    [(2999.9, "the drill did not end within 50 minutes"), (12, "the sandbox did not work: 'journalctl -u")],
+    [(2999.9, "the drill did not finish within 50 minutes"), (12, "the sandbox did not work: 'journalctl -u")],
 )
 def test_only_a_drill_that_has_used_up_its_time_is_called_too_slow(host: Drilled, seconds: float, reason: str) -> None:
     host.program(host.root / "path/systemd-run", "#!/bin/bash\nexit 1\n")
@@ -230,5 +230,8 @@ def test_a_run_that_changes_the_host_comes_first(host: Drilled) -> None:
     with held.open():  # the drill must find the run without trying its lock
         done = host.drill("due")
     assert done.returncode == 75, "etcd-drill.service tries again later"
-    assert done.stderr == "a run changes this host: pulumi up on laptop. Run the drill again when that run has ended\n"
+    assert (
+        done.stderr
+        == "a run is changing this host: pulumi up on laptop. Run the drill again when that run has finished\n"
+    )
     assert host.state()["drill"] is None

@@ -65,7 +65,7 @@ def test_the_hash_is_compared_if_the_newest_revision_is_compacted(
         save(member, host)
     assert drill(host, record(member)) == ("passed", "")
     ended, reason = drill(host, record(member) | {"hashkv": 1})
-    assert (ended, reason.partition(":")[0]) == ("failed", "the restored data are not the data of the cluster")
+    assert (ended, reason.partition(":")[0]) == ("failed", "the restored data differs from that of the cluster")
 
 
 def test_such_a_backup_of_an_earlier_release_passes_and_the_drill_says_what_it_compared(

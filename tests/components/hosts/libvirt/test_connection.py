@@ -34,11 +34,14 @@ def check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
 @pytest.mark.parametrize(
     ("errors", "refusal"),
     [
-        (UNKNOWN, "has an unknown SSH host key. Run 'ssh root@hv1.example true'"),
+        (UNKNOWN, r"has an unknown SSH host key\.\nTo fix this:\n.*run:\n +ssh root@hv1.example true\n"),
         (f"REMOTE HOST IDENTIFICATION HAS CHANGED!\n{UNKNOWN}", "has another SSH host key"),
-        ("root@hv1.example: Permission denied (publickey).", "refuses the login"),
+        ("root@hv1.example: Permission denied (publickey).", "refuses the SSH credentials"),
         ("ssh: connect to host hv1.example port 22: No route to host", "is unreachable: No route to host"),
-        ("virt-ssh-helper: cannot connect to 'libvirt-sock': Connection refused", "accepts the login, but libvirt"),
+        (
+            "virt-ssh-helper: cannot connect to 'libvirt-sock': Connection refused",
+            "accepts the SSH connection, but libvirt",
+        ),
     ],
 )
 def test_a_refusal_has_the_hypervisor_and_the_cause(check, errors: str, refusal: str) -> None:
@@ -61,8 +64,8 @@ def test_nothing_is_checked_without_probe_or_in_a_run_without_changes_on_this_ma
 
 def test_a_new_vm_needs_the_programs_and_the_libvirt_of_this_machine(check, tmp_path: Path) -> None:
     errors = "error: Failed to connect socket to libvirt-sock: No such file or directory"
-    with pytest.raises(pulumi.RunError, match=r"lacks mkisofs.*apt install genisoimage"):
+    with pytest.raises(pulumi.RunError, match=r"(?s)lacks mkisofs.*apt install genisoimage"):
         check(errors, "qemu:///system", is_new=True)
     (tmp_path / "mkisofs").touch(0o755)
-    with pytest.raises(pulumi.RunError, match=r"the hypervisor hv does not answer: .* Start libvirt"):
+    with pytest.raises(pulumi.RunError, match=r"the hypervisor hv does not answer: .*\nStart libvirt"):
         check(errors, "qemu:///system", is_new=True)

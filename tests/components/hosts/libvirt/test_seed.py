@@ -105,7 +105,7 @@ def test_the_image_of_a_seed_exists_only_during_the_upload_and_only_for_its_owne
 
 def test_without_mkisofs_the_error_has_the_name_of_its_package(tmp_path, monkeypatch) -> None:
     monkeypatch.setenv("PATH", "/nowhere")
-    with pytest.raises(HypervisorError, match="install genisoimage on this machine"):
+    with pytest.raises(HypervisorError, match=r"(?s)on this machine, run .*apt install genisoimage"):
         asyncio.run(written(tmp_path / "seeds"))
 
 

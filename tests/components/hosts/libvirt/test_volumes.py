@@ -58,4 +58,4 @@ def test_if_the_login_to_the_hypervisor_fails_the_warning_has_the_command(disks,
     asyncio.run(close_volumes("qemu+ssh://root@hv1.example/system", [str(path) for path in disks]))
     assert modes(disks) == [0o644, 0o600]
     assert "root@hv1.example" in (disks[0].parent / "asked").read_text()
-    assert f"Run on the hypervisor, as root: chmod 600 {disks[0]}" in capsys.readouterr().err
+    assert f"Run on the hypervisor, as root:\n  chmod 600 {disks[0]}" in capsys.readouterr().err
