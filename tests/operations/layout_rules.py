@@ -5,7 +5,7 @@ import re
 from etcd_cluster.etcd.text_layout import PULUMI_MARGIN, QUOTED, WIDTH, wrap_text
 
 ITEM = re.compile(r" +(?:(\d+)\.|-) ")
-COMMAND = re.compile(r" +(etcd-cluster|pulumi|virsh|systemctl|etcdctl|kubectl|patronictl|ssh|aside=)\b")
+COMMAND = re.compile(r" +(etcd-cluster|pulumi|virsh|systemctl|etcdctl|kubectl|patronictl|ssh|aside=)\b(?!:)")
 
 
 def check_layout(text: str) -> None:
