@@ -81,7 +81,7 @@ def parse_checksums(text: str) -> dict[str, str]:
     return checksums
 
 
-def checksum_beside(source: str, files: Files) -> str | None:
+def published_checksum_of(source: str, files: Files) -> str | None:
     """Look up a file's SHA-256 in the checksum files next to it. May return DAMAGED or None."""
     file = PurePosixPath(source)
     checksums = files.checksums(str(file.parent), [file.name]) or {}

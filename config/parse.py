@@ -13,7 +13,7 @@ from etcd_cluster.config.command_line import (
     split_name_violations,
 )
 from etcd_cluster.config.errors import InvalidConfigError, Violation
-from etcd_cluster.config.files import Files, LocalFiles, checksum_beside
+from etcd_cluster.config.files import Files, LocalFiles, published_checksum_of
 from etcd_cluster.config.hosts import Image
 from etcd_cluster.config.lengths import length_violations
 from etcd_cluster.config.namespace import NAMESPACE
@@ -209,7 +209,7 @@ def image_spec(image: Image, files: Files) -> ImageSpec:
     checksums = {}
     for name, (source, sha256) in images.image_files(image).items():
         if source is not None:
-            checksums[name] = sha256 or checksum_beside(source, files) or ""
+            checksums[name] = sha256 or published_checksum_of(source, files) or ""
     return ImageSpec(
         source=image.source,
         checksum=checksums["source"],

@@ -24,7 +24,8 @@ MODELS = {  # command -> the model that it prints
     "backups": "etcd_cluster.operations.state.backups.reports:Backup",
     "drill": "etcd_cluster.operations.state.backups.reports:Drill",
 }
-FIX = {"fix": "etcd_cluster.operations.state.fixes:Way"}  # a part of every error, and of `status`
+FIX = {"fix": "etcd_cluster.operations.state.fixes:FixOption"}  # a part of every error, and of `status`
+RELEASED_FIX = {"fix": "etcd_cluster.operations.state.fixes:Way"}
 RELEASED_MODELS = {
     released.FIRST: {
         "observe": "operations.observation:Observation",
@@ -45,9 +46,9 @@ RELEASED_MODELS = {
         "backups": "etcd_cluster.operations.state.backups:Backup",
         "drill": "etcd_cluster.operations.state.backups:Drill",
     },
-    released.FOURTH: MODELS | FIX,
-    released.FIFTH: MODELS | FIX,
-    released.SIXTH: MODELS | FIX,
+    released.FOURTH: MODELS | RELEASED_FIX,
+    released.FIFTH: MODELS | RELEASED_FIX,
+    released.SIXTH: MODELS | RELEASED_FIX,
 }
 PRINT_SCHEMAS = """
 import json, pkgutil, sys
@@ -58,11 +59,12 @@ PRINT_ERRORS = """
 import json, sys
 from etcd_cluster.operations import errors
 from etcd_cluster.operations.plan.steps import error_json
-from etcd_cluster.operations.state.fixes import UP, Repair, way
+from etcd_cluster.operations.state import fixes
 from etcd_cluster.operations.state.health import HealthIssue
-issue = HealthIssue(member="m1", words="a cause", fix=(way(UP),))
+option = getattr(fixes, "fix_option", None) or fixes.way  # its name until 0.6.0
+issue = HealthIssue(member="m1", words="a cause", fix=(option(fixes.UP),))
 kinds = (errors.OperationError, errors.RefusalError, errors.InvalidInputError, errors.StoppedError)
-raised = [kind("a problem", way(Repair(members=("m1",))), issues=[issue]) for kind in kinds]
+raised = [kind("a problem", option(fixes.Repair(members=("m1",))), issues=[issue]) for kind in kinds]
 json.dump({f"exit code {error.exit_code}": json.loads(error_json(error)) for error in raised}, sys.stdout)
 """
 

@@ -10,7 +10,7 @@ import pulumi
 
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.components.stack.neighbours import own_advice
+from etcd_cluster.components.stack.neighbours import advice_for_cluster
 from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.text_layout import paragraphs
@@ -26,7 +26,7 @@ from etcd_cluster.operations.plan.preview.plan_text import NO_STEPS, NOTHING_TO_
 from etcd_cluster.operations.plan.preview.preview import Preview, preview
 from etcd_cluster.operations.plan.preview.summary import describe_cluster
 from etcd_cluster.operations.plan.steps import Pause, Refusal
-from etcd_cluster.operations.plan.unreachable import can_leave_out, left_out_text
+from etcd_cluster.operations.plan.unreachable import can_skip_unreachable, left_out_text
 from etcd_cluster.operations.review.cautions import find_cautions
 from etcd_cluster.operations.review.changes import Changes
 from etcd_cluster.operations.review.reasons import with_reason
@@ -38,10 +38,10 @@ from etcd_cluster.operations.stack.clusters import find_cluster
 from etcd_cluster.operations.stack.recorded import RolloutOutput
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, fix_option
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lost_fix
+from etcd_cluster.operations.state.unreachable import bring_back_option, replace_lost_fix
 
 # Timeouts at the default `limits.observe`. The rollout waits longer for a slow host.
 SECONDS = 10  # for the host of each member
@@ -89,15 +89,15 @@ async def probe_hosts(
     try:
         # `Departures` has already checked the hosts of members that leave.
         checked = copy_with(desired, members=members, departed=())
-        seen = await observe_now(checked, SECONDS * _slowness(desired), inspects=True)
+        observation = await observe_now(checked, SECONDS * _slowness(desired), inspects=True)
     except OperationError as error:
         _warn_in_preview(f"{not_checked}: {error}")
         return None
-    if not (seen.hosts or recreated or seen.mixed_up or _has_slow_host(seen)):
-        problem = f"{not_checked}: {seen.unreachable_text}"
-        _warn_in_preview(problem_with_fix(problem, _connection_fix(seen, desired)))
+    if not (observation.hosts or recreated or observation.mixed_up or _has_slow_host(observation)):
+        problem = f"{not_checked}: {observation.unreachable_text}"
+        _warn_in_preview(problem_with_fix(problem, _connection_fix(observation, desired)))
         return None
-    return ProbeResult(desired=desired, recreated=frozenset(recreated), observation=seen)
+    return ProbeResult(desired=desired, recreated=frozenset(recreated), observation=observation)
 
 
 def _warn_in_preview(text: str) -> None:
@@ -114,28 +114,28 @@ def _slowness(desired: Desired) -> float:
     return max(1, desired.limits.observe / DesiredLimits().observe)
 
 
-def _has_slow_host(seen: Observation) -> bool:
-    return any(host.slow for host in seen.unreachable)
+def _has_slow_host(observation: Observation) -> bool:
+    return any(host.slow for host in observation.unreachable)
 
 
-def _connection_fix(seen: Observation, desired: Desired) -> Fix:
-    if any(host.refused for host in seen.unreachable):  # only a host that answers can refuse
+def _connection_fix(observation: Observation, desired: Desired) -> Fix:
+    if any(host.refused for host in observation.unreachable):  # only a host that answers can refuse
         repair_login = ByHand(
             task="repair_login", words="make sure that this machine can log in to the hosts"
         )
-        return (way(repair_login, AGAIN),)
-    bring_back = bring_back_way(seen, desired)
+        return (fix_option(repair_login, AGAIN),)
+    bring_back = bring_back_option(observation, desired)
     has_only_vms = all(member.data_volume for member in desired.members)
     if has_only_vms:
         return (bring_back,)
     set_address = ByHand(task="set_ssh_address", words="set `ssh_address` or `jump`")
-    other_address = way(set_address, AGAIN, when="SSH and etcd use different addresses")
-    return (bring_back, other_address, *replace_lost_fix(desired, seen.why_unreachable))
+    other_address = fix_option(set_address, AGAIN, when="SSH and etcd use different addresses")
+    return (bring_back, other_address, *replace_lost_fix(desired, observation.why_unreachable))
 
 
 def print_warnings(result: ProbeResult) -> None:
     """Print the findings that need attention but do not affect the plan."""
-    with own_advice(result.desired):
+    with advice_for_cluster(result.desired):
         for finding in findings(result.observation, result.desired):
             messages.warn(str(finding))
 
@@ -151,23 +151,23 @@ def with_state(output: RolloutOutput, result: ProbeResult) -> RolloutOutput:
 async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
     """Return the health issues of another stack, and the reason if it could not be checked."""
     try:
-        desired, seen = await _observe_stack(stack, cluster)
+        desired, observation = await _observe_stack(stack, cluster)
     except OperationError as error:
         return [], str(error)
-    if not seen.hosts:
-        return [], seen.unreachable_text
+    if not observation.hosts:
+        return [], observation.unreachable_text
     fix = "repair this member, then run the command again"
-    issues = [f"{issue.headline}; {fix}" for issue in health_issues(seen, desired)]
+    issues = [f"{issue.headline}; {fix}" for issue in health_issues(observation, desired)]
     return issues, ""
 
 
 async def cluster_ids(stack: str, cluster: str) -> tuple[str, ...]:
     """Return the cluster IDs on the hosts of a stack's last run, or nothing if the check fails."""
     try:
-        _, seen = await _observe_stack(stack, cluster)
+        _, observation = await _observe_stack(stack, cluster)
     except OperationError:
         return ()
-    return seen.cluster_ids
+    return observation.cluster_ids
 
 
 async def _observe_stack(stack: str, cluster: str) -> tuple[Desired, Observation]:
@@ -182,9 +182,9 @@ async def observe_now(
     """Observe the hosts, allowing `seconds` for each, without waiting for any to boot."""
     client_seconds = CLIENT_SECONDS * _slowness(desired)
     async with Connections(all_logins(desired), desired.limits, patience=0) as hosts:
-        seen = await observe_with_clients(desired, hosts, client_seconds, seconds)
-        seen = await with_accounts(seen, desired, hosts)
-        return await with_inspections(seen, desired, hosts) if inspects else seen
+        observation = await observe_with_clients(desired, hosts, client_seconds, seconds)
+        observation = await with_accounts(observation, desired, hosts)
+        return await with_inspections(observation, desired, hosts) if inspects else observation
 
 
 def is_repair_needed(result: ProbeResult) -> bool:
@@ -196,17 +196,21 @@ def is_repair_needed(result: ProbeResult) -> bool:
     steps = plan(result.observation, result.desired)
     if not isinstance(steps, Refusal):
         return bool(steps) and not isinstance(steps[0], Pause)
-    if not result.observation.unreachable or not can_leave_out(result.observation, result.desired):
+    if not result.observation.unreachable or not can_skip_unreachable(
+        result.observation, result.desired
+    ):
         return True  # the rollout reports the refusal
     if not pulumi.runtime.is_dry_run():
-        with own_advice(result.desired):
+        with advice_for_cluster(result.desired):
             _warn_of_unreachable_hosts(result.observation, result.desired)
     return False
 
 
-def _warn_of_unreachable_hosts(seen: Observation, desired: Desired) -> None:
-    advice = preview(seen, desired).advice
-    messages.warn(paragraphs([describe_cluster(seen, desired), left_out_text(seen), advice]))
+def _warn_of_unreachable_hosts(observation: Observation, desired: Desired) -> None:
+    advice = preview(observation, desired).advice
+    messages.warn(
+        paragraphs([describe_cluster(observation, desired), left_out_text(observation), advice])
+    )
 
 
 def print_preview(
@@ -245,11 +249,11 @@ def review_run(
     desired = result.desired
     # Pulumi installs the desired file sets before the plan starts.
     complete_hosts = [copy_with(host, missing=()) for host in result.observation.hosts]
-    seen = result.observation.with_hosts(*complete_hosts)
+    observation = result.observation.with_hosts(*complete_hosts)
     explain = partial(with_reason, changes, desired)
-    with own_advice(desired):
-        expected = preview(seen, desired, result.recreated, joining, explain)
-    is_ours = refuse_hosts(seen, desired) is None
+    with advice_for_cluster(desired):
+        expected = preview(observation, desired, result.recreated, joining, explain)
+    is_ours = refuse_hosts(observation, desired) is None
     installation = []
     if installing and is_ours:
         installation.append(f"install the missing files on {', '.join(sorted(installing))}")

@@ -19,7 +19,7 @@ from etcd_cluster.components.common.spec_with_outputs import AWAITED_ALONE, Late
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.components.stack.neighbours import own_advice
+from etcd_cluster.components.stack.neighbours import advice_for_cluster
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.errors import OperationError
@@ -70,7 +70,7 @@ class Departures:
         successors = [await self._successor(name) for name in sorted(self.replaced)]
         notes = MemberNotes(newcomers=self._newcomers, returning=str(spec.version))
         try:
-            with own_advice(roster):
+            with advice_for_cluster(roster):
                 self.leaving = await departures.check_departures(
                     roster, self.replaced, list(filter(None, successors)), notes
                 )

@@ -14,7 +14,7 @@ import pulumi
 from etcd_cluster.components.bridge.operation_input import DesiredInput, member_input
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.installed import HostInstallation
-from etcd_cluster.components.stack.neighbours import own_advice
+from etcd_cluster.components.stack.neighbours import advice_for_cluster
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack import export, no_cluster
@@ -89,17 +89,17 @@ class Ownership:
         from etcd_cluster.operations.plan.planner import refuse_foreign  # noqa: PLC0415
         from etcd_cluster.operations.state.adoption import stages as adoption_stages  # noqa: PLC0415
 
-        seen = await observe_now(desired)
-        refusal = refuse_foreign(seen, desired)
+        observation = await observe_now(desired)
+        refusal = refuse_foreign(observation, desired)
         if refusal:
             # A cluster of this stack can have another token, for example after a restore by hand.
             cluster_id = await asyncio.to_thread(export.read_cluster_id, desired)
             known = copy_with(desired, known_cluster=cluster_id)
-            with own_advice(desired):
+            with advice_for_cluster(desired):
                 # The rollout adopts a member again if its adoption was undone.
-                is_adoption = adoption_stages.members_to_take_over(seen, known)
-                refusal = None if is_adoption else refuse_foreign(seen, known)
+                is_adoption = adoption_stages.members_to_take_over(observation, known)
+                refusal = None if is_adoption else refuse_foreign(observation, known)
         if refusal:
             messages.report_error(f"refused: {refusal}")
-        unreachable = frozenset(host.name for host in seen.unreachable)
+        unreachable = frozenset(host.name for host in observation.unreachable)
         return OwnershipResult(is_refused=bool(refusal), unreachable=unreachable)

@@ -46,7 +46,7 @@ def add_cluster(late: LateSpec) -> list[LateSpec]:
     return clusters[:-1]
 
 
-def own_advice(desired: Desired) -> AbstractContextManager[None]:
+def advice_for_cluster(desired: Desired) -> AbstractContextManager[None]:
     """Return a context in which suggested command lines refer to this cluster."""
     return advice_for(desired, has_neighbours=len(_clusters_of_program()) > 1)
 
@@ -78,8 +78,8 @@ def _host_uses(spec: ClusterSpec) -> Iterator[HostUse]:
         if isinstance(member, SshMember):
             # With another port or jump host, the same address can be another host.
             route = spec.ssh.route_of(member)
-            way = route.jump.address if route.jump else route.proxy_command
-            login = (member.ssh_address or member.address, member.port, way)
+            fix_option = route.jump.address if route.jump else route.proxy_command
+            login = (member.ssh_address or member.address, member.port, fix_option)
             yield HostUse(cluster=spec.name, member=name, key="host_key", value=member.host_key)
         yield HostUse(cluster=spec.name, member=name, key="address", value=login)
 

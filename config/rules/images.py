@@ -4,7 +4,13 @@ import re
 from collections.abc import Iterator
 
 from etcd_cluster.config.errors import Violation, format_value
-from etcd_cluster.config.files import ANOTHER_SHA512, CHECKSUMS, DAMAGED, Files, checksum_beside
+from etcd_cluster.config.files import (
+    ANOTHER_SHA512,
+    CHECKSUMS,
+    DAMAGED,
+    Files,
+    published_checksum_of,
+)
 from etcd_cluster.config.hosts import Image
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.types import WEB_URL
@@ -69,7 +75,7 @@ def _check_url(name: str, url: str, sha256: str | None) -> Iterator[Violation]:
 def _check_local_file(
     name: str, path: str, sha256: str | None, files: Files
 ) -> Iterator[Violation]:
-    checksum = sha256 or checksum_beside(path, files)
+    checksum = sha256 or published_checksum_of(path, files)
     if not files.exists(path):
         problem = "does not exist"
         fix = "correct the path, or copy the file to this path"

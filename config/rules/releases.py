@@ -5,7 +5,13 @@ from collections.abc import Iterator
 
 from etcd_cluster.config.backup import Restic
 from etcd_cluster.config.errors import Violation, format_value
-from etcd_cluster.config.files import ANOTHER_SHA512, CHECKSUMS, DAMAGED, Files, checksum_beside
+from etcd_cluster.config.files import (
+    ANOTHER_SHA512,
+    CHECKSUMS,
+    DAMAGED,
+    Files,
+    published_checksum_of,
+)
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.urls import hide_url_secrets
@@ -120,7 +126,7 @@ def archive_checksum(source: ReleaseSource | Restic, files: Files) -> str | None
     if source.sha256:
         return source.sha256
     if source.archive:
-        return checksum_beside(source.archive, files)
+        return published_checksum_of(source.archive, files)
     return None
 
 

@@ -16,7 +16,7 @@ from etcd_cluster.operations.commands.shared.declaration import Answer, CommandO
 from etcd_cluster.operations.commands.shared.ending import (
     CommandRun,
     end_with_verdict,
-    followed_run,
+    tracked_run,
 )
 from etcd_cluster.operations.commands.shared.failures import separate_progress_from_errors
 from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
@@ -58,7 +58,7 @@ def _read_command_line(arguments: list[str]) -> tuple[Subcommand[Any], CommandOp
 
 
 def _run_and_print(command: Subcommand[Any], options: CommandOptions) -> int:
-    with followed_run() as run:
+    with tracked_run() as run:
         try:
             answer = _run_command(command, options, run)
         except OperationError as error:

@@ -11,7 +11,7 @@ from etcd_cluster.operations.state.names import group_by_text
 
 if TYPE_CHECKING:  # slow to import
     from etcd_cluster.operations.state.faults import Fault
-    from etcd_cluster.operations.state.fixes import Way
+    from etcd_cluster.operations.state.fixes import FixOption
     from etcd_cluster.operations.state.health import HealthIssue
 
 # Substrings of transient etcd and etcdctl errors: an election, or a busy or just stopped member.
@@ -49,13 +49,13 @@ class OperationError(Exception):
     exit_code = 1
 
     def __init__(
-        self, problem: "str | Parts", *fix: "Way", issues: Iterable["HealthIssue"] = ()
+        self, problem: "str | Parts", *fix: "FixOption", issues: Iterable["HealthIssue"] = ()
     ) -> None:
         super().__init__()
         self.reword(problem, *fix)
         self.issues = tuple(issues)
 
-    def reword(self, problem: "str | Parts", *fix: "Way") -> None:
+    def reword(self, problem: "str | Parts", *fix: "FixOption") -> None:
         """Replace the problem and the fix, keeping the type of the exception."""
         self.parts: Parts = (problem,) if isinstance(problem, str) else problem
         self.problem = _problem_text(self.parts)
@@ -75,7 +75,7 @@ class RefusalError(OperationError):
     def __init__(
         self,
         problem: "str | Parts",
-        *fix: "Way",
+        *fix: "FixOption",
         issues: Iterable["HealthIssue"] = (),
         retryable: bool = False,
     ) -> None:
@@ -124,7 +124,7 @@ class NotHealthyError(OperationError):
     def __init__(
         self,
         problem: "str | Parts",
-        *fix: "Way",
+        *fix: "FixOption",
         issues: Iterable["HealthIssue"] = (),
         unhealthy: Iterable[str] = (),
         heading: str = "",

@@ -7,7 +7,7 @@ from etcd_cluster.config.urls import hide_secrets_in_text
 from etcd_cluster.etcd.text_layout import paragraphs, with_period
 
 if TYPE_CHECKING:  # slow to import
-    from etcd_cluster.operations.state.fixes import Way
+    from etcd_cluster.operations.state.fixes import FixOption
 
 
 def count_text(count: int, singular: str, plural: str = "") -> str:
@@ -25,7 +25,7 @@ def join_sentences(*texts: str) -> str:
     return whole.removesuffix(" ")
 
 
-def problem_with_fix(problem: str, fix: Iterable["Way"]) -> str:
+def problem_with_fix(problem: str, fix: Iterable["FixOption"]) -> str:
     """Return the problem, and below it each option of its fix, without the secrets of URLs."""
     options = [option.text(is_first=not number) for number, option in enumerate(fix)]
     return hide_secrets_in_text(

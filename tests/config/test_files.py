@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.config.files import DAMAGED, LocalFiles, checksum_beside
+from etcd_cluster.config.files import DAMAGED, LocalFiles, published_checksum_of
 
 CONTENT = b"an image"
 SHA256, SHA512 = hashlib.sha256(CONTENT).hexdigest(), hashlib.sha512(CONTENT).hexdigest()
@@ -26,7 +26,7 @@ def beside(directory: Path, **published: str | bytes) -> str | None:
     image.write_bytes(CONTENT)
     for name, text in published.items():
         (directory / name).write_bytes(text if isinstance(text, bytes) else text.encode())
-    return checksum_beside(str(image), LocalFiles())
+    return published_checksum_of(str(image), LocalFiles())
 
 
 @pytest.mark.parametrize("name", PUBLISHED)

@@ -18,7 +18,7 @@ from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.preflight.finding import error
 from etcd_cluster.operations.progress import bounded_text
 from etcd_cluster.operations.review.changes import shown_text
-from etcd_cluster.operations.state.fixes import UP, way
+from etcd_cluster.operations.state.fixes import UP, fix_option
 from tests.config.edits import DECLARED, EXAMPLES, PLAIN, with_values
 from tests.config.fixtures import FakeFiles
 
@@ -76,7 +76,7 @@ def test_a_url_without_a_scheme_loses_its_secrets_too() -> None:
 @pytest.mark.parametrize(
     "render",
     [
-        lambda text: str(OperationError(text, way(UP))),
+        lambda text: str(OperationError(text, fix_option(UP))),
         lambda text: str(Violation(key="k", value=None, problem=text, fix=text)),
         lambda text: error("release", text, "").found,
         bounded_text,

@@ -132,8 +132,8 @@ def test_a_member_whose_start_lasts_is_not_restarted(cluster, machines):
 @pytest.mark.soak
 def test_the_printed_command_restarts_a_frozen_member(cluster, machines):
     machines.run("m2", FREEZE)
-    [way] = json.loads(cluster.attempt_operation("status", "--json").stdout)["members"][1]["fix"]
-    machines.run("m2", way["actions"][0]["command"])
+    [fix_option] = json.loads(cluster.attempt_operation("status", "--json").stdout)["members"][1]["fix"]
+    machines.run("m2", fix_option["actions"][0]["command"])
     assert "frozen" not in cluster.operation("converge").stderr
 
 

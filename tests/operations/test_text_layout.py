@@ -10,7 +10,7 @@ import pytest
 from etcd_cluster.etcd.text_layout import wrap_for_pulumi, wrap_text
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.state import fixes
-from etcd_cluster.operations.state.fixes import AGAIN, UP, MoveAway, OnHost, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, MoveAoption, OnHost, fix_option
 from tests.operations.layout_rules import check_layout
 from tests.sources import PROJECT, source_files
 
@@ -27,13 +27,20 @@ def example(kind):
 @pytest.mark.parametrize("kind", ACTIONS)
 def test_each_action_fits_alone_in_a_list_and_as_an_alternative(kind) -> None:
     action = example(kind)
-    options = way(action), way(action, action, UP, when=LONG, note=f"{LONG}."), way(action, AGAIN), way(action)
+    options = (
+        fix_option(action),
+        fix_option(action, action, UP, when=LONG, note=f"{LONG}."),
+        fix_option(action, AGAIN),
+        fix_option(action),
+    )
     check_layout(str(RefusalError(LONG, *options)))
 
 
 def test_a_refusal_has_the_problem_what_was_not_changed_and_a_list_for_each_option() -> None:
     stop = OnHost(members=("m2",), command="systemctl stop etcd")
-    error = RefusalError("m2 is a clone", way(stop, AGAIN), way(UP, when="it is not", note="That is safe."))
+    error = RefusalError(
+        "m2 is a clone", fix_option(stop, AGAIN), fix_option(UP, when="it is not", note="That is safe.")
+    )
     error.note_no_change()
     assert str(error).splitlines() == [
         "m2 is a clone.",
@@ -65,7 +72,7 @@ def test_prose_is_broken_but_no_path_and_no_command(monkeypatch) -> None:
 
 def test_the_command_that_moves_files_aside_works_when_pasted(tmp_path) -> None:
     (tmp_path / "a b").write_text("kept")
-    command = MoveAway(members=("m1",), paths=(f"{tmp_path}/a b", f"{tmp_path}/missing")).command
+    command = MoveAoption(members=("m1",), paths=(f"{tmp_path}/a b", f"{tmp_path}/missing")).command
     subprocess.run(["sh", "-ec", command.replace("/root/", f"{tmp_path}/")], check=True)
     assert [file.read_text() for file in tmp_path.glob("etcd-aside.*/*")] == ["kept"]
 

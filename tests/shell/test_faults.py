@@ -107,4 +107,4 @@ def test_a_script_error_has_its_advice_once_in_its_text_and_once_as_data() -> No
     fault = example("not_mounted")
     error = ScriptError("m1", "start", 66, str(fault), fault)
     assert str(error) == f"{error.problem}. {fault.advice}"
-    assert [way.actions[0].empty for way in error.fix] == [False, True]
+    assert [fix_option.actions[0].empty for fix_option in error.fix] == [False, True]

@@ -13,7 +13,7 @@ import yaml
 from pydantic import TypeAdapter
 
 from etcd_cluster.operations.state import fixes
-from etcd_cluster.operations.state.fixes import Action, Fix, Way
+from etcd_cluster.operations.state.fixes import Action, Fix, FixOption
 from tests.soak.events import VERSIONS, release
 from tests.soak.findings import FindingError
 from tests.soak.hosts import BALLAST
@@ -44,7 +44,7 @@ def with_options(command: tuple[str, ...], again: fixes.Again) -> tuple[str, ...
 class Administrator:
     def __init__(self, site: Site) -> None:
         self.site, self.hosts = site, site.hosts
-        self._followed: Counter[tuple[str, Way]] = Counter()
+        self._followed: Counter[tuple[str, FixOption]] = Counter()
         self._left: Sequence[Action] = ()  # the rest of the first way that a failed command has interrupted
         self._copies: dict[str, str] = {}  # where a file is that an advice wants in the project
         self._status: Outcome | None = None  # until the next action
@@ -65,7 +65,7 @@ class Administrator:
         site = self.site
         while (status := self._look()).code or not site.is_applied:
             if status.code == 0:  # he still wants the change that he has begun
-                self._count("the configuration is not applied", fixes.way(fixes.UP))
+                self._count("the configuration is not applied", fixes.fix_option(fixes.UP))
                 self._command(UP)
             elif self._follow(status) is None:
                 raise FindingError(f"law 4: a dead end. No way of this advice is possible:\n{_advice(status)}")
@@ -76,12 +76,12 @@ class Administrator:
 
     def _follow(self, done: Outcome) -> bool | None:
         """Whether all actions of the first possible way succeeded; None if no way is possible."""
-        way = self._first_possible(fix_of(done))
-        if way is None:
+        fix_option = self._first_possible(fix_of(done))
+        if fix_option is None:
             return None
-        self._count(_problem(done), way)
-        self.site.say(f"  advice: {' '.join(str(way).split())}", "")
-        return self._do_all(way.actions, done.command)
+        self._count(_problem(done), fix_option)
+        self.site.say(f"  advice: {' '.join(str(fix_option).split())}", "")
+        return self._do_all(fix_option.actions, done.command)
 
     def _do_all(self, actions: Sequence[Action], command: tuple[str, ...]) -> bool:
         for place, action in enumerate(actions):
@@ -90,19 +90,19 @@ class Administrator:
                 return False
         return True
 
-    def _count(self, problem: str, way: Way) -> None:
-        self._followed[problem, way] += 1
-        if self._followed[problem, way] > SAME_ADVICE or self._followed.total() > WAYS:
-            raise FindingError(f"law 4: a circle. The advice is again: {way}")
+    def _count(self, problem: str, fix_option: FixOption) -> None:
+        self._followed[problem, fix_option] += 1
+        if self._followed[problem, fix_option] > SAME_ADVICE or self._followed.total() > WAYS:
+            raise FindingError(f"law 4: a circle. The advice is again: {fix_option}")
 
-    def _first_possible(self, fix: Fix) -> Way | None:
-        return next((way for way in fix if all(map(self._is_possible, way.actions))), None)
+    def _first_possible(self, fix: Fix) -> FixOption | None:
+        return next((fix_option for fix_option in fix if all(map(self._is_possible, fix_option.actions))), None)
 
     def _is_possible(self, action: Action) -> bool:
         match action:
             case fixes.BringBack(members=names):  # he brings back what he can
                 return bool({*names} & self.hosts.off - self.hosts.lost) or not {*names} & self._gone()
-            case fixes.OnHost(members=names) | fixes.MoveAway(members=names):
+            case fixes.OnHost(members=names) | fixes.MoveAoption(members=names):
                 return not {*names} & self.hosts.off
             case fixes.Repair(members=names):
                 return bool(self._repairs(names))
@@ -123,9 +123,11 @@ class Administrator:
         replaced = {name for name in members.keys() & applied if members[name]["host_key"] != applied[name]["host_key"]}
         return self.hosts.lost | replaced
 
-    def _repairs(self, names: Iterable[str]) -> list[Way]:
+    def _repairs(self, names: Iterable[str]) -> list[FixOption]:
         members = [member for member in self._look().json.get("members", ()) if member["name"] in names]
-        return [way for member in members if (way := self._first_possible(FIX.validate_python(member["fix"])))]
+        return [
+            fix_option for member in members if (fix_option := self._first_possible(FIX.validate_python(member["fix"])))
+        ]
 
     def _do(self, action: Action, command: tuple[str, ...]) -> bool:
         match action:
@@ -143,7 +145,7 @@ class Administrator:
                 self.hosts.run(name, f"rm {path}/{BALLAST}")
             case fixes.Wait():
                 time.sleep(WAIT)
-            case fixes.BringBack() | fixes.SwitchOff() | fixes.OnHost() | fixes.MoveAway():
+            case fixes.BringBack() | fixes.SwitchOff() | fixes.OnHost() | fixes.MoveAoption():
                 self._on_hosts(action)
             case _:
                 self._configure(action)
@@ -162,7 +164,7 @@ class Administrator:
 
     def _repair_members(self, names: Iterable[str]) -> bool:
         """One `pulumi up` is enough for all of them."""
-        actions = [action for way in self._repairs(names) for action in way.actions]
+        actions = [action for fix_option in self._repairs(names) for action in fix_option.actions]
         self.site.say(f"    which is: {'; '.join(map(str, actions))}", "")
         once = sorted(dict.fromkeys(actions), key=lambda action: action == fixes.UP)
         return self._do_all(once, ("status",))
@@ -186,7 +188,7 @@ class Administrator:
         copy.write_bytes(base64.b64decode(self.hosts.run(action.member, f"base64 {action.path}").stdout))
         self._copies[action.to] = str(copy)
 
-    def _on_hosts(self, action: fixes.BringBack | fixes.SwitchOff | fixes.OnHost | fixes.MoveAway) -> None:
+    def _on_hosts(self, action: fixes.BringBack | fixes.SwitchOff | fixes.OnHost | fixes.MoveAoption) -> None:
         self.site.disturbed()
         for name in action.members:
             match action:
@@ -197,7 +199,7 @@ class Administrator:
                 case fixes.OnHost(command=command):
                     done = self.hosts.run(name, command)
                     self.site.say(f"    {name}$ {command}: exit {done.returncode}", done.stdout + done.stderr)
-                case fixes.MoveAway():
+                case fixes.MoveAoption():
                     self.hosts.run(name, action.command)
 
     def _configure(self, action: Action) -> None:

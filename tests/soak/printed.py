@@ -65,8 +65,8 @@ def ways_in(output: str) -> Fix:
             groups.append((False, []))
         groups[-1][1].extend(filter(None, _ways(line)))
     groups[-1] = (False, groups[-1][1])  # the fix of the error is the last one, also after a member without a fix
-    ways = [{"actions": actions} for _, fix in sorted(groups, key=lambda group: group[0]) for actions in fix]
-    return tuple(dict.fromkeys(TypeAdapter(Fix).validate_python(ways)))
+    fix_options = [{"actions": actions} for _, fix in sorted(groups, key=lambda group: group[0]) for actions in fix]
+    return tuple(dict.fromkeys(TypeAdapter(Fix).validate_python(fix_options)))
 
 
 def _lines(output: str) -> list[str]:

@@ -8,7 +8,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state import fixes
-from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, Again, Way, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, Again, FixOption, fix_option
 from etcd_cluster.operations.state.health import HealthIssue
 from tests.operations.world import world
 from tests.soak.administrator import with_options
@@ -21,7 +21,9 @@ ACTIONS = (
     fixes.Pulumi(arguments=("up", "--skip-preview")),
     fixes.Command(arguments=("restore", "--from", "m3", "--lost", "m1,m2"), stack="prod"),
     fixes.OnHost(members=BOTH, command="systemctl disable --now etcd"),
-    fixes.MoveAway(members=BOTH, paths=("/opt/etcd/identity.json", "/opt/etcd/initial.yml", "/opt/etcd/data/member")),
+    fixes.MoveAoption(
+        members=BOTH, paths=("/opt/etcd/identity.json", "/opt/etcd/initial.yml", "/opt/etcd/data/member")
+    ),
     fixes.BringBack(members=BOTH),
     fixes.SwitchOff(members=("m1",)),
     fixes.Repair(members=BOTH),
@@ -42,25 +44,28 @@ ACTIONS = (
 )
 
 
-def read(*ways: Way) -> list[tuple[Action, ...]]:
-    output = (
-        f"Diagnostics:\n{indent(problem_with_fix('refused: m1 is down', ways), '    ')}\n\n    error: update failed\n"
-    )
+def read(*fix_options: FixOption) -> list[tuple[Action, ...]]:
+    refusal = problem_with_fix("refused: m1 is down", fix_options)
+    output = f"Diagnostics:\n{indent(refusal, '    ')}\n\n    error: update failed\n"
     return [found.actions for found in ways_in(output)]
 
 
 @pytest.mark.parametrize("action", ACTIONS, ids=lambda action: action.action)
 def test_an_action_is_read_from_its_text_at_each_place_of_a_way(action: Action) -> None:
-    ways = [way(action), way(action, UP, note="It is safe."), way(UP, action, UP, when="you have reinstalled m1, m2")]
-    assert read(*ways) == [one.actions for one in ways]
+    fix_options = [
+        fix_option(action),
+        fix_option(action, UP, note="It is safe."),
+        fix_option(UP, action, UP, when="you have reinstalled m1, m2"),
+    ]
+    assert read(*fix_options) == [one.actions for one in fix_options]
 
 
 def test_the_fix_of_one_member_is_not_taken_for_the_fix_of_the_refusal() -> None:
-    down = HealthIssue(member="m1", words="it is down", fix=(way(UP), way(AGAIN, UP, when="it is slow")))
+    down = HealthIssue(member="m1", words="it is down", fix=(fix_option(UP), fix_option(AGAIN, UP, when="it is slow")))
     waiting = HealthIssue(member="m2", words="it has no leader")
     repair = fixes.Repair(members=BOTH)
     for issues in ((down, waiting), (waiting, down)):
-        error = RefusalError(("no quorum.", *issues), way(repair, AGAIN))
+        error = RefusalError(("no quorum.", *issues), fix_option(repair, AGAIN))
         output = f"Diagnostics:\n{indent(str(error), '    ')}"
         assert [found.actions for found in ways_in(output)] == [(repair, AGAIN), (UP,), (AGAIN, UP)]
 
@@ -71,7 +76,7 @@ def test_every_text_has_an_example() -> None:
 
 def test_no_part_of_a_way_with_a_task_for_a_person_is_followed() -> None:
     task = fixes.ByHand(task="think", words="think about it")
-    assert read(way(task, UP), way(task, AGAIN, UP, when="you can"), way(UP, task)) == []
+    assert read(fix_option(task, UP), fix_option(task, AGAIN, UP, when="you can"), fix_option(UP, task)) == []
 
 
 def test_an_option_is_removed_with_its_value() -> None:

@@ -93,6 +93,6 @@ class VirtualMachines:
 
     def _close_volumes(self) -> None:
         for hypervisor, machines in self._machines.items():
-            close = partial(volumes.close_volumes, self._spec.hypervisors[hypervisor].uri)
+            close = partial(volumes.make_volumes_private, self._spec.hypervisors[hypervisor].uri)
             files = [file for machine in machines for file in machine.volumes]
             _: pulumi.Output[None] = pulumi.Output.all(*files).apply(close)

@@ -27,12 +27,12 @@ SECONDS = 30
 def private_mode_xml() -> libvirt.VolumeXmlArgs | None:
     """Return the XSLT that creates a volume with mode 600 instead of the provider's 644.
 
-    Return None if xsltproc is missing. `close_volumes` then changes the mode afterwards.
+    Return None if xsltproc is missing. `make_volumes_private` then changes the mode afterwards.
     """
     return libvirt.VolumeXmlArgs(xslt=XSLT) if shutil.which("xsltproc") else None
 
 
-async def close_volumes(uri: str, volumes: list[str]) -> None:
+async def make_volumes_private(uri: str, volumes: list[str]) -> None:
     """Change the mode of world-readable volumes to 600, and warn if that fails."""
     exposed = await _exposed_volumes(uri, volumes)
     if not exposed:

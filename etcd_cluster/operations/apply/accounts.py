@@ -23,17 +23,17 @@ from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import UNLOCK, Accounts, desired_passwords, is_denial
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, MoveAway, Way, way
+from etcd_cluster.operations.state.fixes import UP, FixOption, MoveAoption, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 TOOLS_FILES = tuple(str(paths.SSL / name) for name in (paths.TOOLS_CERTIFICATE, paths.TOOLS_KEY))
 
 
 async def apply_account_step(
-    step: AccountStep, seen: Observation, desired: Desired, hosts: Hosts
+    step: AccountStep, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Apply a step that changes users or authentication, or raise OperationError."""
-    match step, seen.authentication:
+    match step, observation.authentication:
         case ChangeUser(), observed if observed:
             await _change_user(step, observed.through, desired, hosts)
         case DisableAuthentication(), observed if observed:
@@ -44,11 +44,11 @@ async def apply_account_step(
             raise ChangedError("the users of etcd were not read")
 
 
-async def can_log_in(user: str, seen: Observation, desired: Desired, hosts: Hosts) -> bool:
+async def can_log_in(user: str, observation: Observation, desired: Desired, hosts: Hosts) -> bool:
     """Return whether etcd accepts the user's password from `desired`."""
     login = ChangeUser(user=user, words="", requests=(f"--user={user} user get -- {user}",))
     try:
-        await apply_account_step(login, seen, desired, hosts)
+        await apply_account_step(login, observation, desired, hosts)
     except ScriptError as error:
         if WRONG_LOGIN not in error.stderr:
             raise
@@ -68,7 +68,7 @@ def explain_denial(error: OperationError, step: Step, desired: Desired) -> Opera
     )
     if desired.authentication is None:
         return DeniedError(problem, *UNLOCK)
-    return DeniedError(problem, way(UP, note="It installs a certificate for root."))
+    return DeniedError(problem, fix_option(UP, note="It installs a certificate for root."))
 
 
 async def _send(
@@ -114,7 +114,7 @@ async def _host_with_root(accounts: Accounts, desired: Desired, hosts: Hosts) ->
             return name
     raise OperationError(
         "authentication is not turned on, because no host has a tools certificate for root.",
-        _reinstall_way(desired.names),
+        _reinstall_option(desired.names),
     )
 
 
@@ -125,10 +125,10 @@ def _undone_error(error: ScriptError | UnreachableError) -> OperationError:
         f"with authentication, etcd denies the tools certificate on the host of {error.name}, "
         "which backups and changes need. So authentication is off again, "
         "and every client can use all etcd keys.",
-        _reinstall_way((error.name,)),
+        _reinstall_option((error.name,)),
     )
 
 
-def _reinstall_way(names: tuple[str, ...]) -> Way:
+def _reinstall_option(names: tuple[str, ...]) -> FixOption:
     note = "These files were changed on the host, and 'pulumi up' installs them again."
-    return way(MoveAway(members=names, paths=TOOLS_FILES), UP, note=note)
+    return fix_option(MoveAoption(members=names, paths=TOOLS_FILES), UP, note=note)

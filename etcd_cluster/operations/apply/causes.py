@@ -24,24 +24,24 @@ async def add_inspected_causes(error: OperationError, desired: Desired, hosts: H
     suspects = [name for name, one in inspections.items() if one.changed or one.unreadable]
     if not suspects:
         return
-    seen = await _observe_ended(
+    observation = await _observe_ended(
         copy_with(desired, members=tuple(map(desired.target, suspects))), hosts
     )
-    inspected = copy_with(seen, inspections=inspections)
-    for host in seen.hosts:
+    inspected = copy_with(observation, inspections=inspections)
+    for host in observation.hosts:
         cause = known_cause(host, inspected)
-        if cause and cause != known_cause(host, seen):
+        if cause and cause != known_cause(host, observation):
             _replace_issue(error, issue_of(host, cause).without_journal())
 
 
 async def _observe_ended(desired: Desired, hosts: Hosts) -> Observation:
     """Observe the members between restarts, because a starting etcd shows no cause yet."""
     for _ in range(LOOKS):
-        seen = await observe(desired, hosts)
-        if all(host.status or host.unit.has_failed for host in seen.hosts):
+        observation = await observe(desired, hosts)
+        if all(host.status or host.unit.has_failed for host in observation.hosts):
             break
         await hosts.sleep(1)
-    return seen
+    return observation
 
 
 def _replace_issue(error: OperationError, better: HealthIssue) -> None:

@@ -25,26 +25,28 @@ class PortWatch:
         self._hosts = hosts
         self._sound: set[str] | None = None  # members without a finding at the first check
 
-    async def unless_worse(self, planned: Plan | Refusal, seen: Observation) -> Plan | Refusal:
+    async def unless_worse(
+        self, planned: Plan | Refusal, observation: Observation
+    ) -> Plan | Refusal:
         """Return the plan, or refuse to interrupt another member if a port became blocked."""
-        if isinstance(planned, Refusal) or not planned or not _interrupts(planned[0], seen):
+        if isinstance(planned, Refusal) or not planned or not _interrupts(planned[0], observation):
             return planned
         if self._sound is None:
-            if any(_interrupts(step, seen) for step in planned[1:]):
-                faulty = [finding.members for finding in await self._read_findings(seen)]
-                self._sound = set(seen.statuses).difference(*faulty)
+            if any(_interrupts(step, observation) for step in planned[1:]):
+                faulty = [finding.members for finding in await self._read_findings(observation)]
+                self._sound = set(observation.statuses).difference(*faulty)
             return planned
-        found = await self._read_findings(seen)
+        found = await self._read_findings(observation)
         worse = [finding for finding in found if self._sound.intersection(finding.members)]
         return refuse_findings(WORSE, worse) or planned
 
-    async def _read_findings(self, seen: Observation) -> list[ClusterFinding]:
-        members = Observation(hosts=seen.hosts, broken_links=seen.broken_links)
+    async def _read_findings(self, observation: Observation) -> list[ClusterFinding]:
+        members = Observation(hosts=observation.hosts, broken_links=observation.broken_links)
         tried = await with_client_ports(members, self._desired, self._hosts)
         return [*client_port_findings(tried), *unchecked_findings(tried)]
 
 
-def _interrupts(step: Step, seen: Observation) -> bool:
+def _interrupts(step: Step, observation: Observation) -> bool:
     """Return whether the step temporarily takes a serving member away from its clients."""
     pauses = step.restarted if isinstance(step, Roll) else isinstance(step, Defragment | Reboot)
-    return pauses and any(host.name in step.members for host in seen.hosts_with_quorum)
+    return pauses and any(host.name in step.members for host in observation.hosts_with_quorum)

@@ -9,9 +9,9 @@ from etcd_cluster.operations.detach import SIGNALS
 from etcd_cluster.operations.errors import NotHealthyError, StoppedError
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
-from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.fixes import AGAIN, fix_option
 
-CONTINUE = way(AGAIN, note="It continues from there.")
+CONTINUE = fix_option(AGAIN, note="It continues from there.")
 
 
 class Interrupts:

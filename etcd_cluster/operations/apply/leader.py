@@ -21,29 +21,31 @@ def leader_among(candidates: Iterable[ObservedHost]) -> str:
 
 
 async def move_leader(
-    leader: str, successor: str, seen: Observation, desired: Desired, hosts: Hosts
+    leader: str, successor: str, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Make `successor` the leader."""
-    status = seen[successor].status
+    status = observation[successor].status
     if status is None:
         raise ChangedError(f"{successor} does not answer any more, so {leader} is still the leader")
     endpoint = desired.member(leader).loopback_client_url
     await etcdctl.move_leader(leader, endpoint, status.member_id, hosts)
 
 
-async def disarm_alarms(seen: Observation, desired: Desired, hosts: Hosts) -> None:
+async def disarm_alarms(observation: Observation, desired: Desired, hosts: Hosts) -> None:
     """Disarm all alarms of the cluster."""
-    leader = leader_among(seen.hosts)
+    leader = leader_among(observation.hosts)
     await etcdctl.disarm_alarms(leader, desired.member(leader).loopback_client_url, hosts)
 
 
-async def keep_snapshot(name: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+async def keep_snapshot(
+    name: str, observation: Observation, desired: Desired, hosts: Hosts
+) -> None:
     """Save a verified snapshot on the leader's host, and print its path."""
-    leader = leader_among(seen.hosts)
+    leader = leader_among(observation.hosts)
     variables = {
         "ENDPOINT": desired.member(leader).loopback_client_url,
         "NAME": f"{name}.db",
-        "SIZE": str(seen.statuses[leader].db_size),
+        "SIZE": str(observation.statuses[leader].db_size),
         "SECONDS_EACH": etcdctl_seconds(desired),
     }
     path = await hosts.run(leader, Script("snapshot", variables))

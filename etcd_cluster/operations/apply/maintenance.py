@@ -30,24 +30,24 @@ BUSY = "a backup, a drill or a defragmentation runs on its host"
 
 
 async def apply_maintenance_step(
-    step: MaintenanceStep, seen: Observation, desired: Desired, hosts: Hosts
+    step: MaintenanceStep, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
     """Apply a maintenance step, and return the new observation if it made one."""
     name = step.members[0]
     match step:
         case SaveSnapshot():
-            await keep_snapshot("before-compaction", seen, desired, hosts)
+            await keep_snapshot("before-compaction", observation, desired, hosts)
         case Compact():
-            revision = max(status.revision for status in seen.statuses.values())
+            revision = max(status.revision for status in observation.statuses.values())
             variables = {**_request_variables(name, desired), "REVISION": str(revision)}
             await run_on_hosts(hosts, step.members, lambda _: Script("compact", variables))
         case Defragment():
-            return await _defragment(name, seen, without_quota(desired), hosts)
+            return await _defragment(name, observation, without_quota(desired), hosts)
         case TryWrite():
             await etcdctl.try_write(name, desired.member(name).loopback_client_url, hosts)
         case Reboot():
-            await _wait_for_backups(name, seen, desired, hosts)
-            await _reboot(name, seen, desired, hosts)
+            await _wait_for_backups(name, observation, desired, hosts)
+            await _reboot(name, observation, desired, hosts)
             return await wait_healthy(desired, hosts, "step")
     return None
 
@@ -60,39 +60,43 @@ def _request_variables(name: str, desired: Desired) -> dict[str, str]:
     }
 
 
-async def _defragment(name: str, seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
-    await _wait_for_backups(name, seen, desired, hosts)
-    used = max(status.db_used for status in seen.statuses.values())
+async def _defragment(
+    name: str, observation: Observation, desired: Desired, hosts: Hosts
+) -> Observation:
+    await _wait_for_backups(name, observation, desired, hosts)
+    used = max(status.db_used for status in observation.statuses.values())
     variables = {**_request_variables(name, desired), "USED": str(used)}
     await hosts.run(name, Script("defrag", variables))
-    return await wait_for_reachable(seen, desired, hosts, "step")
+    return await wait_for_reachable(observation, desired, hosts, "step")
 
 
-async def _wait_for_backups(name: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+async def _wait_for_backups(
+    name: str, observation: Observation, desired: Desired, hosts: Hosts
+) -> None:
     """Wait until no host runs a maintenance job, then recheck that `name` can be spared."""
 
     async def busy_issues() -> tuple[HealthIssue, ...]:
         outputs = await asyncio.gather(
-            *(hosts.run(member, Script("is_busy")) for member in seen.reached)
+            *(hosts.run(member, Script("is_busy")) for member in observation.reached)
         )
         return tuple(
             HealthIssue(member=member, words=BUSY)
-            for member, output in zip(seen.reached, outputs, strict=True)
+            for member, output in zip(observation.reached, outputs, strict=True)
             if output
         )
 
     if not await busy_issues():
         return
     await wait_until(busy_issues, hosts, desired.limits, "whole", 0)
-    away = frozenset({name, *seen.why_unreachable})
-    others = await wait_healthy(without_members(seen, desired, away), hosts, "step")
+    away = frozenset({name, *observation.why_unreachable})
+    others = await wait_healthy(without_members(observation, desired, away), hosts, "step")
     if others.hosts and not any(host.is_leader for host in others.hosts):
         raise ChangedError(f"{name} has become the leader")
 
 
-async def _reboot(name: str, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+async def _reboot(name: str, observation: Observation, desired: Desired, hosts: Hosts) -> None:
     """Reboot the host and wait for it, up to limits.whole: a server can boot very slowly."""
-    alone = without_members(seen, desired, frozenset(seen.reached) - {name})
+    alone = without_members(observation, desired, frozenset(observation.reached) - {name})
 
     async def boot_issues() -> tuple[HealthIssue, ...]:
         await hosts.sleep(BOOT_POLL)
@@ -102,7 +106,7 @@ async def _reboot(name: str, seen: Observation, desired: Desired, hosts: Hosts) 
             detail = f" ({unreachable.reason})" if unreachable.refused else ""
             problem = f"its host is not back from the reboot yet{detail}"
             return (HealthIssue(member=name, words=problem),)
-        if now[name].boot != seen[name].boot:
+        if now[name].boot != observation[name].boot:
             return ()
         if now[name].unit.is_started:
             problem = "its host did not reboot, and etcd runs"

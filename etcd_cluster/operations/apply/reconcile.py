@@ -35,14 +35,14 @@ from etcd_cluster.operations.plan.accounts.steps import AccountStep
 from etcd_cluster.operations.plan.client_hosts.kubeadm_config import config_map_reminders
 from etcd_cluster.operations.plan.findings.verdict import judge_cluster, verdict_text
 from etcd_cluster.operations.plan.links import needs_links, unless_links_block
-from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.lost_quorum import restore_options
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview.summary import (
     describe_cluster,
     describe_steps,
     pause_message,
 )
-from etcd_cluster.operations.plan.repetition import why_in_vain
+from etcd_cluster.operations.plan.repetition import repeated_step_error
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.rollout.rollout import refuse_damaged
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
@@ -55,7 +55,7 @@ from etcd_cluster.operations.state.accounts import ObservedAccounts
 from etcd_cluster.operations.state.client_hosts.endpoints import missing_name_warnings
 from etcd_cluster.operations.state.client_hosts.hosts import delivered_hosts
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import Command, way
+from etcd_cluster.operations.state.fixes import Command, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 MAX_SURPRISES = 3  # how often the cluster may change unexpectedly during a run
@@ -83,38 +83,38 @@ async def converge(
     """
     done: list[Step] = []
     try:
-        seen = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
-        if await wait_for_new_machines(seen, desired, hosts):
-            seen = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
+        observation = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
+        if await wait_for_new_machines(observation, desired, hosts):
+            observation = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
         started = await wait_for_api_servers(started_api_servers(done), desired, hosts)
         if not all(started.values()):  # only a ready API server shows kubeadm's ConfigMap
-            seen = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
+            observation = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
     except NotHealthyError as error:
         raise await _with_fix_of_next_run(error, desired, hosts) from None
     not_ready = [
         f"{name} was started, but is not ready: {why}" for name, why in started.items() if why
     ]
     reminders = (
-        *endpoint_reminders(done, seen, desired),
-        *missing_name_warnings(seen, desired),
-        *config_map_reminders(done, seen, desired),
+        *endpoint_reminders(done, observation, desired),
+        *missing_name_warnings(observation, desired),
+        *config_map_reminders(done, observation, desired),
         *(() if is_new else watch_reminders(done)),
-        *([left_out_warning(seen, desired)] if seen.unreachable else ()),
+        *([left_out_warning(observation, desired)] if observation.unreachable else ()),
     )
-    linked = await with_links(seen, desired, hosts)
+    linked = await with_links(observation, desired, hosts)
     # The command already reported the rejected clients before the first restart.
     inspected = await with_inspections(linked, desired, hosts, rejected=False)
     verdict = judge_cluster(inspected, desired)
     warnings = (*verdict.findings, *not_ready, *reminders)
     for warning in warnings:
         warn(str(warning))
-    pauses = [step for step in planner(seen, desired) if isinstance(step, Pause)]
+    pauses = [step for step in planner(observation, desired) if isinstance(step, Pause)]
     paused = tuple(name for pause in pauses for name in pause.members)
     if paused:
         print_progress(pause_message(desired, paused))
     print_progress(verdict_text(verdict, desired))
     return replace(
-        rollout_result(seen, desired, paused),
+        rollout_result(observation, desired, paused),
         done=[step.action for step in done],
         state=verdict.state,
         problems=verdict.problems or None,
@@ -123,18 +123,22 @@ async def converge(
 
 
 def rollout_result(
-    seen: Observation, desired: Desired, paused: tuple[str, ...] = ()
+    observation: Observation, desired: Desired, paused: tuple[str, ...] = ()
 ) -> RolloutOutput:
     """Build the rollout's output: the cluster and member IDs, and the pending members."""
-    [cluster_id] = {identity.cluster_id for identity in seen.identities.values()}
-    members = {name: identity.member_id for name, identity in seen.identities.items()}
-    members |= {one.name: one.id for one in seen.member_list if one.name in seen.why_unreachable}
+    [cluster_id] = {identity.cluster_id for identity in observation.identities.values()}
+    members = {name: identity.member_id for name, identity in observation.identities.items()}
+    members |= {
+        one.name: one.id
+        for one in observation.member_list
+        if one.name in observation.why_unreachable
+    }
     return RolloutOutput(
         cluster_id=cluster_id,
         members=members,
         waiting=paused,
-        left_out=sorted(seen.why_unreachable),
-        client_hosts=delivered_hosts(seen.client_hosts, desired),
+        left_out=sorted(observation.why_unreachable),
+        client_hosts=delivered_hosts(observation.client_hosts, desired),
     )
 
 
@@ -149,16 +153,18 @@ async def _with_fix_of_next_run(
     """
     if not error.issues:
         return error
-    seen = await with_links(await observe(desired, hosts), desired, hosts)
+    observation = await with_links(await observe(desired, hosts), desired, hosts)
     if not any(issue.fix for issue in error.issues):
-        seen = await with_inspections(seen, desired, hosts, rejected=False)
-        next_plan = plan(seen, desired)
-        obstacle = next_plan if isinstance(next_plan, Refusal) else refuse_damaged(seen, desired)
+        observation = await with_inspections(observation, desired, hosts, rejected=False)
+        next_plan = plan(observation, desired)
+        obstacle = (
+            next_plan if isinstance(next_plan, Refusal) else refuse_damaged(observation, desired)
+        )
         if obstacle:
             refusal = obstacle.error()
             problem = (*error.parts, *refusal.parts)
             return NotHealthyError(problem, *refusal.fix, issues=refusal.issues)
-    restore = restore_ways(seen, desired) if seen.identities else ()
+    restore = restore_options(observation, desired) if observation.identities else ()
     if not restore:
         return error
     return NotHealthyError(error.parts, *error.fix, *restore, issues=error.issues)
@@ -203,55 +209,59 @@ async def _do_steps(
     *,
     reads_accounts: bool,
 ) -> Observation:
-    seen: Observation | None = None
+    observation: Observation | None = None
     accounts: ObservedAccounts | None = None  # from an earlier turn, if still valid
     has_begun = False
     surprises = 0
     ports = PortWatch(desired, hosts)
     peer_urls = {member.peer_url for member in desired.voters}
     for turn in count():
-        seen = await with_client_hosts(seen or await observe(desired, hosts), desired, hosts)
-        seen = await with_vm_states(seen, desired)
-        peer_urls.update(entry.peer_url for entry in seen.member_list)
+        observation = await with_client_hosts(
+            observation or await observe(desired, hosts), desired, hosts
+        )
+        observation = await with_vm_states(observation, desired)
+        peer_urls.update(entry.peer_url for entry in observation.member_list)
         account_steps = {step for step in done if isinstance(step, AccountStep)}
         most_steps = (
-            len(peer_urls) * (STEPS_PER_MEMBER + STEPS_PER_CLIENT * len(seen.client_hosts))
+            len(peer_urls) * (STEPS_PER_MEMBER + STEPS_PER_CLIENT * len(observation.client_hosts))
             + SPARE_STEPS
         )
         if turn - len(account_steps) >= most_steps:
             break
 
-        seen = (
-            await _with_users(seen, accounts, planner, desired, hosts) if reads_accounts else seen
+        observation = (
+            await _with_users(observation, accounts, planner, desired, hosts)
+            if reads_accounts
+            else observation
         )
         accounts = None
-        seen, planned = await _plan_with_links(planner, seen, desired, hosts)
-        planned = await ports.unless_worse(planned, seen)
-        steps = _steps_or_error(planned, done, seen, desired)
+        observation, planned = await _plan_with_links(planner, observation, desired, hosts)
+        planned = await ports.unless_worse(planned, observation)
+        steps = _steps_or_error(planned, done, observation, desired)
         if isinstance(steps, OperationError):
             surprises += 1
             if not has_begun or surprises > MAX_SURPRISES:
                 raise steps
             # A single missing or late answer must not leave the change unfinished.
-            seen = await _observe_after_pause(desired, hosts)
+            observation = await _observe_after_pause(desired, hosts)
             continue
         if not steps or isinstance(steps[0], Pause):
-            return seen
+            return observation
         if turn == 0:
-            _announce_plan(steps, seen, desired)
+            _announce_plan(steps, observation, desired)
 
         interrupts.between_steps()
         with interrupts.idle():
-            has_new_locks = await hosts.lock(seen.reached)
+            has_new_locks = await hosts.lock(observation.reached)
         if has_new_locks:  # another run may have changed these hosts after the observation
-            seen = None
+            observation = None
             continue
 
         has_begun = True
         try:
-            kept = seen.authentication if begins_unrelated(steps) else None
-            seen = await _apply_steps(
-                next_steps(steps), seen, desired, hosts, interrupts, done=done
+            kept = observation.authentication if begins_unrelated(steps) else None
+            observation = await _apply_steps(
+                next_steps(steps), observation, desired, hosts, interrupts, done=done
             )
             accounts = kept
         except (UnreachableError, ScriptError, ChangedError) as error:
@@ -260,7 +270,7 @@ async def _do_steps(
                 raise explain_denial(error, steps[0], desired) from None
             _announce_surprise(error)
             # Never repeat a step without a new observation: it may have succeeded.
-            seen = await _observe_after_pause(desired, hosts)
+            observation = await _observe_after_pause(desired, hosts)
     raise NotHealthyError(
         f"{desired.cluster}: the plan is not empty after more steps than a change needs.\n"
         f"Run {typed_command()} again, and report this bug."
@@ -268,7 +278,7 @@ async def _do_steps(
 
 
 async def _with_users(
-    seen: Observation,
+    observation: Observation,
     earlier: ObservedAccounts | None,
     planner: Planner,
     desired: Desired,
@@ -276,15 +286,15 @@ async def _with_users(
 ) -> Observation:
     """Add etcd's accounts to the observation, reusing `earlier` if the next step allows it."""
     if earlier and earlier.accounts:
-        assumed = copy_with(seen, authentication=earlier)
+        assumed = copy_with(observation, authentication=earlier)
         if begins_unrelated(planner(assumed, desired)):
             return assumed
-    return await with_accounts(seen, desired, hosts)
+    return await with_accounts(observation, desired, hosts)
 
 
 async def _apply_steps(
     steps: Plan,
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
     hosts: Hosts,
     interrupts: Interrupts,
@@ -296,38 +306,38 @@ async def _apply_steps(
     for step in steps:
         interrupts.between_steps()
         print_step(str(step), step.action)
-        after = await apply_step(step, seen, desired, hosts)
+        after = await apply_step(step, observation, desired, hosts)
         done.append(step)
     return after
 
 
 def _steps_or_error(
-    planned: Plan | Refusal, done: list[Step], seen: Observation, desired: Desired
+    planned: Plan | Refusal, done: list[Step], observation: Observation, desired: Desired
 ) -> Plan | OperationError:
     """Return the plan, or an error if it was refused or repeats a step that was just undone."""
     if isinstance(planned, Refusal):
         return planned.error()
-    if planned and (problem := why_in_vain(planned[0], done)):
+    if planned and (problem := repeated_step_error(planned[0], done)):
         status = Command(arguments=("status",), stack=desired.stack)
-        fix = way(status, note="It shows what to repair.")
-        return NotHealthyError(f"{problem}\n{describe_cluster(seen, desired)}\n", fix)
+        fix = fix_option(status, note="It shows what to repair.")
+        return NotHealthyError(f"{problem}\n{describe_cluster(observation, desired)}\n", fix)
     return planned
 
 
 async def _plan_with_links(
-    planner: Planner, seen: Observation, desired: Desired, hosts: Hosts
+    planner: Planner, observation: Observation, desired: Desired, hosts: Hosts
 ) -> tuple[Observation, Plan | Refusal]:
     """Return the observation and its plan, testing peer links only if the plan depends on them."""
-    planned = planner(seen, desired)
+    planned = planner(observation, desired)
     if needs_links(planned):
-        seen = await with_links(seen, desired, hosts)
-    if seen.broken_links:
-        planned = unless_links_block(planner(seen, desired), seen)
-    return seen, planned
+        observation = await with_links(observation, desired, hosts)
+    if observation.broken_links:
+        planned = unless_links_block(planner(observation, desired), observation)
+    return observation, planned
 
 
-def _announce_plan(steps: Plan, seen: Observation, desired: Desired) -> None:
-    print_progress(describe_cluster(seen, desired))
+def _announce_plan(steps: Plan, observation: Observation, desired: Desired) -> None:
+    print_progress(describe_cluster(observation, desired))
     print_progress(f"plan: {describe_steps(steps, len(desired.members)).line}")
 
 

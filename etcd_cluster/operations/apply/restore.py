@@ -56,7 +56,7 @@ RestoreStep = (
 
 
 async def apply_restore_step(
-    step: RestoreStep, seen: Observation, desired: Desired, hosts: Hosts
+    step: RestoreStep, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
     """Apply a restore step, and return the new observation if it made one."""
     names = step.members
@@ -68,7 +68,9 @@ async def apply_restore_step(
             begin = _firewall_script("begin_restore", desired, closed=True)
             await run_on_hosts(hosts, names, lambda _: begin)
         case ReplaceData():
-            await run_on_hosts(hosts, names, lambda name: _replace_script(desired, seen[name]))
+            await run_on_hosts(
+                hosts, names, lambda name: _replace_script(desired, observation[name])
+            )
         case SwitchRestored():
             await run_on_hosts(hosts, names, lambda _: Script("stop"))
             await run_on_hosts(hosts, names, partial(switch_script, desired, restarted=False))
@@ -78,21 +80,21 @@ async def apply_restore_step(
         case CheckRestored():
             return await _check_and_record(names, desired, hosts)
         case FinishRestore():
-            await _end_locks(seen, desired, hosts)
+            await _end_locks(observation, desired, hosts)
             await run_on_hosts(hosts, names, lambda _: Script("commit_restore"))
             await run_on_hosts(hosts, names, partial(_finish_script, desired))
         case _:
-            await _apply_abort_step(step, seen, desired, hosts)
+            await _apply_abort_step(step, observation, desired, hosts)
     return None
 
 
-async def _end_locks(seen: Observation, desired: Desired, hosts: Hosts) -> None:
+async def _end_locks(observation: Observation, desired: Desired, hosts: Hosts) -> None:
     """Delete the snapshot's stale lock and leader keys.
 
     This is skipped once the restore is committed, because clients may have created new ones.
     """
-    record = begun_restore(seen)
-    if record is None or is_committed(seen) or not record.clients.may_have_locks:
+    record = begun_restore(observation)
+    if record is None or is_committed(observation) or not record.clients.may_have_locks:
         return
     name = desired.names[0]
     variables = {
@@ -105,9 +107,9 @@ async def _end_locks(seen: Observation, desired: Desired, hosts: Hosts) -> None:
 
 
 async def _apply_abort_step(
-    step: AbortStep, seen: Observation, desired: Desired, hosts: Hosts
+    step: AbortStep, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    records = {host.name: host.restore for host in seen.hosts if host.restore}
+    records = {host.name: host.restore for host in observation.hosts if host.restore}
     variables = {"TOKEN": records[step.members[0]].token}
     match step:
         case BeginAbort():
@@ -179,9 +181,9 @@ async def _check_and_record(names: tuple[str, ...], desired: Desired, hosts: Hos
     return await record_members(names, healthy, desired, hosts)
 
 
-def _issues_besides_alarms(seen: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
+def _issues_besides_alarms(observation: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
     """Return the health issues, ignoring alarms, which were inherited from the snapshot."""
-    return health_issues(seen.with_hosts(*map(_without_alarms, seen.hosts)), desired)
+    return health_issues(observation.with_hosts(*map(_without_alarms, observation.hosts)), desired)
 
 
 def _without_alarms(host: ObservedHost) -> ObservedHost:

@@ -51,14 +51,14 @@ from etcd_cluster.operations.plan.steps import (
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.fixes import AGAIN, fix_option
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.packets import describe_losses, lower_mtu_action
 from etcd_cluster.operations.state.rebuilds import rebuild_mark
 
 
 async def apply_step(
-    step: Step, seen: Observation, desired: Desired, hosts: Hosts
+    step: Step, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
     """Apply one step, and return the new observation if it made one.
 
@@ -66,27 +66,27 @@ async def apply_step(
     """
     # Change the owner only now: an etcd that runs as the previous owner would lose access.
     if _starts_etcd(step):
-        wrong_owners = [name for name in step.members if seen[name].has_wrong_owner]
+        wrong_owners = [name for name in step.members if observation[name].has_wrong_owner]
         await run_on_hosts(hosts, wrong_owners, lambda _: Script("repair_owner"))
-    if _is_adoption_step(step, seen):
+    if _is_adoption_step(step, observation):
         from etcd_cluster.operations.apply.adoption import takeover as adoption  # noqa: PLC0415
 
-        await adoption.apply_adoption_step(step, seen, desired, hosts)
+        await adoption.apply_adoption_step(step, observation, desired, hosts)
         return None
     if isinstance(step, AccountStep):
-        await _change_accounts(step, seen, desired, hosts)
+        await _change_accounts(step, observation, desired, hosts)
         return None
     if isinstance(step, ClientStep):
         from etcd_cluster.operations.apply.client_hosts import update as client_hosts  # noqa: PLC0415
 
-        await client_hosts.apply_client_step(step, seen, desired, hosts)
+        await client_hosts.apply_client_step(step, observation, desired, hosts)
         return None
     if isinstance(step, RestoreStep):
-        return await apply_restore_step(step, seen, desired, hosts)
+        return await apply_restore_step(step, observation, desired, hosts)
     if isinstance(step, MaintenanceStep):
-        return await apply_maintenance_step(step, seen, desired, hosts)
+        return await apply_maintenance_step(step, observation, desired, hosts)
     try:
-        return await _apply_converge_step(step, seen, desired, hosts)
+        return await _apply_converge_step(step, observation, desired, hosts)
     except NotHealthyError as error:
         needs_peers = isinstance(step, RecordMembers | PromoteLearner | WaitHealthy)
         if needs_peers and not isinstance(error, ChangedError):
@@ -95,20 +95,20 @@ async def apply_step(
 
 
 async def _change_accounts(
-    step: AccountStep, seen: Observation, desired: Desired, hosts: Hosts
+    step: AccountStep, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     if isinstance(step, ChangePassword) and step.updates:
         # Slow to import.
         from etcd_cluster.operations.apply.client_hosts import passwords as client_hosts_passwords  # noqa: PLC0415
 
-        await client_hosts_passwords.change_password(step, seen, desired, hosts)
+        await client_hosts_passwords.change_password(step, observation, desired, hosts)
     else:
-        await apply_account_step(step, seen, desired, hosts)
+        await apply_account_step(step, observation, desired, hosts)
 
 
-def _is_adoption_step(step: Step, seen: Observation) -> bool:
+def _is_adoption_step(step: Step, observation: Observation) -> bool:
     if isinstance(step, MoveLeader):
-        return seen[step.members[0]].former is not None
+        return observation[step.members[0]].former is not None
     return isinstance(step, TakeOver | GiveBack | UpdatePeerUrls)
 
 
@@ -125,42 +125,42 @@ async def _raise_if_packets_are_lost(
     losses = await find_packet_losses(desired, hosts)
     if losses:
         problem = f"{with_period(error.heading)}\nBetween the hosts, {describe_losses(losses)}."
-        raise NotHealthyError(problem, way(lower_mtu_action(losses), AGAIN)) from None
+        raise NotHealthyError(problem, fix_option(lower_mtu_action(losses), AGAIN)) from None
 
 
 async def _apply_converge_step(  # noqa: C901, PLR0912
-    step: Step, seen: Observation, desired: Desired, hosts: Hosts
+    step: Step, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
     match step:
         case Bootstrap():
-            await _bootstrap(step, seen, desired, hosts)
+            await _bootstrap(step, observation, desired, hosts)
         case UpdateFirewall():
-            firewall = firewall_variables(desired_firewall(seen, desired))
+            firewall = firewall_variables(desired_firewall(observation, desired))
             update = Script("update_firewall", firewall)
             await run_on_hosts(hosts, step.members, lambda _: update)
         case EnableUnits():
-            await run_on_hosts(hosts, step.members, lambda name: _enable_script(seen[name]))
+            await run_on_hosts(hosts, step.members, lambda name: _enable_script(observation[name]))
         case RepairOwner():
             await run_on_hosts(hosts, step.members, lambda _: Script("repair_owner"))
         case SwitchFileSet() | RenewCertificates():
-            return await _switch_members(step, seen, desired, hosts)
+            return await _switch_members(step, observation, desired, hosts)
         case Start():
-            await _start_members(step, seen, desired, hosts)
+            await _start_members(step, observation, desired, hosts)
         case RecordMembers():
-            return await _check_and_record(step, seen, desired, hosts)
+            return await _check_and_record(step, observation, desired, hosts)
         case WaitHealthy():
             return await wait_healthy(desired, hosts, "step")
         case MoveLeader():
             leader, successor = step.members
-            await move_leader(leader, successor, seen, desired, hosts)
+            await move_leader(leader, successor, observation, desired, hosts)
         case Roll():
-            return await roll_member(step, seen, desired, hosts)
+            return await roll_member(step, observation, desired, hosts)
         case DisarmAlarms():
-            await disarm_alarms(seen, desired, hosts)
+            await disarm_alarms(observation, desired, hosts)
         case Downgrade() | CancelDowngrade() | FinishVersionChange():
-            await apply_downgrade_step(step, seen, desired, hosts)
+            await apply_downgrade_step(step, observation, desired, hosts)
         case _:
-            await apply_membership_step(step, seen, desired, hosts)
+            await apply_membership_step(step, observation, desired, hosts)
     return None
 
 
@@ -168,11 +168,13 @@ def _enable_script(host: ObservedHost) -> Script:
     return Script("enable_units", {"UNITS": " ".join(host.disabled)})
 
 
-async def _bootstrap(step: Bootstrap, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+async def _bootstrap(
+    step: Bootstrap, observation: Observation, desired: Desired, hosts: Hosts
+) -> None:
     token = secrets.token_hex(16)
     if desired.token_prefix:
         token = f"{desired.token_prefix}-{token}"
-    firewall = firewall_variables(desired_firewall(seen, desired))
+    firewall = firewall_variables(desired_firewall(observation, desired))
 
     def script_for(name: str) -> Script:
         initial = render_initial(desired.voters, desired.member(name), state="new", token=token)
@@ -182,14 +184,16 @@ async def _bootstrap(step: Bootstrap, seen: Observation, desired: Desired, hosts
     await run_on_hosts(hosts, step.members, script_for)
 
 
-async def _start_members(step: Start, seen: Observation, desired: Desired, hosts: Hosts) -> None:
+async def _start_members(
+    step: Start, observation: Observation, desired: Desired, hosts: Hosts
+) -> None:
     """Start the members in parallel. In a new cluster, start the lowest peer URL first.
 
     A member of a new cluster asks its peers in the order of their URLs until one answers. It waits
     a second for each peer that does the same at that moment (`isMemberBootstrapped` in etcd).
     """
     names = sorted(step.members, key=lambda name: desired.member(name).peer_url)
-    is_new_cluster = not seen.has_member_files
+    is_new_cluster = not observation.has_member_files
     if is_new_cluster:
         await hosts.run(names.pop(0), start_and_wait_script(desired))
     start = Script("start", {"WAIT": "yes" if is_new_cluster else ""})
@@ -197,24 +201,31 @@ async def _start_members(step: Start, seen: Observation, desired: Desired, hosts
 
 
 async def _check_and_record(
-    step: RecordMembers, seen: Observation, desired: Desired, hosts: Hosts
+    step: RecordMembers, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation:
-    if seen.identities:
+    if observation.identities:
         healthy = await wait_healthy(desired, hosts, "bootstrap")
     else:  # no client uses a new cluster yet, so the second check needs no pause
-        healthy = await wait_healthy(desired, hosts, "bootstrap", stable_seconds=0, first=seen)
+        healthy = await wait_healthy(
+            desired, hosts, "bootstrap", stable_seconds=0, first=observation
+        )
     return await record_members(step.members, healthy, desired, hosts)
 
 
 async def _switch_members(
-    step: SwitchFileSet | RenewCertificates, seen: Observation, desired: Desired, hosts: Hosts
+    step: SwitchFileSet | RenewCertificates,
+    observation: Observation,
+    desired: Desired,
+    hosts: Hosts,
 ) -> Observation | None:
     restarts = isinstance(step, SwitchFileSet)
 
     def script_for(name: str) -> Script:
-        return switch_script(desired, name, restarted=restarts and seen[name].unit.is_started)
+        return switch_script(
+            desired, name, restarted=restarts and observation[name].unit.is_started
+        )
 
     await run_on_hosts(hosts, step.members, script_for)
     if restarts:
         return None
-    return await wait_for_reachable(seen, desired, hosts, "step")
+    return await wait_for_reachable(observation, desired, hosts, "step")

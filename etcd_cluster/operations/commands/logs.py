@@ -17,7 +17,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.causes import keep_journal_actions
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import way
+from etcd_cluster.operations.state.fixes import fix_option
 
 DEFAULT_LINES = 100
 DISCARDED = "discarded\n"  # printed by logs.sh
@@ -55,7 +55,7 @@ async def read_journal(name: str, lines: int, hosts: Hosts) -> str:
     printed = await hosts.run(name, Script("logs", {"LINES_ASKED": str(lines)}))
     if printed.startswith(DISCARDED):
         problem = f"{name}: the journal gets no new lines, because journald has Storage=none"
-        warn(problem_with_fix(problem, [way(*keep_journal_actions(name))]))
+        warn(problem_with_fix(problem, [fix_option(*keep_journal_actions(name))]))
     return printed.removeprefix(DISCARDED)
 
 

@@ -14,8 +14,8 @@ from etcd_cluster.operations.state.desired import Desired
 
 async def show_observation(_options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
     """Observe the hosts and return the observation as JSON, even without --json."""
-    seen = await observe_with_clients(desired, hosts)
-    return Answer(seen.model_dump_json(indent=2))
+    observation = await observe_with_clients(desired, hosts)
+    return Answer(observation.model_dump_json(indent=2))
 
 
 COMMAND = Subcommand(

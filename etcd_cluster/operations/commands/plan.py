@@ -37,10 +37,12 @@ class PlanOptions(CommandOptions):
 
 async def show_plan(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
     """Return the steps to reach the last run's desired state, and any pending edits."""
-    seen, edits = await asyncio.gather(
+    observation, edits = await asyncio.gather(
         _observe(desired, hosts), asyncio.to_thread(read_edits, options.stack, desired)
     )
-    answer = _answer(plan(seen, desired), options, describe_cluster(seen, desired), edits.lines)
+    answer = _answer(
+        plan(observation, desired), options, describe_cluster(observation, desired), edits.lines
+    )
     if not (options.json and edits.lines):
         return answer
     waiting = {
@@ -55,8 +57,8 @@ async def show_steps(
     planner: Planner, options: CommandOptions, desired: Desired, hosts: Hosts
 ) -> Answer:
     """Return a summary of the cluster, followed by the planner's steps or its refusal."""
-    seen = await _observe(desired, hosts)
-    return _answer(planner(seen, desired), options, describe_cluster(seen, desired))
+    observation = await _observe(desired, hosts)
+    return _answer(planner(observation, desired), options, describe_cluster(observation, desired))
 
 
 async def _observe(desired: Desired, hosts: Hosts) -> Observation:

@@ -50,7 +50,7 @@ from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.current_config import read_without_secrets
 from etcd_cluster.operations.stack.default_profile import default_profile
 from etcd_cluster.operations.stack.project import configuration_file, read_yaml_mapping
-from etcd_cluster.operations.state.fixes import Pulumi, way
+from etcd_cluster.operations.state.fixes import Pulumi, fix_option
 
 PROMOTED = ("release", "settings")
 ENCRYPTED = re.compile(r"\b((?:secure|encryptedkey|encryptionsalt): +)[^\s,}]+")
@@ -175,7 +175,7 @@ def _advise_on_arguments(
     preview = Pulumi(arguments=("preview", "--stack", stack))
     raise RefusalError(
         f"no file was changed, because the keys of {own.name} are arguments in the program.",
-        way(*actions, preview, note="Skip the keys in promotion.except."),
+        fix_option(*actions, preview, note="Skip the keys in promotion.except."),
     )
 
 

@@ -6,7 +6,7 @@ The fix is always left to a person, because somebody may have stopped the VM on 
 from collections.abc import Iterator
 
 from etcd_cluster.operations.hypervisors.live import LiveVm
-from etcd_cluster.operations.state.fixes import AGAIN, Action, ByHand, Fix, Wait, way
+from etcd_cluster.operations.state.fixes import AGAIN, Action, ByHand, Fix, Wait, fix_option
 from etcd_cluster.operations.state.vms import VmState
 
 RUNNING = ("running", "idle")
@@ -34,7 +34,7 @@ def vm_state(vm: LiveVm) -> VmState:
         shared_actions=tuple(shared),
         actions=actions,
         is_undefined=vm.current is None,
-        alternatives=() if has_cause else _ways_without_cause(vm),
+        alternatives=() if has_cause else _options_without_cause(vm),
     )
 
 
@@ -71,9 +71,9 @@ def _reconnect_actions(vm: LiveVm) -> list[Action]:
     return [vm.virsh("managedsave", vm.name), vm.virsh("start", vm.name)]
 
 
-def _ways_without_cause(vm: LiveVm) -> Fix:
-    console = way(vm.virsh("console", vm.name), when=f"you need the console of {vm.name}")
+def _options_without_cause(vm: LiveVm) -> Fix:
+    console = fix_option(vm.virsh("console", vm.name), when=f"you need the console of {vm.name}")
     if not vm.recorded.network:
         return (console,)
     when = f"the network {vm.recorded.network} was restarted while {vm.name} ran"
-    return way(*_reconnect_actions(vm), AGAIN, when=when), console
+    return fix_option(*_reconnect_actions(vm), AGAIN, when=when), console

@@ -18,10 +18,10 @@ from etcd_cluster.operations.state.fixes import (
     REFRESH,
     Action,
     ByHand,
+    FixOption,
     Local,
-    Way,
+    fix_option,
     rebuild_action,
-    way,
 )
 from etcd_cluster.operations.state.units import KIB
 from etcd_cluster.operations.virsh import HypervisorError
@@ -49,8 +49,12 @@ def refuse_replacement(member: str, vm: LiveVm | HypervisorError) -> RefusalErro
     if isinstance(vm, HypervisorError):
         return RefusalError(
             f"the VM of {member} was not compared with the state, so it is not replaced: {vm}",
-            way(ByHand(task="repair_virsh", words="make virsh work for its hypervisor"), AGAIN),
-            way(SKIP, AGAIN, when="you are sure that the VM has no snapshot and its own disks"),
+            fix_option(
+                ByHand(task="repair_virsh", words="make virsh work for its hypervisor"), AGAIN
+            ),
+            fix_option(
+                SKIP, AGAIN, when="you are sure that the VM has no snapshot and its own disks"
+            ),
         )
     return refuse_loss(vm) or _refuse_unless_running(vm)
 
@@ -68,7 +72,7 @@ def refuse_loss(vm: LiveVm) -> RefusalError | None:
     files = " and ".join(disk.chain[0] for disk in foreign.values())
     is_snapshot = all(vm.paths.get(volume) in disk.chain for volume, disk in foreign.items())
     cause = "has an external snapshot, and writes" if is_snapshot else "writes"
-    rebuild = way(
+    rebuild = fix_option(
         rebuild_action(member),
         AGAIN,
         when="all other members are healthy",
@@ -77,7 +81,7 @@ def refuse_loss(vm: LiveVm) -> RefusalError | None:
     return RefusalError(
         f"the VM of {member} {cause} to {files}. A new VM would start from the original volumes, "
         "and lose these writes.",
-        *_ways_to_merge(vm, foreign),
+        *_options_to_merge(vm, foreign),
         rebuild,
     )
 
@@ -93,9 +97,9 @@ def _substitute_disk(vm: LiveVm, volume: RecordedVolume) -> Disk | None:
     return next(iter([*overlays, *others]), None)
 
 
-def _ways_to_merge(vm: LiveVm, foreign: dict[RecordedVolume, Disk]) -> Iterator[Way]:
+def _options_to_merge(vm: LiveVm, foreign: dict[RecordedVolume, Disk]) -> Iterator[FixOption]:
     if vm.state not in RUNNING:  # only a running VM shows its backing files, and can merge them
-        yield way(*vm_state(vm).shared_actions, *start_actions(vm), AGAIN)
+        yield fix_option(*vm_state(vm).shared_actions, *start_actions(vm), AGAIN)
         return
     if not all(volume in vm.paths for volume in foreign):
         return
@@ -113,7 +117,7 @@ def _ways_to_merge(vm: LiveVm, foreign: dict[RecordedVolume, Disk]) -> Iterator[
     merged = [file for one, disk in foreign.items() for file in _above(disk, vm.paths[one])]
     actions += [vm.virsh("vol-delete", file) for file in merged if file in vm.pool_volumes]
     note = "Run each command only if the one before it has succeeded. The VM keeps running."
-    yield way(*actions, AGAIN, note=note)
+    yield fix_option(*actions, AGAIN, note=note)
 
 
 def _above(disk: Disk, path: str) -> tuple[str, ...]:
@@ -135,8 +139,8 @@ def _refuse_orphaned_overlays(vm: LiveVm) -> RefusalError | None:
     return RefusalError(
         f"the domain of {member} is gone, but its newest writes can be in these overlays of "
         f"snapshots: {', '.join(overlays)}. A new VM would not use them.",
-        way(ByHand(task="merge_overlays", words=words, members=(member,)), AGAIN),
-        way(rebuild_action(member), AGAIN, when="all other members are healthy"),
+        fix_option(ByHand(task="merge_overlays", words=words, members=(member,)), AGAIN),
+        fix_option(rebuild_action(member), AGAIN, when="all other members are healthy"),
     )
 
 
@@ -149,14 +153,16 @@ def _refuse_unless_running(vm: LiveVm) -> RefusalError | None:
     if not vm.is_persistent:
         dump = vm.virsh("dumpxml", "--security-info", vm.name).command
         define = Local(command=f"{dump} | {vm.virsh('define', '/dev/stdin').command}")
-        return RefusalError(f"{problem} its domain runs, but is not defined.", way(define, AGAIN))
+        return RefusalError(
+            f"{problem} its domain runs, but is not defined.", fix_option(define, AGAIN)
+        )
     if state.alternatives:
         return None
     actions = [*state.shared_actions, *state.actions, *([REFRESH] if state.is_undefined else [])]
-    ways = [way(*actions, AGAIN)]
+    fix_options = [fix_option(*actions, AGAIN)]
     if vm.current is not None and vm.state not in RUNNING:
-        ways.append(way(SKIP, AGAIN, when="it cannot run without this change"))
-    return RefusalError(f"{problem} {state.words}.", *ways)
+        fix_options.append(fix_option(SKIP, AGAIN, when="it cannot run without this change"))
+    return RefusalError(f"{problem} {state.words}.", *fix_options)
 
 
 def discarded_changes(vm: LiveVm) -> str:

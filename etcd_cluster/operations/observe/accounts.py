@@ -38,17 +38,19 @@ async def observe_with_accounts(desired: Desired, hosts: Hosts) -> Observation:
     return await with_accounts(await observe(desired, hosts), desired, hosts)
 
 
-async def with_accounts(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
+async def with_accounts(observation: Observation, desired: Desired, hosts: Hosts) -> Observation:
     """Add etcd's accounts to the observation if `authentication` is configured."""
     if desired.authentication is None:
-        return seen
-    return copy_with(seen, authentication=await read_accounts(seen, desired, hosts))
+        return observation
+    return copy_with(observation, authentication=await read_accounts(observation, desired, hosts))
 
 
-async def read_accounts(seen: Observation, desired: Desired, hosts: Hosts) -> ObservedAccounts:
+async def read_accounts(
+    observation: Observation, desired: Desired, hosts: Hosts
+) -> ObservedAccounts:
     """Read the accounts through the first member with quorum that does not deny the request."""
     observed = ObservedAccounts(complaint="no member has quorum")
-    for host in sorted(seen.hosts_with_quorum, key=lambda host: host.former is not None):
+    for host in sorted(observation.hosts_with_quorum, key=lambda host: host.former is not None):
         try:
             printed = await hosts.run(host.name, _script(host, desired), desired.limits.observe)
         except (UnreachableError, ScriptError) as error:
@@ -56,11 +58,11 @@ async def read_accounts(seen: Observation, desired: Desired, hosts: Hosts) -> Ob
         observed = parse_accounts(host.name, printed, desired)
         if not observed.is_denied:
             break
-    return await _with_served_names(observed, seen, desired, hosts)
+    return await _with_served_names(observed, observation, desired, hosts)
 
 
 async def _with_served_names(
-    observed: ObservedAccounts, seen: Observation, desired: Desired, hosts: Hosts
+    observed: ObservedAccounts, observation: Observation, desired: Desired, hosts: Hosts
 ) -> ObservedAccounts:
     if observed.accounts is None or desired.authentication is False:
         return observed
@@ -69,7 +71,7 @@ async def _with_served_names(
         printed = await hosts.run(host.name, Script("accounts_served"), desired.limits.observe)
         return values_by_word(printed)
 
-    members = [host for host in seen.hosts if host.name in desired.names]
+    members = [host for host in observation.hosts if host.name in desired.names]
     try:
         answers = await asyncio.gather(*map(read, members))
     except (UnreachableError, ScriptError) as error:

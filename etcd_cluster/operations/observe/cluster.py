@@ -29,8 +29,8 @@ async def observe(desired: Desired, hosts: Hosts, seconds: float | None = None) 
     )
     reachable = tuple(host for host in results if isinstance(host, ObservedHost))
     unreachable = tuple(host for host in results if isinstance(host, Unreachable))
-    seen = Observation(hosts=reachable, unreachable=unreachable)
-    return copy_with(seen, failed=await _failed_peer_urls(seen, desired, hosts))
+    observation = Observation(hosts=reachable, unreachable=unreachable)
+    return copy_with(observation, failed=await _failed_peer_urls(observation, desired, hosts))
 
 
 async def _observe_within(
@@ -90,10 +90,12 @@ def _has_former_etcd(host: ObservedHost, desired: Desired) -> bool:
     return host.has_other_etcd or (bool(host.running) and may_adopt_from_stack(host, desired))
 
 
-async def _failed_peer_urls(seen: Observation, desired: Desired, hosts: Hosts) -> tuple[str, ...]:
+async def _failed_peer_urls(
+    observation: Observation, desired: Desired, hosts: Hosts
+) -> tuple[str, ...]:
     """Return the peer URLs of the members that are no longer configured and do not answer."""
-    leaving = leaving_urls(seen, desired)
-    through = next((host.name for host in seen.hosts if host.entries is not None), None)
+    leaving = leaving_urls(observation, desired)
+    through = next((host.name for host in observation.hosts if host.entries is not None), None)
     if not leaving or through is None:
         return ()
     endpoint = desired.member(through).loopback_client_url
@@ -103,7 +105,7 @@ async def _failed_peer_urls(seen: Observation, desired: Desired, hosts: Hosts) -
         return ()
     return tuple(
         entry.peer_url
-        for entry in seen.entries or ()
+        for entry in observation.entries or ()
         if entry.peer_url in leaving and entry.client_url not in healthy_urls
     )
 

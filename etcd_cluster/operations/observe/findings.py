@@ -13,22 +13,27 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 async def with_inspections(
-    seen: Observation, desired: Desired, hosts: Hosts, *, whole: bool = False, rejected: bool = True
+    observation: Observation,
+    desired: Desired,
+    hosts: Hosts,
+    *,
+    whole: bool = False,
+    rejected: bool = True,
 ) -> Observation:
     """Add everything that `findings` needs to the observation, skipping unreachable hosts.
 
     With `whole`, hosts read every byte of their release.
     """
-    names = [host.name for host in seen.hosts if host.name in desired.names and host.current]
-    running = [name for name in names if seen[name].running and rejected]
-    inspections, seen, (clients, unread) = await asyncio.gather(
+    names = [host.name for host in observation.hosts if host.name in desired.names and host.current]
+    running = [name for name in names if observation[name].running and rejected]
+    inspections, observation, (clients, unread) = await asyncio.gather(
         inspect_hosts(names, desired, hosts, whole=whole),
-        with_client_ports(seen, desired, hosts),
+        with_client_ports(observation, desired, hosts),
         rejected_clients(running, desired, hosts),
     )
-    seen = copy_with(seen, inspections=inspections, rejected=clients)
-    seen = seen.with_failures("rejections", unread)
+    observation = copy_with(observation, inspections=inspections, rejected=clients)
+    observation = observation.with_failures("rejections", unread)
     is_on = any(inspection.has_authentication for inspection in inspections.values())
-    if seen.authentication or (desired.authentication is None and not is_on):
-        return seen
-    return copy_with(seen, authentication=await read_accounts(seen, desired, hosts))
+    if observation.authentication or (desired.authentication is None and not is_on):
+        return observation
+    return copy_with(observation, authentication=await read_accounts(observation, desired, hosts))

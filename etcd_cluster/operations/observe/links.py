@@ -21,11 +21,14 @@ Route = tuple[str, str]  # from the first member to the second
 FRESH_SECONDS = 2.0  # how long a successful test of all links stays valid
 
 
-async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
+async def with_links(observation: Observation, desired: Desired, hosts: Hosts) -> Observation:
     """Test the peer links, and add those that fail twice to the observation."""
-    if seen.links_worked_at is not None and hosts.clock() < seen.links_worked_at + FRESH_SECONDS:
-        return seen
-    everyone, desired = await _with_departed_voters(seen, desired, hosts)
+    if (
+        observation.links_worked_at is not None
+        and hosts.clock() < observation.links_worked_at + FRESH_SECONDS
+    ):
+        return observation
+    everyone, desired = await _with_departed_voters(observation, desired, hosts)
     routes = _expected_routes(everyone, desired)
     failed, untried = await _try_routes(routes, desired, hosts, handshake=True)
     if failed:  # a member may have stopped or restarted since the observation
@@ -38,17 +41,21 @@ async def with_links(seen: Observation, desired: Desired, hosts: Hosts) -> Obser
         BrokenLink(source=source, target=target, port=desired.peer_port)
         for source, target in sorted(failed)
     )
-    return copy_with(seen, broken_links=links).with_failures("links", untried)
+    return copy_with(observation, broken_links=links).with_failures("links", untried)
 
 
-async def with_client_ports(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
+async def with_client_ports(
+    observation: Observation, desired: Desired, hosts: Hosts
+) -> Observation:
     """Test each member's client port from another host, and add failures to the observation.
 
     The preflight requires these routes, unless its `reach` check is skipped.
     """
-    if "reach" in desired.preflight.skip or any(host.has_begun_restore for host in seen.hosts):
-        return seen
-    members = Observation(hosts=tuple(running_members(seen)))
+    if "reach" in desired.preflight.skip or any(
+        host.has_begun_restore for host in observation.hosts
+    ):
+        return observation
+    members = Observation(hosts=tuple(running_members(observation)))
     routes = _expected_routes(members, desired)
     sources = {target: source for source, target in sorted(routes, key=_after_target)}
     first = {(source, target) for target, source in sources.items()}
@@ -67,7 +74,7 @@ async def with_client_ports(seen: Observation, desired: Desired, hosts: Hosts) -
         BrokenLink(source=source, target=target, port=desired.client_port)
         for source, target in sorted(failed)
     )
-    return copy_with(seen, closed_ports=closed).with_failures("client_ports", untried)
+    return copy_with(observation, closed_ports=closed).with_failures("client_ports", untried)
 
 
 def _after_target(route: Route) -> tuple[bool, str]:
@@ -76,30 +83,32 @@ def _after_target(route: Route) -> tuple[bool, str]:
     return source < target, source
 
 
-async def do_all_links_work(seen: Observation, desired: Desired, hosts: Hosts) -> bool:
+async def do_all_links_work(observation: Observation, desired: Desired, hosts: Hosts) -> bool:
     """Return whether every peer link works at the first attempt (1 s with the default limits)."""
-    everyone, desired = await _with_departed_voters(seen, desired, hosts)
+    everyone, desired = await _with_departed_voters(observation, desired, hosts)
     routes = _expected_routes(everyone, desired)
     failed, untried = await _try_routes(routes, desired, hosts, handshake=True)
     return not (failed or untried)
 
 
 async def _with_departed_voters(
-    seen: Observation, desired: Desired, hosts: Hosts
+    observation: Observation, desired: Desired, hosts: Hosts
 ) -> tuple[Observation, Desired]:
     """Add the members that are no longer configured but still vote to both states."""
-    names = {entry.name for entry in seen.member_list if entry.peer_url not in seen.failed}
+    names = {
+        entry.name for entry in observation.member_list if entry.peer_url not in observation.failed
+    }
     names.difference_update(desired.names)
     voters = tuple(member for member in desired.departed if member.name in names)
     if not voters:
-        return seen, desired
+        return observation, desired
     others = copy_with(desired, members=voters)
-    departed = seen.departed or await observe(others, hosts, desired.limits.observe)
+    departed = observation.departed or await observe(others, hosts, desired.limits.observe)
     more = [host for host in departed.hosts if host.name in names]
-    return copy_with(seen, hosts=(*seen.hosts, *more)), desired.with_members(voters)
+    return copy_with(observation, hosts=(*observation.hosts, *more)), desired.with_members(voters)
 
 
-def _expected_routes(seen: Observation, desired: Desired) -> set[Route]:
+def _expected_routes(observation: Observation, desired: Desired) -> set[Route]:
     """Return the routes that should work.
 
     The source must be running or starting. The target must answer, and its firewall must list the
@@ -107,10 +116,10 @@ def _expected_routes(seen: Observation, desired: Desired) -> set[Route]:
     """
     members = [
         host
-        for host in seen.hosts
+        for host in observation.hosts
         if host.name in desired.names
         and (host.status or not is_down(host))
-        and (not seen.has_quorum or listed_entry(seen, desired, host.name))
+        and (not observation.has_quorum or listed_entry(observation, desired, host.name))
     ]
     return {
         (source.name, target.name)

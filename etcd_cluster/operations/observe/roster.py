@@ -16,7 +16,7 @@ async def observe_roster(
     if not desired.departed:
         return await observe(desired, hosts, seconds)
     others = copy_with(desired, members=desired.departed)
-    seen, departed = await asyncio.gather(
+    observation, departed = await asyncio.gather(
         observe(desired, hosts, seconds), observe(others, hosts, seconds)
     )
-    return copy_with(seen, departed=departed)
+    return copy_with(observation, departed=departed)

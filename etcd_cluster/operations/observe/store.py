@@ -18,9 +18,9 @@ NEXT_HOST_WITHIN = 5  # seconds: after a slower failure, no other host is tried
 TIMED_OUT = (124, 137)  # the exit codes of `timeout`
 
 
-async def with_store(seen: Observation, hosts: Hosts) -> Observation:
+async def with_store(observation: Observation, hosts: Hosts) -> Observation:
     """Add the backups in the backup store to the observation, asking the leader's host last."""
-    with_backups = [host for host in seen.hosts if host.backups]
+    with_backups = [host for host in observation.hosts if host.backups]
     script = Script("open_store", {"SECONDS_EACH": str(SECONDS)})
     began = hosts.clock()
     backups = None
@@ -38,7 +38,7 @@ async def with_store(seen: Observation, hosts: Hosts) -> Observation:
         if backups is not None or hosts.clock() - began > NEXT_HOST_WITHIN:
             break
     return copy_with(
-        seen, store=ObservedStore(backups=backups, problems=dict(sorted(problems.items())))
+        observation, store=ObservedStore(backups=backups, problems=dict(sorted(problems.items())))
     )
 
 

@@ -7,16 +7,16 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
 
 
-async def with_vm_states(seen: Observation, desired: Desired) -> Observation:
+async def with_vm_states(observation: Observation, desired: Desired) -> Observation:
     """Add the libvirt state of each unreachable VM. If there is none, virsh is not run."""
     on_vms = {member.name for member in desired.members if member.data_volume}
     names = [
         host.name
-        for host in seen.unreachable
+        for host in observation.unreachable
         if host.name in on_vms and not (host.refused or host.has_run_script or host.vm)
     ]
     if not names:
-        return seen
+        return observation
     # Slow to import, and a healthy cluster needs none of it.
     from etcd_cluster.operations.hypervisors import causes, live  # noqa: PLC0415
 
@@ -36,4 +36,4 @@ async def with_vm_states(seen: Observation, desired: Desired) -> Observation:
         reason = f"{host.reason}, although {state.words}" if state.alternatives else state.words
         return copy_with(host, reason=reason, vm=state, slow=host.slow and bool(state.alternatives))
 
-    return copy_with(seen, unreachable=tuple(map(with_state, seen.unreachable)))
+    return copy_with(observation, unreachable=tuple(map(with_state, observation.unreachable)))

@@ -10,7 +10,7 @@ from etcd_cluster.operations.observe.links import do_all_links_work
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits, LimitName
-from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.fixes import AGAIN, fix_option
 from etcd_cluster.operations.state.health import (
     HealthIssue,
     disagreements,
@@ -55,9 +55,9 @@ async def wait_healthy(
 
     async def check() -> tuple[HealthIssue, ...]:
         previous = observations[-1] if observations else None
-        seen = first if first and previous is None else await observe(desired, hosts)
-        observations.append(seen)
-        return judge(seen, desired) or disagreements(seen, previous, desired)
+        observation = first if first and previous is None else await observe(desired, hosts)
+        observations.append(observation)
+        return judge(observation, desired) or disagreements(observation, previous, desired)
 
     async def try_links() -> None:
         nonlocal links_worked_at
@@ -140,7 +140,7 @@ def _raise_if_hopeless(issues: tuple[HealthIssue, ...], first_restarts: dict[str
 
 
 def _not_healthy_error(problem: str, issues: tuple[HealthIssue, ...]) -> NotHealthyError:
-    fix = way(repair_action(issues), AGAIN, note=CONTINUES)
+    fix = fix_option(repair_action(issues), AGAIN, note=CONTINUES)
     unhealthy = [issue.member for issue in issues]
     return NotHealthyError(
         (f"{problem}:", *issues), fix, issues=issues, unhealthy=unhealthy, heading=problem

@@ -12,44 +12,48 @@ from etcd_cluster.operations.state.alarms import (
     lasting_alarms,
 )
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, Command, RaiseKey, RemoveKey, way
+from etcd_cluster.operations.state.fixes import UP, Command, RaiseKey, RemoveKey, fix_option
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.space import database_sizes
 from etcd_cluster.operations.state.units import size_text
 
 
-def refuse_alarms(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_alarms(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if etcd has an alarm whose cause persists.
 
     The alarm makes all members unhealthy, and no fix for a single member helps.
     """
-    alarms = lasting_alarms(seen, desired)
+    alarms = lasting_alarms(observation, desired)
     if not alarms:
         return None
-    is_corrupt = any("CORRUPT" in alarm for alarm in cluster_alarms(seen))  # etcd's own text
+    is_corrupt = any("CORRUPT" in alarm for alarm in cluster_alarms(observation))  # etcd's own text
     refusal = refusals.lasting_alarms(alarms, desired.stack, is_corrupt=is_corrupt)
-    alarmed = [name for name, one in seen.statuses.items() if all(map(is_alarm, one.errors))]
-    issues = health_issues(seen, desired)
+    alarmed = [name for name, one in observation.statuses.items() if all(map(is_alarm, one.errors))]
+    issues = health_issues(observation, desired)
     stated = tuple(issue for issue in issues if issue.member in alarmed and issue.alarms)
     return refusals.IssueRefusal(problem=refusal.problem, fix=refusal.fix, stated=stated)
 
 
-def refuse_small_quota(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_small_quota(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if the database already fills the desired quota.
 
     The resulting alarm would stop all writes. Health checks miss this, because etcd compares the
     sizes only at the next write.
     """
-    size = max(database_sizes(seen).values(), default=0)
+    size = max(database_sizes(observation).values(), default=0)
     quota = desired.preflight.quota
-    if not 0 < quota <= size or cluster_alarms(seen) or not outdated_members(seen, desired):
+    if (
+        not 0 < quota <= size
+        or cluster_alarms(observation)
+        or not outdated_members(observation, desired)
+    ):
         return None
     return refusals.refusal(
         f"the database has {size_text(size)}, but settings.quota is {size_text(quota)}. "
         "With this quota, etcd accepts no writes.",
-        way(RaiseKey(key="settings.quota"), UP),
-        way(
+        fix_option(RaiseKey(key="settings.quota"), UP),
+        fix_option(
             Command(arguments=("free-space",), stack=desired.stack),
             UP,
             when="the current values fit into this quota",
@@ -58,24 +62,24 @@ def refuse_small_quota(seen: Observation, desired: Desired) -> Refusal | None:
 
 
 def refuse_pause_in_alarm(
-    seen: Observation, desired: Desired, paused: Collection[str]
+    observation: Observation, desired: Desired, paused: Collection[str]
 ) -> Refusal | None:
     """Return a refusal if `pause_after` would stop the run before an alarm is disarmed."""
-    if not paused or not ended_alarms(seen, desired):
+    if not paused or not ended_alarms(observation, desired):
         return None
     return refusals.refusal(
         "etcd reports an alarm, and accepts no writes until the change has reached all members. "
         f"But with pause_after, {refusals.comma_list(paused)} would wait.",
-        way(RemoveKey(key="pause_after"), UP),
+        fix_option(RemoveKey(key="pause_after"), UP),
     )
 
 
-def plan_disarm(seen: Observation, desired: Desired) -> Plan:
+def plan_disarm(observation: Observation, desired: Desired) -> Plan:
     """Plan to disarm the alarms whose causes are resolved.
 
     This step comes last, once all members have the desired quota. Until then, etcd rejects writes.
     """
-    alarms = ended_alarms(seen, desired)
+    alarms = ended_alarms(observation, desired)
     if not alarms:
         return ()
     reason = f"the causes are resolved: {'; '.join(alarms)}"

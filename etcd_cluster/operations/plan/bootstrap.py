@@ -24,22 +24,22 @@ from etcd_cluster.operations.state.fixes import Fix
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.unreachable import (
-    bring_back_way,
+    bring_back_option,
     fix_before_new_cluster,
     replace_lost_fix,
 )
 
 
-def plan_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
+def plan_bootstrap(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan a new cluster when no host has data. Refuse unless every host is reachable."""
-    if seen.unreachable:
-        fix = _ways_to_reach_all(seen, desired)
-        return refusals.unreachable_before_bootstrap(seen, fix)
-    if foreign := names_of(host for host in seen.hosts if _has_foreign_etcd(host)):
+    if observation.unreachable:
+        fix = _options_to_reach_all(observation, desired)
+        return refusals.unreachable_before_bootstrap(observation, fix)
+    if foreign := names_of(host for host in observation.hosts if _has_foreign_etcd(host)):
         return refusals.foreign_etcd(foreign)
     names = desired.names
-    if _has_bootstrap_settings(seen, desired):
-        return _start_and_record(seen, names)
+    if _has_bootstrap_settings(observation, desired):
+        return _start_and_record(observation, names)
     return (
         Bootstrap(members=names, reason="no host has data or an identity"),
         Start(members=names),
@@ -47,37 +47,44 @@ def plan_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
     )
 
 
-def finish_bootstrap(seen: Observation, desired: Desired) -> Plan | Refusal:
+def finish_bootstrap(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan the rest of an interrupted or failed bootstrap (data, but no recorded member)."""
-    if refusal := _refuse_broken_bootstrap(seen, desired) or refuse_alarms(seen, desired):
+    if refusal := _refuse_broken_bootstrap(observation, desired) or refuse_alarms(
+        observation, desired
+    ):
         return refusal
     names = desired.names
-    if not health_issues(seen, desired):
+    if not health_issues(observation, desired):
         return (RecordMembers(members=names),)
-    if refusal := refuse_minor_during_bootstrap(seen, desired):
+    if refusal := refuse_minor_during_bootstrap(observation, desired):
         return refusal
-    if repair := plan_owner_repair(seen, desired):
+    if repair := plan_owner_repair(observation, desired):
         return repair
     # SwitchFileSet restarts its members together, so serving ones are recorded, then rolled.
-    serving = names_of(seen.hosts_with_quorum)
-    outdated = tuple(name for name in outdated_members(seen, desired) if name not in serving)
-    can_start = any(host.current and not host.unit.is_started for host in seen.hosts)
+    serving = names_of(observation.hosts_with_quorum)
+    outdated = tuple(name for name in outdated_members(observation, desired) if name not in serving)
+    can_start = any(host.current and not host.unit.is_started for host in observation.hosts)
     if outdated and not (serving and can_start):
         switch = SwitchFileSet(members=outdated, reason="the bootstrap was interrupted")
-        return (switch, *_start_and_record(seen, names))
-    if seen.unreachable and not can_start:
-        fix = _ways_to_reach_all(seen, desired)
-        return refusals.unreachable_host(seen, fix, ())
-    return _start_and_record(seen, names)
+        return (switch, *_start_and_record(observation, names))
+    if observation.unreachable and not can_start:
+        fix = _options_to_reach_all(observation, desired)
+        return refusals.unreachable_host(observation, fix, ())
+    return _start_and_record(observation, names)
 
 
-def _ways_to_reach_all(seen: Observation, desired: Desired) -> Fix:
-    return (bring_back_way(seen, desired), *replace_lost_fix(desired, seen.why_unreachable))
+def _options_to_reach_all(observation: Observation, desired: Desired) -> Fix:
+    return (
+        bring_back_option(observation, desired),
+        *replace_lost_fix(desired, observation.why_unreachable),
+    )
 
 
-def _start_and_record(seen: Observation, names: tuple[str, ...]) -> Plan:
+def _start_and_record(observation: Observation, names: tuple[str, ...]) -> Plan:
     record = RecordMembers(members=names)
-    stopped = (host for host in seen.hosts if not host.unit.is_started or host.fails_for_its_owner)
+    stopped = (
+        host for host in observation.hosts if not host.unit.is_started or host.fails_for_its_owner
+    )
     if members := names_of(stopped):
         return (Start(members=members, reason="not running"), record)
     return (record,)
@@ -88,49 +95,55 @@ def _has_foreign_etcd(host: ObservedHost) -> bool:
     return host.status is not None or (host.unit.is_started and host.initial is None)
 
 
-def _has_bootstrap_settings(seen: Observation, desired: Desired) -> bool:
+def _has_bootstrap_settings(observation: Observation, desired: Desired) -> bool:
     """Return whether all hosts have the same bootstrap, with the desired members and files."""
-    [initial, *others] = {host.initial for host in seen.hosts}
+    [initial, *others] = {host.initial for host in observation.hosts}
     if others or initial is None:
         return False
     if initial.state != "new" or initial.cluster != initial_cluster(desired.voters):
         return False
-    return all(seen[target.name].current == target.revision.id for target in desired.members)
+    return all(observation[target.name].current == target.revision.id for target in desired.members)
 
 
-def _refuse_broken_bootstrap(seen: Observation, desired: Desired) -> Refusal | None:
-    holders = members_with_data(seen)
-    foreign = [name for name in holders if seen[name].initial is None]
-    begun = seen[holders[0]].initial
+def _refuse_broken_bootstrap(observation: Observation, desired: Desired) -> Refusal | None:
+    holders = members_with_data(observation)
+    foreign = [name for name in holders if observation[name].initial is None]
+    begun = observation[holders[0]].initial
     if foreign or begun is None:
         return refusals.foreign_data(foreign)
     others = names_of(
-        host for host in seen.hosts if host.initial is None or host.initial.token != begun.token
+        host
+        for host in observation.hosts
+        if host.initial is None or host.initial.token != begun.token
     )
     if others:
-        return refusals.bootstrap_interrupted(holders, others, _ways_to_keep_data(seen, desired))
+        return refusals.bootstrap_interrupted(
+            holders, others, _options_to_keep_data(observation, desired)
+        )
     lost = names_of(
-        host for host in seen.hosts if has_lost_first_data(host) or damage_cause(host, seen)
+        host
+        for host in observation.hosts
+        if has_lost_first_data(host) or damage_cause(host, observation)
     )
     if lost:
-        keep_data = _ways_to_keep_data(seen, desired)
-        return refusals.data_lost_during_bootstrap(_begun_members(seen), lost, keep_data)
+        keep_data = _options_to_keep_data(observation, desired)
+        return refusals.data_lost_during_bootstrap(_begun_members(observation), lost, keep_data)
     configured = initial_cluster(desired.voters)
     if begun.cluster != configured:
         return refusals.members_changed_during_bootstrap(holders, begun.cluster, configured)
     return None
 
 
-def _ways_to_keep_data(seen: Observation, desired: Desired) -> Fix:
+def _options_to_keep_data(observation: Observation, desired: Desired) -> Fix:
     """Return fix options that keep the data: clients can write before members are recorded."""
-    if fix := fix_before_new_cluster(seen, desired):
+    if fix := fix_before_new_cluster(observation, desired):
         return fix
-    source = seen.reached.get(newest_member(seen))
+    source = observation.reached.get(newest_member(observation))
     if source is None:
         return ()
-    return (refusals.into_new_bootstrap(_begun_members(seen), source, desired.stack),)
+    return (refusals.into_new_bootstrap(_begun_members(observation), source, desired.stack),)
 
 
-def _begun_members(seen: Observation) -> tuple[str, ...]:
+def _begun_members(observation: Observation) -> tuple[str, ...]:
     """Return the members that have data, or that would create data once the others stop."""
-    return names_of(host for host in seen.hosts if host.data or has_lost_first_data(host))
+    return names_of(host for host in observation.hosts if host.data or has_lost_first_data(host))

@@ -16,11 +16,11 @@ from etcd_cluster.operations.state.member_list import leaving_urls
 from etcd_cluster.operations.state.observed import Observation
 
 
-def desired_firewall(seen: Observation, desired: Desired) -> ClusterFiles:
+def desired_firewall(observation: Observation, desired: Desired) -> ClusterFiles:
     """Return the firewall files for all hosts. Leaving members stay allowed until removed."""
-    urls = leaving_urls(seen, desired)
+    urls = leaving_urls(observation, desired)
     members = list(desired.voters)
-    for entry in seen.member_list:
+    for entry in observation.member_list:
         if entry.peer_url in urls:
             address = urlsplit(entry.peer_url).hostname or ""
             members.append(Member(name=entry.name, address=address, ports=desired.ports))
@@ -40,16 +40,18 @@ def _networks(desired: Desired) -> Networks:
     )
 
 
-def with_firewall_step(plan: Plan | Refusal, seen: Observation, desired: Desired) -> Plan | Refusal:
+def with_firewall_step(
+    plan: Plan | Refusal, observation: Observation, desired: Desired
+) -> Plan | Refusal:
     """Prepend an UpdateFirewall step to the plan if any host's firewall is outdated."""
     if isinstance(plan, Refusal):
         return plan
     if plan and isinstance(plan[0], Bootstrap):
         return plan  # a bootstrap updates the firewalls itself
-    if seen.has_member_files and not seen.has_quorum:
+    if observation.has_member_files and not observation.has_quorum:
         return plan  # the member list is not known, and a stricter firewall could block a member
-    digest = desired_firewall(seen, desired).digest
-    outdated = names_of(host for host in seen.hosts if host.files != digest)
+    digest = desired_firewall(observation, desired).digest
+    outdated = names_of(host for host in observation.hosts if host.files != digest)
     if not outdated:
         return plan
     reason = "its rules or /etc/hosts do not match the configuration"

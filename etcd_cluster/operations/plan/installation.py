@@ -19,14 +19,14 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
 def refuse_missing_files(
-    seen: Observation, names: Iterable[str], fix: Fix = INSTALL_AGAIN
+    observation: Observation, names: Iterable[str], fix: Fix = INSTALL_AGAIN
 ) -> Refusal | None:
     """Return a refusal if one of these hosts lacks files that its member needs to start.
 
     This prevents the removal of a member that could not rejoin.
     """
-    reached = [seen[name] for name in sorted(names) if name in seen.reached]
-    hosts = [host for host in reached if _needs_installation(seen, host)]
+    reached = [observation[name] for name in sorted(names) if name in observation.reached]
+    hosts = [host for host in reached if _needs_installation(observation, host)]
     if not hosts:
         return None
     for host in hosts:
@@ -40,8 +40,8 @@ def refuse_missing_files(
     return refusal(f"{lacking}. Only 'pulumi up' installs this.", *fix)
 
 
-def _needs_installation(seen: Observation, host: ObservedHost) -> bool:
-    if host.is_bare and not seen.has_quorum and members_with_data(seen):
+def _needs_installation(observation: Observation, host: ObservedHost) -> bool:
+    if host.is_bare and not observation.has_quorum and members_with_data(observation):
         # A reinstalled host cannot join without quorum. The cluster is first restored from the
         # other members' data, without this host.
         return False

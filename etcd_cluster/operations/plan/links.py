@@ -21,7 +21,7 @@ from etcd_cluster.operations.plan.steps import (
     UpdateFirewall,
     WaitHealthy,
 )
-from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.fixes import AGAIN, fix_option
 from etcd_cluster.operations.state.links import (
     describe_links,
     leader_name,
@@ -39,81 +39,89 @@ def needs_links(planned: Plan | Refusal) -> bool:
     return any(isinstance(step, Interruption | MoveLeader | WaitHealthy) for step in planned)
 
 
-def unless_links_block(planned: Plan | Refusal, seen: Observation) -> Plan | Refusal:
+def unless_links_block(planned: Plan | Refusal, observation: Observation) -> Plan | Refusal:
     """Return the plan, or a refusal if broken links block one of its steps.
 
     Checking stops at the first repair step. The steps after it are checked in the next plan.
     """
-    if isinstance(planned, Refusal) or not seen.broken_links:
+    if isinstance(planned, Refusal) or not observation.broken_links:
         return planned
-    leader = leader_name(seen)
+    leader = leader_name(observation)
     joining = {step.members[0] for step in planned if isinstance(step, AddLearner)}
     for step in planned:
-        if blocked := _refuse_useless_wait(step, seen):
+        if blocked := _refuse_useless_wait(step, observation):
             return blocked
-        if _is_repair(step, seen):
+        if _is_repair(step, observation):
             break
         if isinstance(step, MoveLeader):
             leader = step.members[1]
         elif isinstance(step, Interruption):
             name = step.members[0]
             returns = name in joining or not isinstance(step, RemoveMember)
-            if blocked := refuse_interruption(name, seen, leader, returns=returns):
+            if blocked := refuse_interruption(name, observation, leader, returns=returns):
                 return blocked
             if not returns:
-                seen = _without_links_of(name, seen)
+                observation = _without_links_of(name, observation)
     return planned
 
 
-def _without_links_of(name: str, seen: Observation) -> Observation:
-    links = tuple(link for link in seen.broken_links if name not in {link.source, link.target})
-    return copy_with(seen, broken_links=links)
+def _without_links_of(name: str, observation: Observation) -> Observation:
+    links = tuple(
+        link for link in observation.broken_links if name not in {link.source, link.target}
+    )
+    return copy_with(observation, broken_links=links)
 
 
 def refuse_interruption(
-    name: str, seen: Observation, leader: str = "", *, returns: bool = True
+    name: str, observation: Observation, leader: str = "", *, returns: bool = True
 ) -> Refusal | None:
     """Return a refusal if the leader would have a broken link while this member is stopped.
 
     `leader` overrides the observed leader. If `returns` is false, links to this member are ignored.
     """
-    leader = leader or leader_name(seen)
+    leader = leader or leader_name(observation)
     ignored = set() if returns else {name}
     if leader and leader != name:
-        if unlinked_members(seen, leader) <= ignored:
+        if unlinked_members(observation, leader) <= ignored:
             return None
         return _refusal(
-            f"{name} is not interrupted while the leader {leader} has a broken link", seen
+            f"{name} is not interrupted while the leader {leader} has a broken link", observation
         )
-    others = [host.name for host in seen.hosts_with_quorum if host.name != name]
-    if not others or any(unlinked_members(seen, other) <= ignored for other in others):
+    others = [host.name for host in observation.hosts_with_quorum if host.name != name]
+    if not others or any(unlinked_members(observation, other) <= ignored for other in others):
         return None
     return _refusal(
-        f"{name} is not interrupted, because any other leader would cut a member off", seen
+        f"{name} is not interrupted, because any other leader would cut a member off", observation
     )
 
 
-def _is_repair(step: Step, seen: Observation) -> bool:
+def _is_repair(step: Step, observation: Observation) -> bool:
     """Return whether the step may be urgent and stops no member that is serving."""
     if not isinstance(step, Interruption):
         return isinstance(step, UpdateFirewall | Start | SwitchFileSet | RenewCertificates)
     if isinstance(step, Roll) and not step.restarted:
         return True
-    if isinstance(step, RemoveMember) and step.peer_url in seen.failed:
+    if isinstance(step, RemoveMember) and step.peer_url in observation.failed:
         return True
-    host = seen.reached.get(step.members[0])
+    host = observation.reached.get(step.members[0])
     return host is not None and not host.has_quorum
 
 
-def _refuse_useless_wait(step: Step, seen: Observation) -> Refusal | None:
+def _refuse_useless_wait(step: Step, observation: Observation) -> Refusal | None:
     if not isinstance(step, WaitHealthy | Roll):
         return None
     cut_off = [
-        host.name for host in seen.hosts if host.name in step.members and link_cause(host, seen)
+        host.name
+        for host in observation.hosts
+        if host.name in step.members and link_cause(host, observation)
     ]
-    return _refusal(f"{comma_list(cut_off)} cannot become healthy", seen) if cut_off else None
+    return (
+        _refusal(f"{comma_list(cut_off)} cannot become healthy", observation) if cut_off else None
+    )
 
 
-def _refusal(problem: str, seen: Observation) -> Refusal:
-    links = seen.broken_links
-    return refusal(f"{problem}: {describe_links(links)}.", way(repair_links_action(links), AGAIN))
+def _refusal(problem: str, observation: Observation) -> Refusal:
+    links = observation.broken_links
+    return refusal(
+        f"{problem}: {describe_links(links)}.", fix_option(repair_links_action(links), AGAIN)
+    )

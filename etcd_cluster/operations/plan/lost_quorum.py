@@ -23,92 +23,98 @@ from etcd_cluster.operations.state.fixes import (
     ByHand,
     Command,
     Fix,
+    FixOption,
     Mount,
     ReplaceHosts,
-    Way,
     add_again_action,
-    way,
+    fix_option,
 )
 from etcd_cluster.operations.state.member_list import listed_entry
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
-def restore_ways(seen: Observation, desired: Desired) -> Fix:
+def restore_options(observation: Observation, desired: Desired) -> Fix:
     """Return the fix options that restore the cluster; none if it has quorum or never existed.
 
     Always list them after the option that brings a majority back, which alone loses no data.
     """
-    has_existed = desired.known_cluster or seen.has_member_files
-    if seen.has_quorum or not has_existed or _can_vms_bring_quorum(seen, desired):
+    has_existed = desired.known_cluster or observation.has_member_files
+    if observation.has_quorum or not has_existed or _can_vms_bring_quorum(observation, desired):
         return ()
-    if not seen.hosts:
+    if not observation.hosts:
         create = ByHand(
             task="create_from_backup",
             words=f"create the cluster again from a backup ({RECOVERY_PAGE})",
         )
         return (
-            *_add_before_restore(seen, desired),
-            way(create, when="all hosts are lost or reinstalled", loses_data=True),
+            *_add_before_restore(observation, desired),
+            fix_option(create, when="all hosts are lost or reinstalled", loses_data=True),
         )
-    if all(host.is_bare for host in seen.hosts):
-        install = install_before_restore(seen, when="all data of the members is lost for good")
-        return (*_add_before_restore(seen, desired), install)
+    if all(host.is_bare for host in observation.hosts):
+        install = install_before_restore(
+            observation, when="all data of the members is lost for good"
+        )
+        return (*_add_before_restore(observation, desired), install)
     return (
-        *_add_before_restore(seen, desired),
-        *_mount_before_restore(seen, desired),
-        _restore_way(seen, desired),
-        *restore_from_damaged(seen, desired),
-        *_restore_from_removed(seen, desired),
+        *_add_before_restore(observation, desired),
+        *_mount_before_restore(observation, desired),
+        _restore_option(observation, desired),
+        *restore_from_damaged(observation, desired),
+        *_restore_from_removed(observation, desired),
     )
 
 
-def _can_vms_bring_quorum(seen: Observation, desired: Desired) -> bool:
+def _can_vms_bring_quorum(observation: Observation, desired: Desired) -> bool:
     """Return whether a majority has its data, counting the data volumes of unreachable VMs."""
-    intact = sum(bool(host.vm and host.vm.has_data) for host in seen.unreachable)
-    return intact > 0 and intact + len(repairable_voters(seen)) >= quorum_of(len(desired.members))
+    intact = sum(bool(host.vm and host.vm.has_data) for host in observation.unreachable)
+    return intact > 0 and intact + len(repairable_voters(observation)) >= quorum_of(
+        len(desired.members)
+    )
 
 
-def _add_before_restore(seen: Observation, desired: Desired) -> Fix:
+def _add_before_restore(observation: Observation, desired: Desired) -> Fix:
     """Return the option to re-add removed members, which may give quorum or have newer data."""
-    removed = members_in_firewalls(seen) or set(names_of(desired.departed))
+    removed = members_in_firewalls(observation) or set(names_of(desired.departed))
     removed.difference_update(desired.names)
     if not removed:
         return ()
     when = f"{' or '.join(sorted(removed))} still has its data"
-    return (way(add_again_action(removed, desired), UP, when=when),)
+    return (fix_option(add_again_action(removed, desired), UP, when=when),)
 
 
-def _mount_before_restore(seen: Observation, desired: Desired) -> Fix:
+def _mount_before_restore(observation: Observation, desired: Desired) -> Fix:
     """Return the option to mount unmounted data disks before a restore.
 
     Such a disk may hold the newest data, even if mounting it does not restore quorum.
     """
-    unmounted = [host for host in seen.hosts if host.unmounted and (host.identity or host.token)]
-    if not unmounted or can_repairs_bring_quorum(seen, desired):
+    unmounted = [
+        host for host in observation.hosts if host.unmounted and (host.identity or host.token)
+    ]
+    if not unmounted or can_repairs_bring_quorum(observation, desired):
         return ()
-    return (mount_way(unmounted, Command(arguments=("status",), stack=desired.stack)),)
+    return (mount_option(unmounted, Command(arguments=("status",), stack=desired.stack)),)
 
 
-def mount_way(unmounted: Collection[ObservedHost], then: Action) -> Way:
+def mount_option(unmounted: Collection[ObservedHost], then: Action) -> FixOption:
     """Return the fix option that mounts the data disks of these hosts, then does `then`."""
     mounts = [Mount(member=host.name, path=host.unmounted) for host in unmounted]
     names = comma_list(host.name for host in unmounted)
-    return way(*mounts, then, when=f"the disk of {names} still exists")
+    return fix_option(*mounts, then, when=f"the disk of {names} still exists")
 
 
-def _restore_way(seen: Observation, desired: Desired) -> Way:
+def _restore_option(observation: Observation, desired: Desired) -> FixOption:
     """Return the option to restore from the member with the newest data, or from a snapshot."""
-    if newest := newest_member(seen):
+    if newest := newest_member(observation):
         source = newest
         outcome = f"The cluster then continues with the data of {newest}."
-        if seen[newest].status:
+        if observation[newest].status:
             outcome += f" Do not restart etcd on {newest} before that."
     else:
-        source = "latest" if seen.backups else "FILE"
+        source = "latest" if observation.backups else "FILE"
         outcome = "The cluster then continues from a snapshot."
-    arguments = ("restore", "--from", source, *_lost_option(seen))
-    return way(
-        *_mount_empty_disks(seen),
+    arguments = ("restore", "--from", source, *_lost_option(observation))
+    return fix_option(
+        *_mount_empty_disks(observation),
         Command(arguments=arguments, stack=desired.stack),
         when=f"it is impossible to bring {_majority_text(desired)} back",
         note=f"{outcome} The command shows what will be lost, and asks before it changes anything.",
@@ -123,14 +129,18 @@ def _majority_text(desired: Desired) -> str:
     return f"the data of {comma_list(desired.names)}"
 
 
-def restore_from_damaged(seen: Observation, desired: Desired) -> Fix:
+def restore_from_damaged(observation: Observation, desired: Desired) -> Fix:
     """Return the option to restore a damaged member's database, if no member has intact data."""
-    damaged = [name for name in members_with_data(seen) if damage_cause(seen[name], seen)]
-    if newest_member(seen) or not damaged:
+    damaged = [
+        name
+        for name in members_with_data(observation)
+        if damage_cause(observation[name], observation)
+    ]
+    if newest_member(observation) or not damaged:
         return ()
-    restore = way(
-        *_mount_empty_disks(seen),
-        *refusals.from_database(min(damaged), desired.stack, *_lost_option(seen)),
+    restore = fix_option(
+        *_mount_empty_disks(observation),
+        *refusals.from_database(min(damaged), desired.stack, *_lost_option(observation)),
         when="there is no snapshot that is new enough",
         note="This works if only its log is damaged.",
         loses_data=True,
@@ -138,14 +148,16 @@ def restore_from_damaged(seen: Observation, desired: Desired) -> Fix:
     return (restore,)
 
 
-def _restore_from_removed(seen: Observation, desired: Desired) -> Fix:
+def _restore_from_removed(observation: Observation, desired: Desired) -> Fix:
     """Return the last-resort option to restore from a removed member, if no other has data."""
-    name = removed_member(seen)
-    if newest_member(seen) or not name:
+    name = removed_member(observation)
+    if newest_member(observation) or not name:
         return ()
-    restore = way(
-        *_mount_empty_disks(seen),
-        Command(arguments=("restore", "--from", name, *_lost_option(seen)), stack=desired.stack),
+    restore = fix_option(
+        *_mount_empty_disks(observation),
+        Command(
+            arguments=("restore", "--from", name, *_lost_option(observation)), stack=desired.stack
+        ),
         when="there is no snapshot at all",
         note=f"{name} was removed from the cluster, and lacks all writes since then.",
         loses_data=True,
@@ -153,71 +165,77 @@ def _restore_from_removed(seen: Observation, desired: Desired) -> Fix:
     return (restore,)
 
 
-def refuse_replacing_only_voter(seen: Observation, desired: Desired, name: str) -> Refusal | None:
+def refuse_replacing_only_voter(
+    observation: Observation, desired: Desired, name: str
+) -> Refusal | None:
     """Return a refusal if this is the only voter and its data was deleted while etcd runs."""
-    entry = listed_entry(seen, desired, name)
-    is_alone = entry is not None and list(voting_entries(seen.member_list)) == [entry]
-    if not is_alone or seen[name].data:
+    entry = listed_entry(observation, desired, name)
+    is_alone = entry is not None and list(voting_entries(observation.member_list)) == [entry]
+    if not is_alone or observation[name].data:
         return None
 
     def restore(source: str) -> Command:
         return Command(
-            arguments=("restore", "--from", source, *_lost_option(seen)), stack=desired.stack
+            arguments=("restore", "--from", source, *_lost_option(observation)), stack=desired.stack
         )
 
     return refusals.refusal(
         f"the data of {name} is missing on its disk, and {name} is the only voting member. "
         "Do not stop etcd: only its process still has the data.",
-        way(restore(name), note="This saves the data of the process, and writes it to the disk."),
-        way(restore("latest" if seen.backups else "FILE"), when="that fails", loses_data=True),
+        fix_option(
+            restore(name), note="This saves the data of the process, and writes it to the disk."
+        ),
+        fix_option(
+            restore("latest" if observation.backups else "FILE"), when="that fails", loses_data=True
+        ),
     )
 
 
-def install_before_restore(seen: Observation, when: str = "") -> Way:
+def install_before_restore(observation: Observation, when: str = "") -> FixOption:
     """Return the fix option that installs etcd for a restore when no host has it."""
     actions: list[Action] = []
-    if seen.unreachable:
-        actions.append(ReplaceHosts(members=tuple(sorted(seen.why_unreachable))))
+    if observation.unreachable:
+        actions.append(ReplaceHosts(members=tuple(sorted(observation.why_unreachable))))
     actions.append(UP_WITHOUT_PREVIEW)
     note = (
         "It installs etcd, starts no member, "
         "and stops with a refusal that shows the command for the restore."
     )
-    return way(*actions, when=when, note=note)
+    return fix_option(*actions, when=when, note=note)
 
 
-def newest_member(seen: Observation) -> str:
+def newest_member(observation: Observation) -> str:
     """Return the name of the member with the newest data, judging by those that respond.
 
     Removed members are ignored. The result is empty if no member has readable data.
     """
     applied = {}
-    for host in _hosts_with_readable_data(seen):
-        if not was_removed(host, seen):
+    for host in _hosts_with_readable_data(observation):
+        if not was_removed(host, observation):
             applied[host.name] = host.status.applied if host.status else 0
     return max(applied, key=lambda name: applied[name], default="")
 
 
-def removed_member(seen: Observation) -> str:
+def removed_member(observation: Observation) -> str:
     """Return the name of a removed member whose host still has its stale data, or ""."""
-    hosts = _hosts_with_readable_data(seen)
-    return next((host.name for host in hosts if was_removed(host, seen)), "")
+    hosts = _hosts_with_readable_data(observation)
+    return next((host.name for host in hosts if was_removed(host, observation)), "")
 
 
-def _hosts_with_readable_data(seen: Observation) -> list[ObservedHost]:
-    hosts = [seen[name] for name in sorted(members_with_data(seen))]
-    return [host for host in hosts if not host.unmounted and not damage_cause(host, seen)]
+def _hosts_with_readable_data(observation: Observation) -> list[ObservedHost]:
+    hosts = [observation[name] for name in sorted(members_with_data(observation))]
+    return [host for host in hosts if not host.unmounted and not damage_cause(host, observation)]
 
 
-def _mount_empty_disks(seen: Observation) -> list[Mount]:
+def _mount_empty_disks(observation: Observation) -> list[Mount]:
     return [
         Mount(member=host.name, path=host.unmounted, empty=True)
-        for host in seen.hosts
+        for host in observation.hosts
         if host.unmounted
     ]
 
 
-def _lost_option(seen: Observation) -> tuple[str, ...]:
-    if not seen.unreachable:
+def _lost_option(observation: Observation) -> tuple[str, ...]:
+    if not observation.unreachable:
         return ()
-    return ("--lost", ",".join(sorted(seen.why_unreachable)))
+    return ("--lost", ",".join(sorted(observation.why_unreachable)))

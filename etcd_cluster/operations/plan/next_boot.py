@@ -8,13 +8,13 @@ from etcd_cluster.operations.state.member_list import running_members
 from etcd_cluster.operations.state.observed import Observation
 
 
-def with_boot_steps(planned: Plan | Refusal, seen: Observation) -> Plan | Refusal:
+def with_boot_steps(planned: Plan | Refusal, observation: Observation) -> Plan | Refusal:
     """Prepend the steps that enable disabled units and repair file ownership to the plan."""
-    return planned if isinstance(planned, Refusal) else (*_boot_steps(seen), *planned)
+    return planned if isinstance(planned, Refusal) else (*_boot_steps(observation), *planned)
 
 
-def _boot_steps(seen: Observation) -> Iterator[Step]:
-    members = running_members(seen)
+def _boot_steps(observation: Observation) -> Iterator[Step]:
+    members = running_members(observation)
     if disabled := [host for host in members if host.disabled]:
         units = sorted({unit for host in disabled for unit in host.disabled})
         yield EnableUnits(members=names_of(disabled), units=", ".join(units))

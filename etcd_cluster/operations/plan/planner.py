@@ -9,7 +9,7 @@ from collections.abc import Collection
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.accounts.order import with_account_steps
 from etcd_cluster.operations.plan.adoption.refusals import (
-    adoption_ways,
+    adoption_options,
     refuse_adopted_by_other,
     refuse_new_host,
     refuse_other_etcd,
@@ -23,9 +23,9 @@ from etcd_cluster.operations.plan.client_hosts.passwords import with_passwords_o
 from etcd_cluster.operations.plan.firewall import with_firewall_step
 from etcd_cluster.operations.plan.installation import refuse_missing_files
 from etcd_cluster.operations.plan.links import unless_links_block
-from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.lost_quorum import restore_options
 from etcd_cluster.operations.plan.members.departures import refuse_replaced_data
-from etcd_cluster.operations.plan.members.leave import is_left_to_plan, plan_leave
+from etcd_cluster.operations.plan.members.leave import can_skip_leave, plan_leave
 from etcd_cluster.operations.plan.members.membership import plan_joins
 from etcd_cluster.operations.plan.next_boot import with_boot_steps
 from etcd_cluster.operations.plan.ownership import (
@@ -45,114 +45,128 @@ from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Observation
 
 
-def plan(seen: Observation, desired: Desired) -> Plan | Refusal:
+def plan(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Return the steps to the desired state in order (none if it is reached), or a refusal.
 
     Run only the first step, then plan again.
     """
-    return plan_reachable(seen, desired) or refuse_unreachable(seen, desired) or ()
+    return plan_reachable(observation, desired) or refuse_unreachable(observation, desired) or ()
 
 
-def plan_reachable(seen: Observation, desired: Desired) -> Plan | Refusal:
+def plan_reachable(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan like `plan`, but return no steps if only unreachable hosts remain to be handled."""
-    planned = unless_links_block(_plan_cluster(seen, desired), seen)
-    planned = with_client_steps(unless_disk_blocks(planned, seen, desired), seen, desired)
-    planned = with_passwords_on_hosts(with_account_steps(planned, seen, desired), seen, desired)
-    return with_boot_steps(planned, seen)
+    planned = unless_links_block(_plan_cluster(observation, desired), observation)
+    planned = with_client_steps(
+        unless_disk_blocks(planned, observation, desired), observation, desired
+    )
+    planned = with_passwords_on_hosts(
+        with_account_steps(planned, observation, desired), observation, desired
+    )
+    return with_boot_steps(planned, observation)
 
 
-def plan_until_recorded(seen: Observation, desired: Desired) -> Plan | Refusal:
+def plan_until_recorded(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan the member steps until a cluster exists whose ID the stack can record."""
-    if seen.identities:
-        return refuse_any_change(seen, desired) or refuse_wrong_identity(seen, desired) or ()
-    return _plan_cluster(seen, desired)
+    if observation.identities:
+        return (
+            refuse_any_change(observation, desired)
+            or refuse_wrong_identity(observation, desired)
+            or ()
+        )
+    return _plan_cluster(observation, desired)
 
 
-def plan_early_joins(seen: Observation, desired: Desired, *names: str) -> Plan | Refusal:
+def plan_early_joins(observation: Observation, desired: Desired, *names: str) -> Plan | Refusal:
     """Plan the `join` command, which Pulumi runs before the rollout."""
-    if not seen.identities or members_to_take_over(seen, desired):
+    if not observation.identities or members_to_take_over(observation, desired):
         return ()  # the rollout bootstraps these members, or takes them over
-    refusal = refuse_any_change(seen, desired) or refuse_small_quota(seen, desired)
-    return refusal or plan_joins(seen, desired, *names, rule=refuse_new_host)
+    refusal = refuse_any_change(observation, desired) or refuse_small_quota(observation, desired)
+    return refusal or plan_joins(observation, desired, *names, rule=refuse_new_host)
 
 
 def plan_early_leave(
-    seen: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
+    observation: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
 ) -> Plan | Refusal:
     """Plan the `leave` command, which Pulumi runs before it replaces a machine."""
-    refusal = refuse_during_restore(seen, desired) or refusals.mixed_up_hosts(seen.mixed_up)
-    return refusal or plan_leave(seen, desired, name, notes)
+    refusal = refuse_during_restore(observation, desired) or refusals.mixed_up_hosts(
+        observation.mixed_up
+    )
+    return refusal or plan_leave(observation, desired, name, notes)
 
 
 def refuse_replaced(
-    seen: Observation, desired: Desired, names: Collection[str], notes: MemberNotes
+    observation: Observation, desired: Desired, names: Collection[str], notes: MemberNotes
 ) -> Refusal | None:
     """Return a refusal if these members may not leave their machines, as given in `desired`."""
-    if loss := refuse_replaced_data(seen, desired, names):
+    if loss := refuse_replaced_data(observation, desired, names):
         return loss
     for name in sorted(set(names).difference(notes.newcomers)):  # these never run `leave`
-        if is_left_to_plan(seen, desired, name, notes):
+        if can_skip_leave(observation, desired, name, notes):
             continue
-        leave = plan_early_leave(seen, desired, name, notes)
+        leave = plan_early_leave(observation, desired, name, notes)
         if isinstance(leave, Refusal):
             return leave
     return None
 
 
-def refuse_any_change(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_any_change(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if an unfinished restore or a wrong host forbids even starting a member."""
-    return refuse_during_restore(seen, desired) or refuse_hosts(seen, desired)
+    return refuse_during_restore(observation, desired) or refuse_hosts(observation, desired)
 
 
-def refuse_hosts(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_hosts(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a host belongs, or may belong, to another member or cluster."""
-    mixed_up = refusals.mixed_up_hosts(seen.mixed_up)
-    return mixed_up or refuse_foreign(seen, desired) or refuse_unusable_data(seen)
+    mixed_up = refusals.mixed_up_hosts(observation.mixed_up)
+    return mixed_up or refuse_foreign(observation, desired) or refuse_unusable_data(observation)
 
 
-def refuse_foreign(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_foreign(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a host is in a cluster that this stack did not bootstrap."""
     own_clusters = (desired.known_cluster, desired.restored_cluster)
-    foreign = seen.foreign_hosts(desired.token_prefix, *own_clusters)
+    foreign = observation.foreign_hosts(desired.token_prefix, *own_clusters)
     if not foreign:
-        return refuse_unfinished_takeover(seen, desired)
-    theirs = Observation(hosts=tuple(seen[name] for name in foreign))
+        return refuse_unfinished_takeover(observation, desired)
+    theirs = Observation(hosts=tuple(observation[name] for name in foreign))
     return (
-        refuse_adopted_by_other(seen, desired, foreign)
-        or refuse_other_etcd(seen, desired)
-        or refuse_other_stack(seen, desired, theirs, adoption_ways(theirs, desired))
+        refuse_adopted_by_other(observation, desired, foreign)
+        or refuse_other_etcd(observation, desired)
+        or refuse_other_stack(observation, desired, theirs, adoption_options(theirs, desired))
     )
 
 
-def _plan_cluster(seen: Observation, desired: Desired) -> Plan | Refusal:
-    if members_to_take_over(seen, desired):
-        return plan_adoption(seen, desired)
-    return with_firewall_step(_plan_members(seen, desired), seen, desired)
+def _plan_cluster(observation: Observation, desired: Desired) -> Plan | Refusal:
+    if members_to_take_over(observation, desired):
+        return plan_adoption(observation, desired)
+    return with_firewall_step(_plan_members(observation, desired), observation, desired)
 
 
-def _plan_members(seen: Observation, desired: Desired) -> Plan | Refusal:
+def _plan_members(observation: Observation, desired: Desired) -> Plan | Refusal:
     names = desired.names
-    unchecked = [name for name in names if not is_checked(seen, name)]
+    unchecked = [name for name in names if not is_checked(observation, name)]
     if not names or unchecked:
         return refusals.nothing_to_plan_from(unchecked)
-    if refusal := refuse_any_change(seen, desired) or refuse_missing_files(seen, seen.reached):
+    if refusal := refuse_any_change(observation, desired) or refuse_missing_files(
+        observation, observation.reached
+    ):
         return refusal
-    if seen.identities:
-        return plan_rollout(seen, desired, refuse_new_host)
+    if observation.identities:
+        return plan_rollout(observation, desired, refuse_new_host)
     if desired.known_cluster:
-        return _plan_without_identities(seen, desired)
-    if members_with_data(seen):
-        return finish_bootstrap(seen, desired)
-    return plan_bootstrap(seen, desired)
+        return _plan_without_identities(observation, desired)
+    if members_with_data(observation):
+        return finish_bootstrap(observation, desired)
+    return plan_bootstrap(observation, desired)
 
 
-def _plan_without_identities(seen: Observation, desired: Desired) -> Plan | Refusal:
+def _plan_without_identities(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan for a known cluster in which no reachable host has a member identity.
 
     The stack learns the cluster ID from the first recorded member, which may since have been lost.
     """
-    for host in seen.hosts_with_quorum:
+    for host in observation.hosts_with_quorum:
         if host.token and host.status and host.status.cluster_id == desired.known_cluster:
             return (RecordNewMember(members=(host.name,)),)
-    lost = refusals.cluster_lost(desired.known_cluster, desired.names, restore_ways(seen, desired))
-    return refuse_unreachable(seen, desired) or lost
+    lost = refusals.cluster_lost(
+        desired.known_cluster, desired.names, restore_options(observation, desired)
+    )
+    return refuse_unreachable(observation, desired) or lost

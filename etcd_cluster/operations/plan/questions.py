@@ -21,55 +21,57 @@ def with_only(desired: Desired, names: Collection[str]) -> Desired:
     return copy_with(desired, members=members)
 
 
-def reached_members(seen: Observation, desired: Desired) -> list[DesiredMember]:
+def reached_members(observation: Observation, desired: Desired) -> list[DesiredMember]:
     """Return the configured members whose hosts are reachable."""
-    return [target for target in desired.members if target.name in seen.reached]
+    return [target for target in desired.members if target.name in observation.reached]
 
 
-def outdated_members(seen: Observation, desired: Desired) -> tuple[str, ...]:
+def outdated_members(observation: Observation, desired: Desired) -> tuple[str, ...]:
     """Return the names of the reachable members that are not on their desired file set."""
-    reached = reached_members(seen, desired)
-    return names_of(target for target in reached if is_outdated(seen[target.name], target))
+    reached = reached_members(observation, desired)
+    return names_of(target for target in reached if is_outdated(observation[target.name], target))
 
 
-def unhealthy_members(seen: Observation, desired: Desired) -> set[str]:
+def unhealthy_members(observation: Observation, desired: Desired) -> set[str]:
     """Return the configured members that have a health issue."""
-    return {issue.member for issue in health_issues(seen, desired)}
+    return {issue.member for issue in health_issues(observation, desired)}
 
 
-def unlisted_members(seen: Observation, desired: Desired, names: Iterable[str]) -> frozenset[str]:
+def unlisted_members(
+    observation: Observation, desired: Desired, names: Iterable[str]
+) -> frozenset[str]:
     """Return the given names that are not in etcd's member list."""
-    return frozenset(name for name in names if not listed_entry(seen, desired, name))
+    return frozenset(name for name in names if not listed_entry(observation, desired, name))
 
 
-def members_with_data(seen: Observation) -> tuple[str, ...]:
+def members_with_data(observation: Observation) -> tuple[str, ...]:
     """Return the names of the members whose hosts have an etcd data directory."""
-    return names_of(host for host in seen.hosts if host.data)
+    return names_of(host for host in observation.hosts if host.data)
 
 
-def members_in_firewalls(seen: Observation) -> set[str]:
+def members_in_firewalls(observation: Observation) -> set[str]:
     """Return all members listed in the firewalls of recorded members, configured or not."""
-    return {peer for name in seen.identities for peer in seen[name].peers}
+    return {peer for name in observation.identities for peer in observation[name].peers}
 
 
-def repairable_voters(seen: Observation) -> list[ObservedHost]:
+def repairable_voters(observation: Observation) -> list[ObservedHost]:
     """Return the hosts of recorded members whose data is not known to be lost or damaged."""
     return [
         host
-        for host in seen.hosts
-        if host.identity and (host.data or host.unmounted) and not damage_cause(host, seen)
+        for host in observation.hosts
+        if host.identity and (host.data or host.unmounted) and not damage_cause(host, observation)
     ]
 
 
-def can_repairs_bring_quorum(seen: Observation, desired: Desired) -> bool:
+def can_repairs_bring_quorum(observation: Observation, desired: Desired) -> bool:
     """Return whether the cluster can regain quorum without the unreachable hosts.
 
     Without quorum, only the firewalls show who the members are. A newly configured member has no
     vote yet, and one that was removed from the configuration still has its vote.
     """
-    members = members_in_firewalls(seen) or set(desired.names)
+    members = members_in_firewalls(observation) or set(desired.names)
     leaving = members.difference(desired.names)
-    return len(repairable_voters(seen)) + len(leaving) >= quorum_of(len(members))
+    return len(repairable_voters(observation)) + len(leaving) >= quorum_of(len(members))
 
 
 def voting_entries(entries: Iterable[Entry]) -> list[Entry]:
@@ -77,15 +79,17 @@ def voting_entries(entries: Iterable[Entry]) -> list[Entry]:
     return [entry for entry in entries if not entry.learner]
 
 
-def unconfigured_votes(seen: Observation, desired: Desired) -> int:
+def unconfigured_votes(observation: Observation, desired: Desired) -> int:
     """Count the voters that respond but are not among the desired members."""
-    voter_urls = {entry.peer_url for entry in voting_entries(seen.member_list)}
-    return len(voter_urls.intersection(leaving_urls(seen, desired)).difference(seen.failed))
+    voter_urls = {entry.peer_url for entry in voting_entries(observation.member_list)}
+    return len(
+        voter_urls.intersection(leaving_urls(observation, desired)).difference(observation.failed)
+    )
 
 
-def is_checked(seen: Observation, name: str) -> bool:
+def is_checked(observation: Observation, name: str) -> bool:
     """Return whether the observation covers this member's host, reachable or not."""
-    return name in seen.reached or name in seen.why_unreachable
+    return name in observation.reached or name in observation.why_unreachable
 
 
 def quorum_of(size: int) -> int:
@@ -93,12 +97,12 @@ def quorum_of(size: int) -> int:
     return size // 2 + 1
 
 
-def has_healthy_majority(seen: Observation, desired: Desired) -> bool:
+def has_healthy_majority(observation: Observation, desired: Desired) -> bool:
     """Return whether enough of the configured members are healthy for a quorum."""
     size = len(desired.members)
-    return size - len(health_issues(seen, desired)) >= quorum_of(size)
+    return size - len(health_issues(observation, desired)) >= quorum_of(size)
 
 
-def restoring_members(seen: Observation) -> tuple[str, ...]:
+def restoring_members(observation: Observation) -> tuple[str, ...]:
     """Return the sorted names of the members whose hosts have an unfinished restore."""
-    return tuple(sorted(host.name for host in seen.hosts if host.has_begun_restore))
+    return tuple(sorted(host.name for host in observation.hosts if host.has_begun_restore))

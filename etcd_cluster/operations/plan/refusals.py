@@ -20,7 +20,8 @@ from etcd_cluster.operations.state.fixes import (
     Command,
     CopyFile,
     Fix,
-    MoveAway,
+    FixOption,
+    MoveAoption,
     OnHost,
     Pulumi,
     RaiseKey,
@@ -28,8 +29,7 @@ from etcd_cluster.operations.state.fixes import (
     RevertKeys,
     SetKey,
     SwitchOff,
-    Way,
-    way,
+    fix_option,
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
 from etcd_cluster.operations.state.mixups import mixup_fix
@@ -68,19 +68,23 @@ def comma_list(names: Iterable[str]) -> str:
 
 
 def refusal(
-    problem: str, *fix: Way, issues: Iterable[HealthIssue] = (), retryable: bool = False
+    problem: str, *fix: FixOption, issues: Iterable[HealthIssue] = (), retryable: bool = False
 ) -> Refusal:
     """Build a refusal from a problem and its fix options, best option first."""
     return Refusal(problem=problem, fix=fix, issues=tuple(issues), retryable=retryable)
 
 
 def after_repair(
-    problem: str, issues: Iterable[HealthIssue], *others: Way, retryable: bool = False
+    problem: str, issues: Iterable[HealthIssue], *others: FixOption, retryable: bool = False
 ) -> Refusal:
     """Build a refusal whose first fix option is to repair these health issues and retry."""
     issues = tuple(issues)
     return refusal(
-        problem, way(repair_action(issues), AGAIN), *others, issues=issues, retryable=retryable
+        problem,
+        fix_option(repair_action(issues), AGAIN),
+        *others,
+        issues=issues,
+        retryable=retryable,
     )
 
 
@@ -91,22 +95,23 @@ def _disable_etcd(names: Iterable[str]) -> OnHost:
 def set_aside(names: Iterable[str], *paths: str) -> tuple[Action, ...]:
     """Return the actions that stop and disable etcd on these hosts and move `paths` aside."""
     members = tuple(sorted(names))
-    return _disable_etcd(members), MoveAway(members=members, paths=paths)
+    return _disable_etcd(members), MoveAoption(members=members, paths=paths)
 
 
-def _correct_addresses_way() -> Way:
+def _correct_addresses_option() -> FixOption:
     correct = ByHand(task="correct_addresses", words="correct the addresses in the configuration")
-    return way(correct, UP, when="these are the wrong hosts")
+    return fix_option(correct, UP, when="these are the wrong hosts")
 
 
 def nothing_to_plan_from(unchecked: Iterable[str]) -> Refusal:
     """Return the refusal for an empty member list, or for hosts that were not checked."""
     if names := comma_list(unchecked):
         return refusal(
-            f"no plan, because the hosts of these members were not checked: {names}.", way(AGAIN)
+            f"no plan, because the hosts of these members were not checked: {names}.",
+            fix_option(AGAIN),
         )
     add = ByHand(task="add_members", words="add members to the configuration")
-    return refusal("no plan, because the configuration has no members.", way(add, UP))
+    return refusal("no plan, because the configuration has no members.", fix_option(add, UP))
 
 
 def cluster_lost(known_cluster: str, names: Iterable[str], restore: Fix) -> Refusal:
@@ -116,7 +121,7 @@ def cluster_lost(known_cluster: str, names: Iterable[str], restore: Fix) -> Refu
         f"belongs to this stack's cluster, {known_cluster}. "
         "No new, empty cluster is bootstrapped instead.",
         *restore,
-        way(DESTROY, UP, when="you need a new, empty cluster", loses_data=True),
+        fix_option(DESTROY, UP, when="you need a new, empty cluster", loses_data=True),
     )
 
 
@@ -125,8 +130,8 @@ def other_cluster(cluster_id: str, known_cluster: str) -> Refusal:
     return refusal(
         f"the cluster of this stack is {known_cluster}, "
         f"but the hosts belong to another cluster, {cluster_id}.",
-        _correct_addresses_way(),
-        way(
+        _correct_addresses_option(),
+        fix_option(
             SetKey(key="restored_cluster", value=cluster_id),
             UP,
             when="you restored the cluster from a snapshot",
@@ -134,10 +139,10 @@ def other_cluster(cluster_id: str, known_cluster: str) -> Refusal:
     )
 
 
-def unreachable_before_bootstrap(seen: Observation, fix: Fix) -> Refusal:
+def unreachable_before_bootstrap(observation: Observation, fix: Fix) -> Refusal:
     """Refuse a bootstrap because an unreachable host may hold the data of a cluster."""
     return refusal(
-        f"{seen.unreachable_problem}: {seen.unreachable_text}. "
+        f"{observation.unreachable_problem}: {observation.unreachable_text}. "
         "A new cluster is bootstrapped only when every host answers, "
         "because an unreachable host may hold data.",
         *fix,
@@ -149,7 +154,7 @@ def foreign_etcd(names: Iterable[str]) -> Refusal:
     members = tuple(sorted(names))
     return refusal(
         f"etcd runs on {comma_list(members)}, but this program did not start it.",
-        way(_disable_etcd(members), AGAIN, when="you do not need that etcd"),
+        fix_option(_disable_etcd(members), AGAIN, when="you do not need that etcd"),
     )
 
 
@@ -166,15 +171,17 @@ def foreign_cluster(
     return refusal(
         "these hosts belong to a cluster that another stack bootstrapped: "
         f"{comma_list(names)}. They are not changed.",
-        _correct_addresses_way(),
-        way(destroy, AGAIN, when="the other cluster is not needed any more", loses_data=True),
-        way(import_copy, UP, when="the state of that stack is lost and you have a copy"),
+        _correct_addresses_option(),
+        fix_option(
+            destroy, AGAIN, when="the other cluster is not needed any more", loses_data=True
+        ),
+        fix_option(import_copy, UP, when="the state of that stack is lost and you have a copy"),
         *adopt,
-        *_ways_without_copy(take_over, left_out),
+        *_options_without_copy(take_over, left_out),
     )
 
 
-def _ways_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
+def _options_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
     """Return the options to take over a cluster whose state is lost, adding `left_out` first."""
     if not left_out:
         return _with_condition("you have no copy", take_over)
@@ -191,20 +198,20 @@ def _ways_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
         copy_with(way_out, actions=(switch_off, *way_out.actions)) for way_out in take_over
     )
     return (
-        way(add, UP, when="you have no copy", note=note),
+        fix_option(add, UP, when="you have no copy", note=note),
         *_with_condition(f"you have no copy and cannot add {names}", without_them),
     )
 
 
 def _with_condition(condition: str, fix: Fix) -> Fix:
-    ways = []
+    fix_options = []
     for way_out in fix:
         when = f"{condition} and {way_out.when}" if way_out.when else condition
-        ways.append(copy_with(way_out, when=when))
-    return tuple(ways)
+        fix_options.append(copy_with(way_out, when=when))
+    return tuple(fix_options)
 
 
-def into_new_stack(theirs: Observation, source: ObservedHost | None, stack: str) -> Way:
+def into_new_stack(theirs: Observation, source: ObservedHost | None, stack: str) -> FixOption:
     """Return the fix option that replaces another stack's cluster, using the data of `source`."""
     save, restore = _save_and_restore(source, stack) if source else ((), ())
     if theirs.backups is not None:
@@ -212,7 +219,7 @@ def into_new_stack(theirs: Observation, source: ObservedHost | None, stack: str)
     paths = [IDENTITY, INITIAL, DATA]
     if any(host.has_begun_restore for host in theirs.hosts):
         paths.append(RESTORE)  # only the other stack could finish or abort it
-    return way(
+    return fix_option(
         *save,
         *set_aside(theirs.reached, *paths),
         UP,
@@ -223,10 +230,10 @@ def into_new_stack(theirs: Observation, source: ObservedHost | None, stack: str)
     )
 
 
-def into_new_bootstrap(holders: Iterable[str], source: ObservedHost, stack: str) -> Way:
+def into_new_bootstrap(holders: Iterable[str], source: ObservedHost, stack: str) -> FixOption:
     """Return the fix option that bootstraps again and restores the data of `source`."""
     save, restore = _save_and_restore(source, stack)
-    return way(*save, *set_aside(holders, DATA), UP, *restore, loses_data=True)
+    return fix_option(*save, *set_aside(holders, DATA), UP, *restore, loses_data=True)
 
 
 def _save_and_restore(
@@ -260,7 +267,9 @@ def foreign_data(names: Iterable[str]) -> Refusal:
     members = tuple(sorted(names))
     return refusal(
         f"{DATA} on {comma_list(members)} was not created by this program.",
-        way(MoveAway(members=members, paths=(DATA,)), AGAIN, when="you do not need this data"),
+        fix_option(
+            MoveAoption(members=members, paths=(DATA,)), AGAIN, when="you do not need this data"
+        ),
     )
 
 
@@ -273,7 +282,7 @@ def bootstrap_interrupted(holders: Iterable[str], others: Iterable[str], keep_da
         "(was a host rebuilt in between?). "
         "No member was recorded as healthy yet.",
         *_with_condition("clients have written to this cluster", keep_data),
-        _start_over_way(holders),
+        _start_over_option(holders),
     )
 
 
@@ -289,7 +298,7 @@ def data_lost_during_bootstrap(
         f"and the data of {comma_list(lost)} was lost since then. "
         "No member was recorded as healthy yet.",
         *_with_condition("clients have written to this cluster", keep_data),
-        _start_over_way(holders),
+        _start_over_option(holders),
     )
 
 
@@ -301,8 +310,8 @@ def members_changed_during_bootstrap(
         f"the bootstrap of this cluster started with the members {begun}, "
         f"but the configuration now has {configured}. "
         "No member was recorded as healthy yet.",
-        way(PREVIOUS_MEMBERS, UP, note="This finishes the bootstrap."),
-        _start_over_way(holders),
+        fix_option(PREVIOUS_MEMBERS, UP, note="This finishes the bootstrap."),
+        _start_over_option(holders),
     )
 
 
@@ -313,13 +322,13 @@ def release_changed_during_bootstrap(holders: Iterable[str], begun: str, wanted:
         f"the bootstrap of this cluster started with etcd {begun}, "
         f"but the configuration now has {wanted}. "
         "No member was recorded as healthy yet.",
-        way(ChangeRelease(minor=minor_version(begun), version=begun), UP, note=note),
-        _start_over_way(holders),
+        fix_option(ChangeRelease(minor=minor_version(begun), version=begun), UP, note=note),
+        _start_over_option(holders),
     )
 
 
-def _start_over_way(holders: Iterable[str]) -> Way:
-    return way(
+def _start_over_option(holders: Iterable[str]) -> FixOption:
+    return fix_option(
         *set_aside(holders, DATA),
         AGAIN,
         when="you do not need the data",
@@ -335,8 +344,10 @@ def two_clusters(memberships: Iterable[str], others: Iterable[str]) -> Refusal:
     )
     return refusal(
         f"the hosts belong to more than one cluster: {'; '.join(memberships)}.",
-        way(finish, UP, when="you are restoring the cluster from a snapshot by hand"),
-        way(RemoveMembers(members=tuple(sorted(others))), UP, when="these are the wrong hosts"),
+        fix_option(finish, UP, when="you are restoring the cluster from a snapshot by hand"),
+        fix_option(
+            RemoveMembers(members=tuple(sorted(others))), UP, when="these are the wrong hosts"
+        ),
     )
 
 
@@ -344,7 +355,7 @@ def other_bootstrap(names: Iterable[str]) -> Refusal:
     """Return the refusal for hosts whose data has a different bootstrap token than the cluster."""
     return refusal(
         f"the data on {comma_list(names)} is from another bootstrap than the rest of the cluster.",
-        way(
+        fix_option(
             *set_aside(names, DATA, IDENTITY),
             AGAIN,
             when="you do not need this data",
@@ -358,7 +369,7 @@ def data_from_before_restore(names: Iterable[str]) -> Refusal:
     return refusal(
         f"the data on {comma_list(names)} is from before the restore of this cluster, "
         "so it cannot be used any more.",
-        way(*set_aside(names, DATA, IDENTITY), AGAIN, note=JOINS_EMPTY),
+        fix_option(*set_aside(names, DATA, IDENTITY), AGAIN, note=JOINS_EMPTY),
     )
 
 
@@ -366,7 +377,7 @@ def renamed_members(pairs: Iterable[str]) -> Refusal:
     """Return the refusal for members whose configured name differs from their name in etcd."""
     return refusal(
         f"members have other names in the configuration than in the cluster: {comma_list(pairs)}.",
-        way(
+        fix_option(
             PREVIOUS_MEMBERS,
             UP,
             note="To rename a member, remove it from the configuration and run 'pulumi up', "
@@ -380,7 +391,7 @@ def copy_of_member(name: str, original: str) -> Refusal:
     """Return the refusal for a host whose disk is a clone of the member `original`."""
     return refusal(
         f"{name}'s disk is a clone of {original}'s, including its data and member identity.",
-        way(*set_aside([name], DATA, IDENTITY, INITIAL), AGAIN, note=JOINS_EMPTY),
+        fix_option(*set_aside([name], DATA, IDENTITY, INITIAL), AGAIN, note=JOINS_EMPTY),
     )
 
 
@@ -401,7 +412,7 @@ def moved_members(listed_urls: Mapping[str, str]) -> Refusal:
     values["ports.peer"] = str(urlsplit(min(listed_urls.values())).port)
     return refusal(
         f"the cluster has {urls}, but the configuration has another address or ports.peer.",
-        way(
+        fix_option(
             *(SetKey(key=key, value=value) for key, value in values.items()),
             UP,
             note="To change the address of a member, "
@@ -412,11 +423,13 @@ def moved_members(listed_urls: Mapping[str, str]) -> Refusal:
     )
 
 
-def unreachable_host(seen: Observation, fix: Fix, issues: Iterable[HealthIssue]) -> Refusal:
+def unreachable_host(observation: Observation, fix: Fix, issues: Iterable[HealthIssue]) -> Refusal:
     """Return the refusal for unreachable hosts of an existing cluster."""
-    state = "The cluster has quorum" if seen.has_quorum else "The cluster does not answer"
+    state = "The cluster has quorum" if observation.has_quorum else "The cluster does not answer"
     return refusal(
-        f"{seen.unreachable_problem}: {seen.unreachable_text}. {state}.", *fix, issues=issues
+        f"{observation.unreachable_problem}: {observation.unreachable_text}. {state}.",
+        *fix,
+        issues=issues,
     )
 
 
@@ -432,13 +445,14 @@ def lasting_alarms(alarms: Iterable[str], stack: str, *, is_corrupt: bool) -> Re
         )
         replace = ByHand(task="rebuild_corrupt_member", words=words)
         return refusal(
-            f"etcd reports an alarm: {reported}. The data of the members differs.", way(replace, UP)
+            f"etcd reports an alarm: {reported}. The data of the members differs.",
+            fix_option(replace, UP),
         )
     return refusal(
         f"etcd reports an alarm: {reported}. "
         "The database has reached its quota, and accepts no writes.",
-        way(RaiseKey(key="settings.quota"), UP),
-        way(
+        fix_option(RaiseKey(key="settings.quota"), UP),
+        fix_option(
             Command(arguments=("free-space",), stack=stack),
             when="the database must become smaller instead",
         ),
@@ -455,7 +469,7 @@ def no_quorum(size: int, issues: tuple[HealthIssue, ...], restore: Fix) -> Refus
     )
 
 
-def release_change(wanted: str, problem: str, *fix: Way) -> Refusal:
+def release_change(wanted: str, problem: str, *fix: FixOption) -> Refusal:
     """Return the refusal for a change to the etcd release `wanted`."""
     return refusal(f"the members cannot change to etcd {wanted}: {problem}", *fix)
 

@@ -21,7 +21,7 @@ def _effect(step: Step) -> tuple[type[Step], tuple[str, ...]]:
     return type(step), () if isinstance(step, DisarmAlarms) else step.members
 
 
-def why_in_vain(step: Step, done: Sequence[Step]) -> str:
+def repeated_step_error(step: Step, done: Sequence[Step]) -> str:
     """Return an error message if this run already did the step and it was undone, else ""."""
     effects = list(map(_effect, done))
     if not isinstance(step, LASTING) or _effect(step) not in effects:

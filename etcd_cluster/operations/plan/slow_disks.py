@@ -10,15 +10,17 @@ from etcd_cluster.operations.state.past import slow_disk_cause
 
 
 def unless_disk_blocks(
-    planned: Plan | Refusal, seen: Observation, desired: Desired
+    planned: Plan | Refusal, observation: Observation, desired: Desired
 ) -> Plan | Refusal:
     """Return the plan, or a refusal if it starts by waiting for a member with a slow disk."""
     if isinstance(planned, Refusal) or not planned or not isinstance(planned[0], WaitHealthy):
         return planned
-    unhealthy = unhealthy_members(seen, desired)
-    hosts = [host for host in seen.hosts if host.name in unhealthy]
-    causes = {host.name: slow_disk_cause(host, seen) for host in hosts}
+    unhealthy = unhealthy_members(observation, desired)
+    hosts = [host for host in observation.hosts if host.name in unhealthy]
+    causes = {host.name: slow_disk_cause(host, observation) for host in hosts}
     issues = [
-        issue_of(seen[name], cause).without_journal() for name, cause in causes.items() if cause
+        issue_of(observation[name], cause).without_journal()
+        for name, cause in causes.items()
+        if cause
     ]
     return after_repair("these members cannot keep up:", issues) if issues else planned

@@ -266,6 +266,6 @@ def error_json(error: OperationError) -> str:
     issues = [
         issue.model_dump(mode="json", include={"member", "words", "fix"}) for issue in error.issues
     ]
-    fix = [way.model_dump(mode="json") for way in error.fix]
+    fix = [fix_option.model_dump(mode="json") for fix_option in error.fix]
     kind = "refusal" if isinstance(error, RefusalError) else "error"
     return json.dumps({kind: str(error), "fix": fix, "issues": issues}, indent=2)

@@ -3,7 +3,7 @@
 from collections.abc import Collection
 
 from etcd_cluster.operations.plan import refusals
-from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.lost_quorum import restore_options
 from etcd_cluster.operations.plan.questions import (
     can_repairs_bring_quorum,
     names_of,
@@ -14,7 +14,7 @@ from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.alarms import cluster_alarms, ended_alarms, without_quota
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Command, Fix, way
+from etcd_cluster.operations.state.fixes import AGAIN, Command, Fix, fix_option
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair_action
 from etcd_cluster.operations.state.member_list import (
     leaving_urls,
@@ -27,65 +27,82 @@ from etcd_cluster.operations.state.unreachable import unreachable_fix
 ALLOW_INTERRUPTION = "--allow-interruption"
 
 
-def can_leave_out(seen: Observation, desired: Desired) -> bool:
+def can_skip_unreachable(observation: Observation, desired: Desired) -> bool:
     """Return whether all unreachable members are voters and the others are a healthy quorum."""
-    entries = [listed_entry(seen, desired, name) for name in seen.why_unreachable]
-    if not all(entry and not entry.learner for entry in entries) or leaving_urls(seen, desired):
+    entries = [listed_entry(observation, desired, name) for name in observation.why_unreachable]
+    if not all(entry and not entry.learner for entry in entries) or leaving_urls(
+        observation, desired
+    ):
         return False
-    return not health_issues(seen, without_unreachable(seen, desired))
+    return not health_issues(observation, without_unreachable(observation, desired))
 
 
-def has_spare_member(seen: Observation, desired: Desired) -> bool:
+def has_spare_member(observation: Observation, desired: Desired) -> bool:
     """Return whether the reachable members keep quorum while one of them is interrupted."""
-    return len(seen.hosts) > quorum_of(len(desired.members))
+    return len(observation.hosts) > quorum_of(len(desired.members))
 
 
-def left_out_text(seen: Observation) -> str:
+def left_out_text(observation: Observation) -> str:
     """Return the message that reports which unreachable hosts a run skipped."""
     return (
-        f"these hosts are unreachable, and were skipped: {seen.unreachable_text}. "
+        f"these hosts are unreachable, and were skipped: {observation.unreachable_text}. "
         "The next 'pulumi up' that reaches them brings them up to date."
     )
 
 
-def left_out_warning(seen: Observation, desired: Desired) -> str:
+def left_out_warning(observation: Observation, desired: Desired) -> str:
     """Return the message about skipped hosts, followed by the fix."""
-    return problem_with_fix(left_out_text(seen), unreachable_fix(seen, desired, again=False))
+    return problem_with_fix(
+        left_out_text(observation), unreachable_fix(observation, desired, again=False)
+    )
 
 
-def refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_unreachable(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if any member's host is unreachable."""
-    if not seen.unreachable:
+    if not observation.unreachable:
         return None
-    issues = issues_blocking_quorum(seen, desired)
-    fix = ways_while_unreachable(seen, desired, seen.why_unreachable, issues)
-    return refusals.unreachable_host(seen, fix, issues)
+    issues = issues_blocking_quorum(observation, desired)
+    fix = options_while_unreachable(observation, desired, observation.why_unreachable, issues)
+    return refusals.unreachable_host(observation, fix, issues)
 
 
-def ways_while_unreachable(
-    seen: Observation, desired: Desired, names: Collection[str], issues: Collection[HealthIssue]
+def options_while_unreachable(
+    observation: Observation,
+    desired: Desired,
+    names: Collection[str],
+    issues: Collection[HealthIssue],
 ) -> Fix:
     """Return all fix options for these unreachable hosts, with a restore last.
 
     `issues` is the result of `issues_blocking_quorum`.
     """
-    ways = unreachable_fix(seen, desired, names)
+    fix_options = unreachable_fix(observation, desired, names)
     if issues:
-        ways += (way(repair_action(issues), AGAIN, when="the cluster must work before that"),)
-    return ways + _ways_to_accept_writes(seen, desired) + restore_ways(seen, desired)
+        fix_options += (
+            fix_option(repair_action(issues), AGAIN, when="the cluster must work before that"),
+        )
+    return (
+        fix_options
+        + _options_to_accept_writes(observation, desired)
+        + restore_options(observation, desired)
+    )
 
 
-def _ways_to_accept_writes(seen: Observation, desired: Desired) -> Fix:
+def _options_to_accept_writes(observation: Observation, desired: Desired) -> Fix:
     """Return the option that makes a full database writable without the unreachable hosts."""
-    if not cluster_alarms(seen) or not can_leave_out(seen, without_quota(desired)):
+    if not cluster_alarms(observation) or not can_skip_unreachable(
+        observation, without_quota(desired)
+    ):
         return ()
-    if ended_alarms(seen, desired):
+    if ended_alarms(observation, desired):
         verb, pause = "converge", "restarts with the larger quota"
     else:
         verb, pause = "free-space", "is defragmented"
-    clients = "Its clients" if has_spare_member(seen, desired) else "All clients, also readers,"
+    clients = (
+        "Its clients" if has_spare_member(observation, desired) else "All clients, also readers,"
+    )
     return (
-        way(
+        fix_option(
             Command(arguments=(verb, ALLOW_INTERRUPTION), stack=desired.stack),
             when="the full database must accept writes before that",
             note=f"Each member in turn {pause}. {clients} may get no answer during that time.",
@@ -93,13 +110,13 @@ def _ways_to_accept_writes(seen: Observation, desired: Desired) -> Fix:
     )
 
 
-def issues_blocking_quorum(seen: Observation, desired: Desired) -> list[HealthIssue]:
+def issues_blocking_quorum(observation: Observation, desired: Desired) -> list[HealthIssue]:
     """Return the health issues whose repair would give the reachable members quorum.
 
     The list is empty if the cluster has quorum, or if no repair can restore it.
     """
-    if seen.has_quorum or not can_repairs_bring_quorum(seen, desired):
+    if observation.has_quorum or not can_repairs_bring_quorum(observation, desired):
         return []
-    voters = names_of(repairable_voters(seen))
-    issues = health_issues(seen, desired)
+    voters = names_of(repairable_voters(observation))
+    issues = health_issues(observation, desired)
     return [issue.without_journal() for issue in issues if issue.member in voters and issue.fix]

@@ -17,7 +17,7 @@ from etcd_cluster.operations.preflight import (
 from etcd_cluster.operations.preflight.facts import HostVisit, UnreachableHost
 from etcd_cluster.operations.preflight.finding import Finding, error, findings_table
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, way
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, fix_option
 
 REPAIR_HOST = f"fix the cause on the host. {manual_page('systems')} lists what a host needs"
 
@@ -158,7 +158,7 @@ def preflight_refusal(
     The list is printed only once: by the member that gathered the facts, if its run stops too.
     """
     hosts = tuple(sorted({finding.host for finding in findings if finding.level == "error"}))
-    fix = _ways_to_pass(hosts, desired, visit)
+    fix = _options_to_pass(hosts, desired, visit)
     gatherer = visit.gathered_by
     if gatherer not in ("", member) and blocking_errors(findings, desired, visit, {gatherer}):
         problem = (
@@ -171,12 +171,14 @@ def preflight_refusal(
     )
 
 
-def _ways_to_pass(names: tuple[str, ...], desired: Desired, visit: HostVisit) -> Fix:
+def _options_to_pass(names: tuple[str, ...], desired: Desired, visit: HostVisit) -> Fix:
     """Return the fix for the errors on these hosts: the only advice before a cluster exists."""
     # Slow to import, and only a refusal needs them.
     from etcd_cluster.operations.state import observed, unreachable  # noqa: PLC0415
 
-    repair = way(ByHand(task="repair_findings", words="repair these errors", members=names), AGAIN)
+    repair = fix_option(
+        ByHand(task="repair_findings", words="repair these errors", members=names), AGAIN
+    )
     silent = [name for name, host in visit.unreachable.items() if not host.refuses]
     away = sorted(set(names).intersection(silent, desired.preflight.existing))
     if not away:
@@ -189,5 +191,5 @@ def _ways_to_pass(names: tuple[str, ...], desired: Desired, visit: HostVisit) ->
         for name, host in visit.unreachable.items()
         if name in away
     ]
-    seen = observed.Observation(hosts=(), unreachable=tuple(reasons))
-    return (unreachable.bring_back_way(seen, desired), *replace)
+    observation = observed.Observation(hosts=(), unreachable=tuple(reasons))
+    return (unreachable.bring_back_option(observation, desired), *replace)

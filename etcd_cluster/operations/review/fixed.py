@@ -4,7 +4,7 @@ from etcd_cluster.etcd.effects import Effect
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.review.changes import Changes, shown_text
 from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state.fixes import UP, SetKey, way
+from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
 
 # Some edits of these keys are harmless. Their components compare them with recorded resources.
 CHECKED_ELSEWHERE = (("adopt",), ("members",), ("hypervisors",))
@@ -29,4 +29,4 @@ def fixed_keys_refusal(changes: Changes) -> str:
         "For another value, create a new cluster, and restore a snapshot of this one there "
         f"({manual_page('recovery')})."
     )
-    return problem_with_fix(problem, (way(*set_back, UP, note=note),))
+    return problem_with_fix(problem, (fix_option(*set_back, UP, note=note),))

@@ -38,7 +38,7 @@ from etcd_cluster.operations.snapshot.bbolt import (
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import Accounts, Permission
-from etcd_cluster.operations.state.fixes import ByHand, way
+from etcd_cluster.operations.state.fixes import ByHand, fix_option
 from etcd_cluster.operations.state.varint import parse_varint
 
 AsyncRead = Callable[[int, int], Awaitable[bytes]]  # the bytes at this offset, with this length
@@ -106,7 +106,7 @@ def _damage_as_error() -> Iterator[None]:
     try:
         yield
     except (struct.error, ValueError, IndexError, KeyError):
-        fix = way(ByHand(task="choose_source", words="choose another backup"))
+        fix = fix_option(ByHand(task="choose_source", words="choose another backup"))
         raise OperationError(DAMAGED, fix) from None
 
 

@@ -13,7 +13,7 @@ from typing import Any, Literal, Self
 from etcd_cluster.operations.errors import RETRYABLE, DeniedError, OperationError, ScriptError
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.state.accounts import UNLOCK, is_denial
-from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.fixes import AGAIN, fix_option
 from etcd_cluster.operations.state.keys import KeyRange, KeyValue, KeyWrite
 
 ANSWER = 90.0  # seconds for one request
@@ -140,8 +140,8 @@ class KeyStore:
         if is_denial(reason):
             return DeniedError(problem, *UNLOCK)
         if any(text in reason for text in RETRYABLE):
-            return TransientError(problem, way(AGAIN))
-        return OperationError(problem, way(AGAIN))
+            return TransientError(problem, fix_option(AGAIN))
+        return OperationError(problem, fix_option(AGAIN))
 
 
 def _quoted(data: bytes) -> str:

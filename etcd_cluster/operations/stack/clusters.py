@@ -20,7 +20,7 @@ from etcd_cluster.operations.stack.recorded import (
     Resources,
     of_type,
 )
-from etcd_cluster.operations.state.fixes import Again, way
+from etcd_cluster.operations.state.fixes import Again, fix_option
 from etcd_cluster.operations.state.names import known_spelling
 
 STACK_SENTINEL = "sentinel"  # the sentinels of other clusters end with -sentinel
@@ -90,7 +90,7 @@ def named_cluster(
     if not typed and len(clusters) > 1:
         raise RefusalError(
             f"the stack {stack} has several clusters: {names}.",
-            way(Again(add=(CLUSTER_OPTION, "NAME"))),
+            fix_option(Again(add=(CLUSTER_OPTION, "NAME"))),
         )
     if name not in clusters:
         raise InvalidInputError(

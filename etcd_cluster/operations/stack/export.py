@@ -24,7 +24,7 @@ from etcd_cluster.operations.stack.recorded import (
     stack_outputs,
 )
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.fixes import UP, way
+from etcd_cluster.operations.state.fixes import UP, fix_option
 
 
 def read_desired(stack: str, cluster: str = "") -> Desired:
@@ -87,7 +87,7 @@ def require_desired(stack: str, cluster: RecordedCluster) -> Desired:
     desired = newest_desired(cluster)
     if desired is None:
         name = f" {cluster.name}" if cluster.has_neighbours else ""
-        raise OperationError(f"the stack {stack} has no cluster{name} yet.", way(UP))
+        raise OperationError(f"the stack {stack} has no cluster{name} yet.", fix_option(UP))
     return desired
 
 

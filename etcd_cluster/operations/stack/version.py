@@ -2,7 +2,7 @@
 
 from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, fix_option
 from etcd_cluster.version import VERSION
 
 OUTPUT = "etcd_cluster_version"
@@ -16,7 +16,7 @@ def version_refusal(stack: str, previous: str) -> RefusalError | None:
         f"etcd-cluster {previous} has changed the stack {stack}. "
         f"This is the earlier version {VERSION}, which may not understand the state of the stack. "
         "Nothing was changed.",
-        way(
+        fix_option(
             ByHand(task="update_program", words=f"install etcd-cluster {previous} or later"), AGAIN
         ),
     )

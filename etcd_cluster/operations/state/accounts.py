@@ -12,7 +12,7 @@ from pydantic import Field
 from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.state.desired import Desired, DesiredUser, Record
-from etcd_cluster.operations.state.fixes import UP, ByHand, SetKey, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, SetKey, fix_option
 
 ROOT = "root"  # the role with all permissions, and the user that authentication requires
 # Prefix of the roles that this program adds, one per user. It identifies the users of previous
@@ -33,7 +33,7 @@ OPEN_WATCHES = (
     "a watch that is open keeps receiving values, even after its client has lost permission to "
     "read them. It ends when the client reconnects, or when the members restart"
 )
-DISABLE_AS_ROOT = way(
+DISABLE_AS_ROOT = fix_option(
     ByHand(
         task="disable_auth",
         words=with_commands("on the host of a member, run", "etcdctl --user root auth disable"),
@@ -42,7 +42,7 @@ DISABLE_AS_ROOT = way(
 )
 UNLOCK = (
     DISABLE_AS_ROOT,
-    way(
+    fix_option(
         SetKey(key="authentication", value="false"),
         UP,
         when="you do not",

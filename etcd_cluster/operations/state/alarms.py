@@ -33,27 +33,29 @@ def lasting_errors(host: ObservedHost, desired: Desired) -> tuple[str, ...]:
     return tuple(error for error in status.errors if "NOSPACE" not in error)
 
 
-def cluster_alarms(seen: Observation) -> tuple[str, ...]:
+def cluster_alarms(observation: Observation) -> tuple[str, ...]:
     """Return all alarms that any member reports."""
-    alarms = {alarm for status in seen.statuses.values() for alarm in reported_alarms(status)}
+    alarms = {
+        alarm for status in observation.statuses.values() for alarm in reported_alarms(status)
+    }
     return tuple(sorted(alarms))
 
 
-def lasting_alarms(seen: Observation, desired: Desired) -> list[str]:
+def lasting_alarms(observation: Observation, desired: Desired) -> list[str]:
     """Return the unresolved alarms, each prefixed with the members that report it."""
     return group_by_text(
         (host.name, error.strip())
-        for host in seen.hosts
+        for host in observation.hosts
         for error in lasting_errors(host, desired)
         if is_alarm(error)
     )
 
 
-def ended_alarms(seen: Observation, desired: Desired) -> tuple[str, ...]:
+def ended_alarms(observation: Observation, desired: Desired) -> tuple[str, ...]:
     """Return the alarms to disarm: all of them if every cause is resolved, otherwise none."""
-    if lasting_alarms(seen, desired):
+    if lasting_alarms(observation, desired):
         return ()
-    return cluster_alarms(seen)
+    return cluster_alarms(observation)
 
 
 def without_quota(desired: Desired) -> Desired:

@@ -18,14 +18,14 @@ from etcd_cluster.operations.state.fixes import (
     Action,
     ByHand,
     Fix,
+    FixOption,
     FreeSpace,
-    MoveAway,
+    MoveAoption,
     OnHost,
     Wait,
-    Way,
+    fix_option,
     mount_fix,
     rebuild_action,
-    way,
 )
 from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.inventory import INSTALL_AGAIN, describe_missing
@@ -70,21 +70,21 @@ class Cause(Record):
     alarms: tuple[str, ...] = Field(default=(), exclude=True)  # those that `words` quotes
 
 
-def known_cause(host: ObservedHost, seen: Observation) -> Cause | None:
+def known_cause(host: ObservedHost, observation: Observation) -> Cause | None:
     """Return why etcd is not running, or None if it is running or the cause is unknown."""
     if host.status:
         return None
     if host.defragmenting:
         wait = Wait(until="the defragmentation ends")
-        return Cause(words="etcd is defragmenting its database", fix=(way(wait),))
+        return Cause(words="etcd is defragmenting its database", fix=(fix_option(wait),))
     return (
         mount_cause(host)
         or read_only_cause(host)
-        or damage_cause(host, seen)
+        or damage_cause(host, observation)
         or _mask_cause(host)
-        or failure_cause(host, seen.inspections.get(host.name))
+        or failure_cause(host, observation.inspections.get(host.name))
         or _lost_files_cause(host)
-        or _changed_files_cause(host, seen.inspections.get(host.name))
+        or _changed_files_cause(host, observation.inspections.get(host.name))
     )
 
 
@@ -93,7 +93,7 @@ def frozen_cause(host: ObservedHost) -> Cause | None:
     if not host.frozen:
         return None
     restart = OnHost(members=(host.name,), command=RESTART_FROZEN)
-    return Cause(words="etcd is frozen by SIGSTOP", fix=(way(restart),))
+    return Cause(words="etcd is frozen by SIGSTOP", fix=(fix_option(restart),))
 
 
 def mount_cause(host: ObservedHost) -> Cause | None:
@@ -121,7 +121,7 @@ def read_only_cause(host: ObservedHost) -> Cause | None:
     return _cause_with_fix(problem, mount, note=KERNEL_LOG)
 
 
-def damage_cause(host: ObservedHost, seen: Observation) -> Cause | None:
+def damage_cause(host: ObservedHost, observation: Observation) -> Cause | None:
     """Return the cause if etcd cannot start because its data is damaged."""
     # While etcd starts for the first time, the journal may still end with errors of previous data.
     has_ended = host.unit.restarts or host.unit.has_failed
@@ -133,21 +133,21 @@ def damage_cause(host: ObservedHost, seen: Observation) -> Cause | None:
         return None
     problem = f"etcd cannot start, because the data of {host.name} is damaged ({error})"
     # Only a restore, or finishing one, helps here. That is not a fix for a single member.
-    if not seen.has_quorum or host.has_begun_restore:
+    if not observation.has_quorum or host.has_begun_restore:
         return Cause(words=problem)
-    return Cause(words=problem, fix=(_rebuild_way(host.name),))
+    return Cause(words=problem, fix=(_rebuild_option(host.name),))
 
 
-def _rebuild_way(name: str, when: str = "") -> Way:
+def _rebuild_option(name: str, when: str = "") -> FixOption:
     note = f"Then {name} gets the data from the other members."
-    return way(rebuild_action(name), UP, when=when, note=note)
+    return fix_option(rebuild_action(name), UP, when=when, note=note)
 
 
 def _mask_cause(host: ObservedHost) -> Cause | None:
     if host.unit.load != "masked":
         return None
     unmask = OnHost(members=(host.name,), command="systemctl unmask etcd.service")
-    fix = (way(unmask, UP, when="nobody needs it masked"),)
+    fix = (fix_option(unmask, UP, when="nobody needs it masked"),)
     return Cause(words="etcd.service is masked", fix=fix)
 
 
@@ -186,10 +186,10 @@ def _access_cause(host: ObservedHost, error: str) -> Cause | None:
 
 def _unreadable_cause(host: ObservedHost, files: Sequence[str]) -> Cause:
     words = f"etcd cannot start, because the user etcd cannot open {describe_missing(files)}"
-    return Cause(words=words, fix=(open_files_way(host.name, files),))
+    return Cause(words=words, fix=(open_files_option(host.name, files),))
 
 
-def open_files_way(name: str, files: Sequence[str]) -> Way:
+def open_files_option(name: str, files: Sequence[str]) -> FixOption:
     """Return the fix that restores the etcd user's access to these files."""
     commands = []
     for file in files:
@@ -200,7 +200,7 @@ def open_files_way(name: str, files: Sequence[str]) -> Way:
             commands.append(f"chown etcd: {place} && chmod u+r {place}")
         else:
             commands.append(f"chmod {'a+r' if file.endswith('.yml') else 'a+rx'} {place}")
-    return way(OnHost(members=(name,), command=" && ".join(dict.fromkeys(commands))), UP)
+    return fix_option(OnHost(members=(name,), command=" && ".join(dict.fromkeys(commands))), UP)
 
 
 def _lock_cause(host: ObservedHost, error: str) -> Cause | None:
@@ -227,10 +227,10 @@ def changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
 
     `pulumi up` reinstalls missing files, but keeps modified ones, which may be intentional.
     """
-    actions: list[Action] = [MoveAway(members=(name,), paths=changed)]
+    actions: list[Action] = [MoveAoption(members=(name,), paths=changed)]
     if any(path.startswith(UNITS) for path in changed):
         actions.append(OnHost(members=(name,), command="systemctl daemon-reload"))
-    return (way(*actions, UP, when="you do not need these changes"),)
+    return (fix_option(*actions, UP, when="you do not need these changes"),)
 
 
 def _memory_cause(host: ObservedHost, error: str) -> Cause | None:
@@ -274,38 +274,40 @@ def _lost_files_cause(host: ObservedHost) -> Cause | None:
     return None
 
 
-def unknown_cause(host: ObservedHost, seen: Observation) -> Cause:
+def unknown_cause(host: ObservedHost, observation: Observation) -> Cause:
     """Describe an etcd that does not answer and has no known cause."""
     error = host.complaint or last_error(host)
     if not error and host.unit.has_failed and not host.journal:
         error = "the journal is empty for this start"
     detail = f"; {error}" if error else ""
     problem = f"etcd does not answer clients ({host.unit}{detail})"
-    return Cause(words=problem, fix=_unknown_cause_fix(host, seen), topic=f"silent{detail}")
+    return Cause(words=problem, fix=_unknown_cause_fix(host, observation), topic=f"silent{detail}")
 
 
-def _unknown_cause_fix(host: ObservedHost, seen: Observation) -> Fix:
+def _unknown_cause_fix(host: ObservedHost, observation: Observation) -> Fix:
     if host.has_begun_restore:
         return ()
     if not host.data:
-        return (way(UP),) if seen.has_quorum and host.identity else ()
-    if _is_unlisted(host, seen):
-        return (way(UP),)
+        return (fix_option(UP),) if observation.has_quorum and host.identity else ()
+    if _is_unlisted(host, observation):
+        return (fix_option(UP),)
     if host.unit.has_failed and host.current == host.last_good:
-        return _journal_fix(host, seen)
+        return _journal_fix(host, observation)
     if host.identity and not host.unit.is_started:
-        return (way(OnHost(members=(host.name,), command="systemctl start --no-block etcd")),)
+        return (
+            fix_option(OnHost(members=(host.name,), command="systemctl start --no-block etcd")),
+        )
     return ()
 
 
-def _journal_fix(host: ObservedHost, seen: Observation) -> Fix:
+def _journal_fix(host: ObservedHost, observation: Observation) -> Fix:
     """Return the fix for a crash whose cause only the journal can show."""
     if not host.journal:
-        return (_empty_journal_way(host.name),)
-    read = way(by_hand_on(host.name, "read_journal", read_journal_text("the host")), UP)
+        return (_empty_journal_option(host.name),)
+    read = fix_option(by_hand_on(host.name, "read_journal", read_journal_text("the host")), UP)
     # Damaged data can crash etcd in more ways than DAMAGE lists.
-    if seen.has_quorum and last_error(host).startswith(("panic:", "fatal error:")):
-        return (read, _rebuild_way(host.name, when="the journal shows no fault of the host"))
+    if observation.has_quorum and last_error(host).startswith(("panic:", "fatal error:")):
+        return (read, _rebuild_option(host.name, when="the journal shows no fault of the host"))
     return (read,)
 
 
@@ -314,9 +316,9 @@ def read_journal_text(hosts: str) -> str:
     return with_commands(f"on {hosts}, fix the cause that the journal shows", "journalctl -u etcd")
 
 
-def _empty_journal_way(name: str) -> Way:
+def _empty_journal_option(name: str) -> FixOption:
     """Return the fix that enables the journal, so that it records the next crash."""
-    return way(*keep_journal_actions(name), Wait(until="etcd has exited again"), AGAIN)
+    return fix_option(*keep_journal_actions(name), Wait(until="etcd has exited again"), AGAIN)
 
 
 def keep_journal_actions(name: str) -> tuple[Action, ...]:
@@ -326,15 +328,15 @@ def keep_journal_actions(name: str) -> tuple[Action, ...]:
     return by_hand_on(name, "enable_journal", words), restart
 
 
-def _is_unlisted(host: ObservedHost, seen: Observation) -> bool:
+def _is_unlisted(host: ObservedHost, observation: Observation) -> bool:
     """Return whether the member is missing from its cluster's member list.
 
     This detects a removal that the journal does not report.
     """
     own = host.identity
-    if not seen.has_quorum or own is None or own.cluster_id not in seen.cluster_ids:
+    if not observation.has_quorum or own is None or own.cluster_id not in observation.cluster_ids:
         return False
-    return all(entry.id != own.member_id for entry in seen.member_list)
+    return all(entry.id != own.member_id for entry in observation.member_list)
 
 
 def last_error(host: ObservedHost) -> str:
@@ -346,10 +348,10 @@ def last_error(host: ObservedHost) -> str:
     return lines[-1] if lines else ""
 
 
-def was_removed(host: ObservedHost, seen: Observation) -> bool:
+def was_removed(host: ObservedHost, observation: Observation) -> bool:
     """Return whether the member was removed from its cluster."""
     is_told = "permanently removed from the cluster" in _last_attempt(host)
-    return is_told or (not host.status and _is_unlisted(host, seen))
+    return is_told or (not host.status and _is_unlisted(host, observation))
 
 
 def has_lost_first_data(host: ObservedHost) -> bool:
@@ -376,4 +378,4 @@ def by_hand_on(name: str, task: str, words: str) -> ByHand:
 
 def _cause_with_fix(problem: str, *actions: Action, note: str = "") -> Cause:
     """Return a cause whose fix is `actions`, followed by `pulumi up`."""
-    return Cause(words=problem, fix=(way(*actions, UP, note=note),))
+    return Cause(words=problem, fix=(fix_option(*actions, UP, note=note),))

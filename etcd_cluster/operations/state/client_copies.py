@@ -12,7 +12,7 @@ from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.authorities import Trust
 from etcd_cluster.operations.state.desired import Desired, Record
-from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, SetKey, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, SetKey, fix_option
 
 COPIES_OUTPUT = "client_copies"  # of the stack: the `ExpiryByGeneration` of each client
 CONFIRMATION_KEY = "certificates.copied"
@@ -73,7 +73,7 @@ def old_copies_warning(
         words=f"replace all copies of client.crt and client.key from {clients_folder}/{client}",
     )
     confirm = SetKey(key=key_path((*CONFIRMATION_KEY.split("."), client)), value=iso_date(current))
-    fix = (way(replace, confirm, UP, note=ON_API_SERVERS),)
+    fix = (fix_option(replace, confirm, UP, note=ON_API_SERVERS),)
     return ExpiryWarning(client=client, words=problem, fix=fix)
 
 
@@ -100,5 +100,5 @@ def _renewal_warning(client: str, end: datetime, *, has_hosts: bool) -> ExpiryWa
     return ExpiryWarning(
         client=client,
         words=f"the certificate of the client {client} is valid only until {iso_date(end)}",
-        fix=(way(UP, note=note),),
+        fix=(fix_option(UP, note=note),),
     )

@@ -18,8 +18,8 @@ from etcd_cluster.operations.state.fixes import (
     Fix,
     FreeSpace,
     OnHost,
+    fix_option,
     mount_fix,
-    way,
 )
 
 
@@ -211,18 +211,22 @@ class Fault:
         match self.kind:
             case kind if kind.startswith("no_space_"):
                 note = "Archived data is in /opt/etcd/data/left-* and before-*."
-                fix = (way(FreeSpace(member=member, path=self.values["path"]), AGAIN, note=note),)
+                fix = (
+                    fix_option(
+                        FreeSpace(member=member, path=self.values["path"]), AGAIN, note=note
+                    ),
+                )
             case "mount_failed" | "not_mounted":
                 fix = mount_fix(member, self.values["path"], AGAIN)
             case "etcd_may_serve":
                 stop = OnHost(members=(member,), command="systemctl stop etcd")
-                fix = (way(stop, AGAIN, when="etcd hangs"),)
+                fix = (fix_option(stop, AGAIN, when="etcd hangs"),)
             case "directory_locked" | "host_locked":
                 fix = (AFTER_THAT_RUN,)
             case "etcdutl_failed":
-                fix = (way(ByHand(task="correct", words="correct this"), AGAIN),)
+                fix = (fix_option(ByHand(task="correct", words="correct this"), AGAIN),)
             case "lock_lost" | "other_restore" | "other_snapshot" | "upload_damaged":
-                fix = (way(AGAIN),)
+                fix = (fix_option(AGAIN),)
         return fix
 
     @property

@@ -1,7 +1,7 @@
 """Describes the fix for a problem as typed actions, from which all advice is rendered. Pure.
 
-A fix is a list of options (`Way`), the best one first. A person takes the first option that is
-possible, and performs all its actions in order.
+A fix is a list of options (`FixOption`), the best one first. A person takes the first option that
+is possible, and performs all its actions in order.
 
 An option that can lose acknowledged writes comes after all others. An option that edits the
 configuration ends with `pulumi up`, because commands read the configuration that it has recorded.
@@ -99,7 +99,7 @@ class Local(Record):
         return with_commands(ON_THIS_MACHINE, self.command)
 
 
-class MoveAway(Record):
+class MoveAoption(Record):
     """Move these files and directories out of their place on the hosts, if they exist."""
 
     action: Literal["move_away"] = "move_away"
@@ -341,7 +341,7 @@ Action = Annotated[
     | Command
     | OnHost
     | Local
-    | MoveAway
+    | MoveAoption
     | CopyFile
     | BringBack
     | SwitchOff
@@ -368,7 +368,7 @@ REFRESH = Pulumi(arguments=("refresh",))
 UP_WITHOUT_PREVIEW = Pulumi(arguments=("up", "--skip-preview"))
 
 
-class Way(Record):
+class FixOption(Record):
     """One option of a fix: actions that resolve the problem together."""
 
     when: str = ""  # the condition, for people
@@ -401,7 +401,7 @@ def _steps(actions: Iterable[Action]) -> list[str]:
     return steps
 
 
-Fix = tuple[Way, ...]
+Fix = tuple[FixOption, ...]
 
 
 def rebuild_action(member: str) -> RaiseKey:
@@ -436,33 +436,35 @@ def set_back_action(member: DesiredMember) -> RevertKeys:
     return RevertKeys(keys=(key,), values=(address, host_key))
 
 
-def way(*actions: Action, when: str = "", note: str = "", loses_data: bool = False) -> Way:
+def fix_option(
+    *actions: Action, when: str = "", note: str = "", loses_data: bool = False
+) -> FixOption:
     """Return the option of a fix that consists of these actions."""
-    return Way(when=when, actions=actions, note=note, loses_data=loses_data)
+    return FixOption(when=when, actions=actions, note=note, loses_data=loses_data)
 
 
 def mount_fix(member: str, path: str, then: Action) -> Fix:
     """Return the fix for a data file system that is not mounted."""
     return (
-        way(Mount(member=member, path=path), then),
-        way(Mount(member=member, path=path, empty=True), then, when="the disk is lost"),
+        fix_option(Mount(member=member, path=path), then),
+        fix_option(Mount(member=member, path=path, empty=True), then, when="the disk is lost"),
     )
 
 
-AFTER_THAT_RUN = way(Wait(until="that run ends"), AGAIN)
+AFTER_THAT_RUN = fix_option(Wait(until="that run ends"), AGAIN)
 AFTER_FAILED_CHANGE = (
-    way(
+    fix_option(
         ByHand(task="correct_change", words="remove the cause in the configuration or on the host"),
         UP,
     ),
-    way(RevertKeys(), UP, when="you want to undo the change"),
+    fix_option(RevertKeys(), UP, when="you want to undo the change"),
 )
 
 
 def with_other_action(fix: Fix, previous: Action, other: Action) -> Fix:
     """Return the fix with `other` in place of each action that equals `previous`."""
-    ways = []
+    fix_options = []
     for advice in fix:
         actions = tuple(other if action == previous else action for action in advice.actions)
-        ways.append(copy_with(advice, actions=actions))
-    return tuple(ways)
+        fix_options.append(copy_with(advice, actions=actions))
+    return tuple(fix_options)

@@ -85,15 +85,15 @@ class _ListedMember(NamedTuple):
         return f"{self.name or 'unstarted'} at {self.peer_url}{role}"
 
 
-def health_issues(seen: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
+def health_issues(observation: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
     """Return at most one issue per member. The result is empty if the cluster is healthy."""
     issues = []
     for target in desired.members:
-        host = seen.reached.get(target.name)
+        host = observation.reached.get(target.name)
         if host is None:
-            issues.append(unreachable_issue(seen, desired, target))
-        elif cause := _cause(host, seen, desired, target):
-            issues.append(issue_of(host, cause, final=_is_wait_useless(host, seen)))
+            issues.append(unreachable_issue(observation, desired, target))
+        elif cause := _cause(host, observation, desired, target):
+            issues.append(issue_of(host, cause, final=_is_wait_useless(host, observation)))
     return tuple(issues)
 
 
@@ -112,16 +112,18 @@ def issue_of(host: ObservedHost, cause: Cause, *, final: bool = False) -> Health
     )
 
 
-def unreachable_issue(seen: Observation, desired: Desired, target: DesiredMember) -> HealthIssue:
+def unreachable_issue(
+    observation: Observation, desired: Desired, target: DesiredMember
+) -> HealthIssue:
     """Return the health issue of a member whose host was not read."""
-    host = next((host for host in seen.unreachable if host.name == target.name), None)
+    host = next((host for host in observation.unreachable if host.name == target.name), None)
     if host is None:
         return HealthIssue(member=target.name, words="the host was not checked")
     problem = "no access to the host" if host.refused and not host.host_of else host.problem
     return HealthIssue(
         member=target.name,
         words=f"{problem}: {host.reason}",
-        fix=unreachable_fix(seen, desired, [target.name], again=False),
+        fix=unreachable_fix(observation, desired, [target.name], again=False),
         # A new VM rejects SSH logins only until cloud-init has run.
         final=host.refused and not target.data_volume,
         has_other_host_key=host.has_other_host_key,
@@ -129,7 +131,7 @@ def unreachable_issue(seen: Observation, desired: Desired, target: DesiredMember
 
 
 def disagreements(
-    seen: Observation, before: Observation | None, desired: Desired
+    observation: Observation, before: Observation | None, desired: Desired
 ) -> tuple[HealthIssue, ...]:
     """Return issues for members that disagree on the leader or term, or lag behind.
 
@@ -137,9 +139,9 @@ def disagreements(
     do not count.
     """
     statuses = {
-        target.name: seen.statuses[target.name]
+        target.name: observation.statuses[target.name]
         for target in desired.members
-        if target.name in seen.statuses
+        if target.name in observation.statuses
     }
     newest_term = max((status.term for status in statuses.values()), default=0)
     leaders = {status.leader for status in statuses.values() if status.term == newest_term}
@@ -208,48 +210,52 @@ def has_unrecorded_file_set(host: ObservedHost, target: DesiredMember) -> bool:
     return host.last_good != host.current
 
 
-def _is_wait_useless(host: ObservedHost, seen: Observation) -> bool:
+def _is_wait_useless(host: ObservedHost, observation: Observation) -> bool:
     has_wrong_certificate = any(certificate.is_wrong for certificate in host.served)
-    return host.frozen or has_wrong_certificate or damage_cause(host, seen) is not None
+    return host.frozen or has_wrong_certificate or damage_cause(host, observation) is not None
 
 
 def _cause(
-    host: ObservedHost, seen: Observation, desired: Desired, target: DesiredMember
+    host: ObservedHost, observation: Observation, desired: Desired, target: DesiredMember
 ) -> Cause | None:
     """Return the first reason why the member is not healthy; None if it is."""
-    if host.name in unrestored_hosts(seen):
+    if host.name in unrestored_hosts(observation):
         return Cause(words="its data is from before the restore of this cluster")
     if problem := _certificate_problem(host):
         return Cause(words=problem)
     if host.status is None:
-        return _silence_cause(host, seen, desired)
-    if cause := link_cause(host, seen):
+        return _silence_cause(host, observation, desired)
+    if cause := link_cause(host, observation):
         return cause
     if errors := lasting_errors(host, desired):
         alarms = tuple(error.strip() for error in errors if is_alarm(error))
         return Cause(words=f"etcd reports {'; '.join(errors)}", alarms=alarms)
     problem = (
         _status_problem(host, host.status)
-        or _cluster_problem(host, seen, desired)
+        or _cluster_problem(host, observation, desired)
         or _version_problem(host, host.status, target)
     )
     return Cause(words=problem) if problem else None
 
 
-def _silence_cause(host: ObservedHost, seen: Observation, desired: Desired) -> Cause:
+def _silence_cause(host: ObservedHost, observation: Observation, desired: Desired) -> Cause:
     """Return why etcd does not answer clients."""
-    if cause := known_cause(host, seen) or frozen_cause(host) or link_cause(host, seen):
+    if (
+        cause := known_cause(host, observation)
+        or frozen_cause(host)
+        or link_cause(host, observation)
+    ):
         return cause
-    cause = unknown_cause(host, seen)
-    if not cause.fix and _has_failed_first_start(host, seen, desired):
+    cause = unknown_cause(host, observation)
+    if not cause.fix and _has_failed_first_start(host, observation, desired):
         return copy_with(cause, fix=AFTER_FAILED_CHANGE)
     return cause
 
 
-def _has_failed_first_start(host: ObservedHost, seen: Observation, desired: Desired) -> bool:
+def _has_failed_first_start(host: ObservedHost, observation: Observation, desired: Desired) -> bool:
     """Return whether a new member crashes with the desired file set, so it cannot roll back."""
-    entry = listed_entry(seen, desired, host.name)
-    was_member = host.identity is not None or (entry and has_lost_data(seen, host, entry))
+    entry = listed_entry(observation, desired, host.name)
+    was_member = host.identity is not None or (entry and has_lost_data(observation, host, entry))
     if was_member:
         return False
     return host.unit.has_failed and not is_outdated(host, desired.target(host.name))
@@ -280,8 +286,8 @@ def _status_problem(host: ObservedHost, status: EndpointStatus) -> str:
     return ""
 
 
-def _cluster_problem(host: ObservedHost, seen: Observation, desired: Desired) -> str:
-    cluster_ids = sorted(set(seen.cluster_ids) - previous_cluster_ids(seen))
+def _cluster_problem(host: ObservedHost, observation: Observation, desired: Desired) -> str:
+    cluster_ids = sorted(set(observation.cluster_ids) - previous_cluster_ids(observation))
     if len(cluster_ids) > 1:
         return f"the hosts report more than one cluster ID: {', '.join(cluster_ids)}"
     listed = {

@@ -6,7 +6,7 @@ from typing import Self
 
 from etcd_cluster.etcd import paths
 from etcd_cluster.operations.state.desired import Record
-from etcd_cluster.operations.state.fixes import UP, SetKey, way
+from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
 from etcd_cluster.operations.state.lines import values_by_word
 
 MISSING_USER = "the user etcd"
@@ -15,8 +15,8 @@ NAMED_STORE = re.compile(rf"(?<= )(?:{paths.RELEASES}|{paths.SETTINGS})/[\w.+-]+
 CREDENTIALS = re.compile("^([0-9a-f]{16})\n==> ", re.MULTILINE)
 SET_PROBE = SetKey(key="probe", value="true")
 INSTALL_AGAIN = (
-    way(SET_PROBE, UP, when="the configuration has `probe: false`"),
-    way(UP, when="it has not"),
+    fix_option(SET_PROBE, UP, when="the configuration has `probe: false`"),
+    fix_option(UP, when="it has not"),
 )
 
 

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator
 
 from etcd_cluster.operations.state.causes import Cause
 from etcd_cluster.operations.state.finding import ClusterFinding, member_finding
-from etcd_cluster.operations.state.fixes import ByHand, way
+from etcd_cluster.operations.state.fixes import ByHand, fix_option
 from etcd_cluster.operations.state.observed import BrokenLink, Observation, ObservedHost
 
 
@@ -17,35 +17,39 @@ def broken_pairs(links: Collection[BrokenLink]) -> list[tuple[str, ...]]:
     return sorted({tuple(sorted((link.source, link.target))) for link in links})
 
 
-def unlinked_members(seen: Observation, name: str) -> set[str]:
+def unlinked_members(observation: Observation, name: str) -> set[str]:
     """Return the members whose link with this member is broken."""
-    pairs = [pair for pair in broken_pairs(seen.broken_links) if name in pair]
+    pairs = [pair for pair in broken_pairs(observation.broken_links) if name in pair]
     return {other for pair in pairs for other in pair} - {name}
 
 
-def leader_name(seen: Observation) -> str:
+def leader_name(observation: Observation) -> str:
     """Return the name of the leader, or "" if no observed member leads with quorum."""
-    return next((host.name for host in seen.hosts_with_quorum if host.is_leader), "")
+    return next((host.name for host in observation.hosts_with_quorum if host.is_leader), "")
 
 
-def link_cause(host: ObservedHost, seen: Observation) -> Cause | None:
+def link_cause(host: ObservedHost, observation: Observation) -> Cause | None:
     """Return the cause if broken links keep the member from the leader, or from an election."""
-    unlinked = unlinked_members(seen, host.name)
+    unlinked = unlinked_members(observation, host.name)
     if host.has_quorum or not unlinked:
         return None
-    can_get_leader = leader_name(seen) not in unlinked if seen.has_quorum else _can_elect(seen)
+    can_get_leader = (
+        leader_name(observation) not in unlinked
+        if observation.has_quorum
+        else _can_elect(observation)
+    )
     if can_get_leader:
         return None
-    own = [link for link in seen.broken_links if host.name in {link.source, link.target}]
+    own = [link for link in observation.broken_links if host.name in {link.source, link.target}]
     problem = f"etcd has no quorum, because {describe_links(own)}"
-    return Cause(words=problem, fix=(way(repair_links_action(own)),))
+    return Cause(words=problem, fix=(fix_option(repair_links_action(own)),))
 
 
-def _can_elect(seen: Observation) -> bool:
+def _can_elect(observation: Observation) -> bool:
     """Return whether any member has working links to enough running members to win an election."""
-    running = {host.name for host in seen.hosts if host.running and not host.frozen}
-    size = len(seen.hosts) + len(seen.unreachable)
-    return any(2 * len(running - unlinked_members(seen, name)) > size for name in running)
+    running = {host.name for host in observation.hosts if host.running and not host.frozen}
+    size = len(observation.hosts) + len(observation.unreachable)
+    return any(2 * len(running - unlinked_members(observation, name)) > size for name in running)
 
 
 def describe_links(links: Collection[BrokenLink]) -> str:
@@ -72,23 +76,25 @@ def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
     )
 
 
-def link_findings(seen: Observation) -> Iterator[ClusterFinding]:
+def link_findings(observation: Observation) -> Iterator[ClusterFinding]:
     """Yield one finding that covers all broken links, if there are any."""
-    if not seen.broken_links:
+    if not observation.broken_links:
         return
-    repair = repair_links_action(seen.broken_links)
+    repair = repair_links_action(observation.broken_links)
     words = (
-        f"{describe_links(seen.broken_links)}. "
+        f"{describe_links(observation.broken_links)}. "
         "A member without a link to the leader cannot serve clients."
     )
     yield ClusterFinding(
-        kind="broken_link", members=repair.members, words=words, fix=(way(repair),)
+        kind="broken_link", members=repair.members, words=words, fix=(fix_option(repair),)
     )
 
 
-def client_port_findings(seen: Observation) -> Iterator[ClusterFinding]:
+def client_port_findings(observation: Observation) -> Iterator[ClusterFinding]:
     """Yield a finding for each member whose client port other hosts cannot reach."""
-    closed = [link for link in seen.closed_ports if not _is_fault_of_route(link, seen)]
+    closed = [
+        link for link in observation.closed_ports if not _is_fault_of_route(link, observation)
+    ]
     for name in sorted({link.target for link in closed}):
         sources = ", ".join(link.source for link in closed if link.target == name)
         port = closed[0].port
@@ -102,15 +108,15 @@ def client_port_findings(seen: Observation) -> Iterator[ClusterFinding]:
             members=(name,),
         )
         note = "With `open_firewall: true`, 'pulumi up' does that in firewalld and ufw."
-        fix = (way(repair, note=note),)
+        fix = (fix_option(repair, note=note),)
         yield member_finding("client_port", (name,), words, fix)
 
 
-def _is_fault_of_route(closed: BrokenLink, seen: Observation) -> bool:
+def _is_fault_of_route(closed: BrokenLink, observation: Observation) -> bool:
     """Return whether the route, not the client port, is at fault.
 
     That is the case if the peer link of the two hosts fails too, but another host reaches the port.
     """
-    failed = {link.source for link in seen.closed_ports if link.target == closed.target}
-    is_reached = bool(seen.statuses.keys() - failed - {closed.target})
-    return is_reached and closed.source in unlinked_members(seen, closed.target)
+    failed = {link.source for link in observation.closed_ports if link.target == closed.target}
+    is_reached = bool(observation.statuses.keys() - failed - {closed.target})
+    return is_reached and closed.source in unlinked_members(observation, closed.target)

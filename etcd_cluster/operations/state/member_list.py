@@ -13,9 +13,9 @@ def find_entry(entries: tuple[Entry, ...], peer_url: str) -> Entry | None:
     return next((entry for entry in entries if entry.peer_url == peer_url), None)
 
 
-def listed_entry(seen: Observation, desired: Desired, name: str) -> Entry | None:
+def listed_entry(observation: Observation, desired: Desired, name: str) -> Entry | None:
     """Return the entry of this member in the member list of the cluster."""
-    return find_entry(seen.member_list, desired.member(name).peer_url)
+    return find_entry(observation.member_list, desired.member(name).peer_url)
 
 
 def is_entry_of(entry: Entry, name: str) -> bool:
@@ -32,56 +32,64 @@ def matches_entry(host: ObservedHost, entry: Entry) -> bool:
     return member.member_id == entry.id
 
 
-def other_peer_urls(seen: Observation, desired: Desired) -> dict[str, str]:
+def other_peer_urls(observation: Observation, desired: Desired) -> dict[str, str]:
     """Return the listed peer URLs that differ from the configured ones, by member."""
-    urls_by_id = {entry.id: entry.peer_url for entry in seen.member_list}
+    urls_by_id = {entry.id: entry.peer_url for entry in observation.member_list}
     other_urls = {}
-    for name, identity in seen.identities.items():
+    for name, identity in observation.identities.items():
         url = urls_by_id.get(identity.member_id)
-        if seen[name].data and url and url != desired.member(name).peer_url:
+        if observation[name].data and url and url != desired.member(name).peer_url:
             other_urls[name] = url
     return other_urls
 
 
-def leaving_urls(seen: Observation, desired: Desired) -> tuple[str, ...]:
+def leaving_urls(observation: Observation, desired: Desired) -> tuple[str, ...]:
     """Return the peer URLs of cluster members that are not in the configuration any more."""
     configured = {member.peer_url for member in desired.voters}
-    return tuple(entry.peer_url for entry in seen.member_list if entry.peer_url not in configured)
+    return tuple(
+        entry.peer_url for entry in observation.member_list if entry.peer_url not in configured
+    )
 
 
-def with_joined_members(seen: Observation, desired: Desired, name: str) -> Desired:
+def with_joined_members(observation: Observation, desired: Desired, name: str) -> Desired:
     """Return the desired state with only `name` and the members that have joined."""
     not_joined = frozenset(
-        target.name for target in desired.members if not _has_joined(seen, desired, target.name)
+        target.name
+        for target in desired.members
+        if not _has_joined(observation, desired, target.name)
     )
-    return without_members(seen, desired, not_joined - {name})
+    return without_members(observation, desired, not_joined - {name})
 
 
-def with_other_members(seen: Observation, desired: Desired, name: str) -> Desired:
+def with_other_members(observation: Observation, desired: Desired, name: str) -> Desired:
     """Return the desired state with only the members that have joined, except `name`."""
-    return without_members(seen, with_joined_members(seen, desired, name), frozenset({name}))
+    return without_members(
+        observation, with_joined_members(observation, desired, name), frozenset({name})
+    )
 
 
-def without_members(seen: Observation, desired: Desired, away: frozenset[str]) -> Desired:
+def without_members(observation: Observation, desired: Desired, away: frozenset[str]) -> Desired:
     """Return the desired state without the members in `away`, which may stay in the member list."""
     members = tuple(target for target in desired.members if target.name not in away)
     staying_urls = {desired.member(target.name).peer_url for target in members}
-    tolerated = _listed_urls(seen) - staying_urls
+    tolerated = _listed_urls(observation) - staying_urls
     # Without quorum, the member list that shows them cannot be read.
     tolerated |= {member.peer_url for member in desired.voters if member.name in away}
     return copy_with(desired, members=members, leaving_urls=tuple(sorted(tolerated)))
 
 
-def _has_joined(seen: Observation, desired: Desired, name: str) -> bool:
+def _has_joined(observation: Observation, desired: Desired, name: str) -> bool:
     """Return whether the member is listed and has not lost its data, which forces a replacement."""
-    entry = listed_entry(seen, desired, name)
+    entry = listed_entry(observation, desired, name)
     if entry is None:
         return False
-    return name not in seen.reached or not has_lost_data(seen, seen[name], entry)
+    return name not in observation.reached or not has_lost_data(
+        observation, observation[name], entry
+    )
 
 
-def _listed_urls(seen: Observation) -> set[str]:
-    return {entry.peer_url for entry in seen.member_list}
+def _listed_urls(observation: Observation) -> set[str]:
+    return {entry.peer_url for entry in observation.member_list}
 
 
 def initial_members(initial: InitialSettings) -> dict[str, str]:
@@ -93,7 +101,7 @@ def initial_members(initial: InitialSettings) -> dict[str, str]:
     return names
 
 
-def has_started_to_join(seen: Observation, host: ObservedHost) -> bool:
+def has_started_to_join(observation: Observation, host: ObservedHost) -> bool:
     """Return whether etcd was started for this cluster with the current member list.
 
     It may have no data yet.
@@ -101,12 +109,12 @@ def has_started_to_join(seen: Observation, host: ObservedHost) -> bool:
     initial = host.initial
     if initial is None or not host.unit.is_started:
         return False
-    tokens = {identity.token for identity in seen.identities.values()}
+    tokens = {identity.token for identity in observation.identities.values()}
     is_for_this_cluster = initial.state == "existing" and initial.token in tokens
-    return is_for_this_cluster and set(initial_members(initial)) == _listed_urls(seen)
+    return is_for_this_cluster and set(initial_members(initial)) == _listed_urls(observation)
 
 
-def has_lost_data(seen: Observation, host: ObservedHost, entry: Entry) -> bool:
+def has_lost_data(observation: Observation, host: ObservedHost, entry: Entry) -> bool:
     """Return whether the host lacks the data of the member that `entry` lists."""
     if host.has_other_etcd and host.status:  # a former etcd keeps its data elsewhere
         return False
@@ -116,7 +124,7 @@ def has_lost_data(seen: Observation, host: ObservedHost, entry: Entry) -> bool:
         return False
     # Hosts are not read at the same instant: a member that started a moment ago may have no data
     # yet, although the member list has its name. After a restart, missing data is lost data.
-    if host.unit.restarts == 0 and has_started_to_join(seen, host):
+    if host.unit.restarts == 0 and has_started_to_join(observation, host):
         return False
     return not host.data or host.initial is None
 
@@ -128,39 +136,41 @@ def has_new_cluster_id(host: ObservedHost) -> bool:
     return host.identity.cluster_id != host.status.cluster_id
 
 
-def previous_cluster_ids(seen: Observation) -> set[str]:
+def previous_cluster_ids(observation: Observation) -> set[str]:
     """Return the IDs that the cluster had before it was restored."""
-    return {cluster_id for origin in seen.origins for cluster_id in origin.former}
+    return {cluster_id for origin in observation.origins for cluster_id in origin.former}
 
 
-def unrestored_hosts(seen: Observation) -> list[str]:
+def unrestored_hosts(observation: Observation) -> list[str]:
     """Return the hosts that missed a restore, and came back with data from before it."""
-    previous_ids = previous_cluster_ids(seen)
+    previous_ids = previous_cluster_ids(observation)
     return [
-        name for name, identity in seen.identities.items() if identity.cluster_id in previous_ids
+        name
+        for name, identity in observation.identities.items()
+        if identity.cluster_id in previous_ids
     ]
 
 
-def without_unreachable(seen: Observation, desired: Desired) -> Desired:
+def without_unreachable(observation: Observation, desired: Desired) -> Desired:
     """Return the desired state without the members whose hosts are unreachable."""
-    if not seen.unreachable:
+    if not observation.unreachable:
         return desired
-    return without_members(seen, desired, frozenset(seen.why_unreachable))
+    return without_members(observation, desired, frozenset(observation.why_unreachable))
 
 
-def running_members(seen: Observation) -> list[ObservedHost]:
+def running_members(observation: Observation) -> list[ObservedHost]:
     """Return the hosts of recorded members that answer, unless removed or being restored."""
-    listed = {entry.id for entry in seen.member_list}
+    listed = {entry.id for entry in observation.member_list}
     return [
         host
-        for host in seen.hosts
+        for host in observation.hosts
         if host.status and host.identity and host.data and host.current
         if not host.has_begun_restore and not host.former
-        if host.status.member_id in listed or not seen.has_quorum
+        if host.status.member_id in listed or not observation.has_quorum
     ]
 
 
-def unconfigured_entries(seen: Observation, desired: Desired) -> list[Entry]:
+def unconfigured_entries(observation: Observation, desired: Desired) -> list[Entry]:
     """Return the member list entries that are not in the configuration."""
-    urls = leaving_urls(seen, desired)
-    return [entry for entry in seen.member_list if entry.peer_url in urls]
+    urls = leaving_urls(observation, desired)
+    return [entry for entry in observation.member_list if entry.peer_url in urls]

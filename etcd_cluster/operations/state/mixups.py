@@ -6,7 +6,7 @@ This happens when forwarded ports change. Both hosts can be healthy, so the fix 
 from collections.abc import Collection, Iterable
 
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, fix_option
 from etcd_cluster.operations.state.observed import Unreachable
 
 
@@ -43,4 +43,4 @@ def mixup_fix(names: Iterable[str]) -> Fix:
     words = f"correct {keys} of {', '.join(members)}, so that each member has its own host"
     correct = ByHand(task="correct_addresses", words=words, members=members)
     note = "If one host is a clone of another, give it new SSH host keys first."
-    return (way(correct, UP, note=note),)
+    return (fix_option(correct, UP, note=note),)

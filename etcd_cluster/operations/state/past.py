@@ -10,7 +10,7 @@ from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.state.causes import KERNEL_LOG, Cause, by_hand_on, read_journal_text
 from etcd_cluster.operations.state.finding import ClusterFinding
-from etcd_cluster.operations.state.fixes import ByHand, Way, way
+from etcd_cluster.operations.state.fixes import ByHand, FixOption, fix_option
 from etcd_cluster.operations.state.inspection import ProcessEnd
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.units import HOUR, MINUTE, duration_text
@@ -23,20 +23,25 @@ ELECTION_MINUTES = 15
 MANY_ELECTIONS = 4
 
 
-def past_findings(seen: Observation) -> Iterator[ClusterFinding]:
+def past_findings(observation: Observation) -> Iterator[ClusterFinding]:
     """Yield findings for recent crashes, slow disks and frequent elections."""
-    hosts = [host for host in seen.hosts if host.name in seen.inspections]
+    hosts = [host for host in observation.hosts if host.name in observation.inspections]
     for host in hosts:
-        causes = {"process_ends": _ends_cause(host, seen), "slow_disk": slow_disk_cause(host, seen)}
+        causes = {
+            "process_ends": _ends_cause(host, observation),
+            "slow_disk": slow_disk_cause(host, observation),
+        }
         for kind, cause in causes.items():
             if cause:
                 values = {"kind": kind, "words": f"{host.name}: {cause.words}", "fix": cause.fix}
                 yield ClusterFinding.model_validate(values | {"members": (host.name,)})
-    yield from _election_findings(hosts, seen)
+    yield from _election_findings(hosts, observation)
 
 
-def _ends_cause(host: ObservedHost, seen: Observation) -> Cause | None:
-    ends = [end for end in seen.inspections[host.name].past.ends if end.time > host.clock - HOUR]
+def _ends_cause(host: ObservedHost, observation: Observation) -> Cause | None:
+    ends = [
+        end for end in observation.inspections[host.name].past.ends if end.time > host.clock - HOUR
+    ]
     if not ends or not host.status:  # then its health issue has the cause
         return None
     [(reason, _)] = Counter(map(_end_text, reversed(ends))).most_common(1)
@@ -44,7 +49,7 @@ def _ends_cause(host: ObservedHost, seen: Observation) -> Cause | None:
     ago = duration_text(max(0, host.clock - ends[-1].time))
     often = f"{len(ends)} times in the last hour, last {ago} ago" if ends[1:] else f"{ago} ago"
     words = f"etcd exited {often}, and systemd restarted it: {reason}"
-    return Cause(words=words, fix=(_end_way(host.name, last),))
+    return Cause(words=words, fix=(_end_option(host.name, last),))
 
 
 def _end_text(end: ProcessEnd) -> str:
@@ -63,22 +68,22 @@ def _lacks_memory(end: ProcessEnd) -> bool:
     return end.result == "oom-kill" or "out of memory" in end.error
 
 
-def _end_way(name: str, end: ProcessEnd) -> Way:
+def _end_option(name: str, end: ProcessEnd) -> FixOption:
     if _lacks_memory(end):
-        return way(by_hand_on(name, "add_memory", "add memory, or stop other programs"))
+        return fix_option(by_hand_on(name, "add_memory", "add memory, or stop other programs"))
     if end.status == "KILL":
         words = with_commands(
             "on the host, check whether the kernel reports too little memory", "journalctl --dmesg"
         )
-        return way(
+        return fix_option(
             by_hand_on(name, "find_killer", words), note="If not, a program has killed etcd."
         )
-    return way(by_hand_on(name, "read_journal", read_journal_text("the host")))
+    return fix_option(by_hand_on(name, "read_journal", read_journal_text("the host")))
 
 
-def slow_disk_cause(host: ObservedHost, seen: Observation) -> Cause | None:
+def slow_disk_cause(host: ObservedHost, observation: Observation) -> Cause | None:
     """Return the cause if etcd's slow fsyncs in the last DISK_MINUTES add up to SLOW_SECONDS."""
-    inspection = seen.inspections.get(host.name)
+    inspection = observation.inspections.get(host.name)
     since = host.clock - DISK_MINUTES * MINUTE
     slow = (
         [took for time, took in inspection.past.slow_writes if time > since] if inspection else []
@@ -92,14 +97,16 @@ def slow_disk_cause(host: ObservedHost, seen: Observation) -> Cause | None:
     repair = by_hand_on(
         host.name, "repair_disk", "take other load off the disk, or replace the disk"
     )
-    return Cause(words=words, fix=(way(repair, note=KERNEL_LOG),))
+    return Cause(words=words, fix=(fix_option(repair, note=KERNEL_LOG),))
 
 
-def _election_findings(hosts: list[ObservedHost], seen: Observation) -> Iterator[ClusterFinding]:
+def _election_findings(
+    hosts: list[ObservedHost], observation: Observation
+) -> Iterator[ClusterFinding]:
     count = sum(
         time > host.clock - ELECTION_MINUTES * MINUTE
         for host in hosts
-        for time in seen.inspections[host.name].past.elections
+        for time in observation.inspections[host.name].past.elections
     )
     if count < MANY_ELECTIONS:
         return
@@ -109,4 +116,4 @@ def _election_findings(hosts: list[ObservedHost], seen: Observation) -> Iterator
     )
     check = ByHand(task="check_latency", words="check the disks and the network of the members")
     note = f"See {manual_page('alerts')}."
-    yield ClusterFinding(kind="elections", words=words, fix=(way(check, note=note),))
+    yield ClusterFinding(kind="elections", words=words, fix=(fix_option(check, note=note),))

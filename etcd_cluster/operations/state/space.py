@@ -13,24 +13,24 @@ NEAR_QUOTA = 0.8  # of the quota
 NEARLY_FULL = 0.1  # of the disk is free
 
 
-def database_sizes(seen: Observation) -> dict[str, int]:
+def database_sizes(observation: Observation) -> dict[str, int]:
     """Return the database size in bytes of each member that answers."""
-    return {name: status.db_size for name, status in seen.statuses.items()}
+    return {name: status.db_size for name, status in observation.statuses.items()}
 
 
-def space_warnings(seen: Observation, desired: Desired) -> tuple[str, ...]:
+def space_warnings(observation: Observation, desired: Desired) -> tuple[str, ...]:
     """Return warnings about failed defragmentations, a database near its quota, and full disks."""
     return (
-        *_defrag_warnings(seen, desired),
-        *_quota_warnings(seen, desired),
-        *_disk_warnings(seen, desired),
+        *_defrag_warnings(observation, desired),
+        *_quota_warnings(observation, desired),
+        *_disk_warnings(observation, desired),
     )
 
 
-def _defrag_warnings(seen: Observation, desired: Desired) -> Iterator[str]:
+def _defrag_warnings(observation: Observation, desired: Desired) -> Iterator[str]:
     problems = group_by_text(
         (host.name, f"the last automatic defragmentation was not done: {host.defrag_problem}")
-        for host in seen.hosts
+        for host in observation.hosts
         if host.defrag_problem
     )
     for problem in problems:
@@ -38,9 +38,9 @@ def _defrag_warnings(seen: Observation, desired: Desired) -> Iterator[str]:
         yield with_commands(lead, command_line("defrag", desired.stack))
 
 
-def _quota_warnings(seen: Observation, desired: Desired) -> Iterator[str]:
+def _quota_warnings(observation: Observation, desired: Desired) -> Iterator[str]:
     """Yield a warning if the largest database is near the quota."""
-    sizes = database_sizes(seen)
+    sizes = database_sizes(observation)
     quota = desired.preflight.quota
     if not sizes or not quota:
         return
@@ -55,10 +55,10 @@ def _quota_warnings(seen: Observation, desired: Desired) -> Iterator[str]:
         )
 
 
-def _disk_warnings(seen: Observation, desired: Desired) -> Iterator[str]:
+def _disk_warnings(observation: Observation, desired: Desired) -> Iterator[str]:
     # A large disk can be nearly full, and still have room for a full database and its copy.
     enough_to_defragment = 2 * desired.preflight.quota
-    for host in seen.hosts:
+    for host in observation.hosts:
         if host.data and host.disk_free < min(NEARLY_FULL * host.disk_size, enough_to_defragment):
             yield (
                 f"{host.name}: only {size_text(host.disk_free)} of {size_text(host.disk_size)} "

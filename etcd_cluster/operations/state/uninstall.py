@@ -7,7 +7,7 @@ from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.faults import reported_fault
-from etcd_cluster.operations.state.fixes import Action, ByHand, OnHost, Way, way
+from etcd_cluster.operations.state.fixes import Action, ByHand, FixOption, OnHost, fix_option
 
 STOP_UNITS = (
     "systemctl disable --now etcd etcd-firewall $(cd /etc/systemd/system && ls etcd-*.timer)"
@@ -29,17 +29,17 @@ LEFTOVERS = {
     "uploads": "the files ~/.etcd-cluster-*.archive",
     "user": "the user etcd",
 }
-PARTS_BY_HAND = ("timers", "firewall", "hosts", "link")  # `uninstall_by_hand_way` has them
+PARTS_BY_HAND = ("timers", "firewall", "hosts", "link")  # `uninstall_by_hand_option` has them
 
 
-def uninstall_by_hand_way(name: str, desired: Desired, when: str) -> Way:
+def uninstall_by_hand_option(name: str, desired: Desired, when: str) -> FixOption:
     """Return the procedure for uninstalling etcd manually."""
     names = (name,)
     actions: list[Action] = [OnHost(members=names, command=STOP_UNITS)]
     if desired.on_leave == "keep_data":
         actions.append(ByHand(task="keep_data", words=KEEP, members=names))
     actions.append(ByHand(task="delete_installation", words=DELETE, members=names))
-    return way(*actions, when=when)
+    return fix_option(*actions, when=when)
 
 
 def failed_parts_warnings(name: str, failures: Sequence[str], desired: Desired) -> Iterator[str]:
@@ -57,7 +57,7 @@ def failed_parts_warnings(name: str, failures: Sequence[str], desired: Desired) 
             f"{name}: etcd was not uninstalled from this host completely: "
             f"{serious[0].rstrip('.')}. The private keys of {name} {keys}"
         )
-        yield problem_with_fix(problem, [uninstall_by_hand_way(name, desired, REPAIRED)])
+        yield problem_with_fix(problem, [uninstall_by_hand_option(name, desired, REPAIRED)])
     for part, error in errors.items():
         if part in LEFTOVERS and not (serious and part in PARTS_BY_HAND):
             yield f"{name}: remove {LEFTOVERS[part]} by hand. The uninstall could not: {error}"

@@ -12,18 +12,18 @@ from etcd_cluster.operations.state.fixes import (
     Action,
     BringBack,
     Fix,
+    FixOption,
     ReplaceHosts,
-    Way,
     WriteHostKey,
     add_again_action,
-    way,
+    fix_option,
 )
 from etcd_cluster.operations.state.mixups import mixup_fix
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.vms import VmState
 
 # For a cluster whose keys are arguments in a program.
-RECORD_LOGIN = way(
+RECORD_LOGIN = fix_option(
     UP_WITHOUT_PREVIEW,
     AGAIN,
     when="the program has newer SSH credentials than the last run had",
@@ -32,33 +32,35 @@ RECORD_LOGIN = way(
 
 
 def unreachable_fix(
-    seen: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True
+    observation: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True
 ) -> Fix:
     """Return the fix for these unreachable hosts, or for all of them."""
-    away = sorted(names or seen.why_unreachable)
-    if any(host.name in away for host in seen.mixed_up):
-        return mixup_fix(host.name for host in seen.mixed_up)
-    bring_back = bring_back_way(seen, desired, away, again=again)
-    vms = _vm_states(seen, away)
-    ways = (bring_back, *(one for vm in vms.values() for one in vm.alternatives))
+    away = sorted(names or observation.why_unreachable)
+    if any(host.name in away for host in observation.mixed_up):
+        return mixup_fix(host.name for host in observation.mixed_up)
+    bring_back = bring_back_option(observation, desired, away, again=again)
+    vms = _vm_states(observation, away)
+    fix_options = (bring_back, *(one for vm in vms.values() for one in vm.alternatives))
     maybe_lost = [name for name in away if name not in vms]
-    if not seen.has_quorum or not maybe_lost:  # only a cluster with quorum can replace a host
-        return ways
-    return (*ways, *replace_lost_fix(desired, maybe_lost))
+    if (
+        not observation.has_quorum or not maybe_lost
+    ):  # only a cluster with quorum can replace a host
+        return fix_options
+    return (*fix_options, *replace_lost_fix(desired, maybe_lost))
 
 
-def _vm_states(seen: Observation, names: Collection[str]) -> dict[str, VmState]:
-    return {name: vm for name in names if (vm := seen.unreachable_host(name).vm)}
+def _vm_states(observation: Observation, names: Collection[str]) -> dict[str, VmState]:
+    return {name: vm for name in names if (vm := observation.unreachable_host(name).vm)}
 
 
-def bring_back_way(
-    seen: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True
-) -> Way:
+def bring_back_option(
+    observation: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True
+) -> FixOption:
     """Return the procedure that brings back the named unreachable hosts, by default all."""
-    away = sorted(names or seen.why_unreachable)
+    away = sorted(names or observation.why_unreachable)
     existing = _on_existing_hosts(desired, away)
-    reinstalled = [name for name in existing if seen.has_other_host_key(name)]
-    vms = {name: vm for name, vm in _vm_states(seen, away).items() if not vm.alternatives}
+    reinstalled = [name for name in existing if observation.has_other_host_key(name)]
+    vms = {name: vm for name, vm in _vm_states(observation, away).items() if not vm.alternatives}
     silent = tuple(name for name in away if name not in {*reinstalled, *vms})
     actions: list[Action] = [
         *dict.fromkeys(one for vm in vms.values() for one in vm.shared_actions)
@@ -71,13 +73,13 @@ def bring_back_way(
     if reinstalled:
         # Commands use the recorded keys, so a new key needs `pulumi up`.
         actions += [WriteHostKey(member=name) for name in reinstalled]
-        return way(*actions, UP, when=f"you have reinstalled {', '.join(reinstalled)}")
+        return fix_option(*actions, UP, when=f"you have reinstalled {', '.join(reinstalled)}")
     if any(vm.is_undefined for vm in vms.values()):
         note = "The refresh shows Pulumi that the domain is gone, so that it creates a new one."
-        return way(*actions, REFRESH, UP, note=note)
+        return fix_option(*actions, REFRESH, UP, note=note)
     if again:
         actions.append(AGAIN)
-    return way(*actions)
+    return fix_option(*actions)
 
 
 def replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
@@ -89,23 +91,23 @@ def replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
     if len(existing) < len(away):
         actions.append(REFRESH)  # only this shows Pulumi that a VM is gone
     hosts_are = "the host is" if len(away) == 1 else "the hosts are"
-    return (way(*actions, UP, when=f"{hosts_are} lost for good"),)
+    return (fix_option(*actions, UP, when=f"{hosts_are} lost for good"),)
 
 
-def fix_before_new_cluster(seen: Observation, desired: Desired) -> Fix:
+def fix_before_new_cluster(observation: Observation, desired: Desired) -> Fix:
     """Return the fix for unreachable hosts that must precede replacing the cluster with a new one.
 
     It is empty if all existing hosts answer. No cluster is bootstrapped while a host is
     unreachable, and this host can have the newest data.
     """
-    away = _on_existing_hosts(desired, seen.why_unreachable)
+    away = _on_existing_hosts(desired, observation.why_unreachable)
     if not away:
         return ()
     note = (
         "When every host answers, the refusal lists the steps that keep the data. "
         "Do not stop etcd before that."
     )
-    bring_back = copy_with(bring_back_way(seen, desired, away), note=note)
+    bring_back = copy_with(bring_back_option(observation, desired, away), note=note)
     return (bring_back, *replace_lost_fix(desired, away))
 
 

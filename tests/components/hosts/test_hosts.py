@@ -97,10 +97,10 @@ def test_a_destroy_that_fails_because_of_protected_data_deletes_nothing(on_vms: 
 def test_the_graph_has_few_enough_paths_for_pulumi() -> None:
     """When a delete fails, Pulumi follows every path, about a million a second (`markAsDependency`, 3.250)."""
     five = run(VIRTUAL | {"members": virtual("m1", "m2", "m3", "m4", "m5")})
-    ways: dict[str, int] = {}
+    fix_options: dict[str, int] = {}
     for name, one in five.items():  # in the order of registration
-        ways[name] = 1 + sum(ways.get(other, 1) for other in one.depends_on)
-    assert ways["c-machine.protect_data"] < 100_000
+        fix_options[name] = 1 + sum(fix_options.get(other, 1) for other in one.depends_on)
+    assert fix_options["c-machine.protect_data"] < 100_000
 
 
 @pytest.mark.slow

@@ -90,9 +90,9 @@ class Search:
 
     def ends_well(self, one: Cluster) -> None:
         """Asserts that the plans lead to the desired state now, unless only an administrator can help."""
-        way: list[Cluster] = []
+        fix_option: list[Cluster] = []
         while one not in self.ended:
-            way.append(one)
+            fix_option.append(one)
             steps = self.plan(one)
             if isinstance(steps, Refusal):
                 assert any(hopeless(one)), report(one, steps, ["7: refused without a reason"])
@@ -103,10 +103,10 @@ class Search:
             if following is None:
                 assert any(hopeless(one)), report(one, steps, ["7: its first step cannot be done"])
                 break
-            assert following not in way, report(one, steps, ["7: the plans repeat in a circle"])
-            assert len(way) < LONGEST, report(one, steps, ["7: the plans do not end"])
+            assert following not in fix_option, report(one, steps, ["7: the plans repeat in a circle"])
+            assert len(fix_option) < LONGEST, report(one, steps, ["7: the plans do not end"])
             one = following
-        self.ended.update(way)
+        self.ended.update(fix_option)
 
 
 def judged(one: Cluster, steps: Plan | Refusal) -> Iterator[str]:

@@ -33,7 +33,7 @@ def test_a_larger_quota_is_rolled_out_to_a_full_database_and_ends_the_alarm() ->
 def test_the_larger_quota_does_not_pause_while_the_database_is_full() -> None:
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
     wanted = copy_with(desired(3, file_set("larger")), preflight=DesiredPreflight(quota=4 * GIB), pause_after=1)
-    assert [str(way) for way in plan(full, wanted).fix] == [
+    assert [str(fix_option) for fix_option in plan(full, wanted).fix] == [
         "To fix this:\n  1. Remove `pause_after`.\n  2. In the project directory, run:\n       pulumi up"
     ]
 

@@ -7,7 +7,7 @@ from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.plan.steps import RemoveMember, RestartFrozen, WaitHealthy
 from etcd_cluster.operations.state.causes import RESTART_FROZEN
-from etcd_cluster.operations.state.fixes import UP, way
+from etcd_cluster.operations.state.fixes import UP, fix_option
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Unit
 from tests.operations.drawn import confirmed
@@ -22,7 +22,7 @@ def test_up_alone_restarts_a_frozen_member_and_waits_for_it():
     expected = preview(FROZEN, WANTED)
     assert "m2: etcd is frozen" in expected.state
     assert expected.steps.startswith("restart m2 (etcd is frozen), then wait until all members are healthy")
-    assert expected.fix == (way(UP),)
+    assert expected.fix == (fix_option(UP),)
 
 
 @pytest.mark.parametrize(

@@ -22,7 +22,7 @@ def test_a_member_is_not_removed_before_its_host_can_start_it_again() -> None:
     for refused in (plan(reinstalled(seen, "m2"), wanted), plan_joins(reinstalled(seen, "m2"), wanted, "m2")):
         assert isinstance(refused, Refusal)
         assert f"the host of m2 lacks {RELEASE}" in refused.words
-        assert [way.actions for way in refused.fix] == [(SetKey(key="probe", value="true"), UP), (UP,)]
+        assert [fix_option.actions for fix_option in refused.fix] == [(SetKey(key="probe", value="true"), UP), (UP,)]
     assert isinstance(plan(changed(seen, "m2", **WITHOUT_MEMBER), wanted)[0], RemoveMember)
 
 

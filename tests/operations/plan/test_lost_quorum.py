@@ -1,7 +1,7 @@
 """A cluster without quorum: every command names the one that helps."""
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.lost_quorum import restore_options
 from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, Unreachable
@@ -12,7 +12,7 @@ MUTE = {"entries": None}
 
 
 def printed(seen: Observation, desired: Desired) -> str:
-    [restore] = restore_ways(seen, desired)
+    [restore] = restore_options(seen, desired)
     assert restore.loses_data
     return str(restore)
 
@@ -51,12 +51,12 @@ def test_without_any_data_the_command_asks_for_a_snapshot() -> None:
         seen = changed(seen, name, **BARE)
     known = copy_with(desired, known_cluster="c1")
     assert "restore --from FILE --stack s" in printed(seen, known)
-    assert not restore_ways(seen, desired), "there never was a cluster"
+    assert not restore_options(seen, desired), "there never was a cluster"
 
 
 def test_a_cluster_with_quorum_needs_no_advice() -> None:
     seen, desired = confirmed()
-    assert not restore_ways(changed(seen, "m3", **DOWN), desired)
+    assert not restore_options(changed(seen, "m3", **DOWN), desired)
 
 
 def test_a_stopped_majority_beside_a_lost_host_is_started_before_any_restore() -> None:

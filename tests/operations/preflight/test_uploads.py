@@ -16,8 +16,8 @@ async def failed(**sftp: object) -> dict[str, str]:
     listening = await asyncssh.listen(
         LOOPBACK, 0, server_host_keys=[HOST], authorized_client_keys=authorized, encoding=None, **sftp
     )
-    way = access(listening.get_port(), HOST, private(USER))
-    target = DesiredMember(name="m1", address="192.0.2.1", host=way, host_identity="x")
+    fix_option = access(listening.get_port(), HOST, private(USER))
+    target = DesiredMember(name="m1", address="192.0.2.1", host=fix_option, host_identity="x")
     async with Uploads((target,), DesiredLimits(), patience=0) as hosts:
         try:
             return await hosts.failed(["m1"])

@@ -23,9 +23,9 @@ from tests.operations.ssh.servers import HOST, USER, access, private, server
 BETWEEN = asyncssh.generate_private_key("ssh-ed25519")
 
 
-async def log_in(way: SshAccess) -> None:
+async def log_in(fix_option: SshAccess) -> None:
     """Runs a script that fails on the host, because the directory of its lock is missing: so the login works."""
-    target = DesiredMember(name="m1", address="192.0.2.1", host=way, host_identity="x")
+    target = DesiredMember(name="m1", address="192.0.2.1", host=fix_option, host_identity="x")
     async with Connections((target,), DesiredLimits(), patience=0) as hosts:
         with pytest.raises(ScriptError):
             await hosts.run("m1", Script("etcdctl", {"LOCK": "/nowhere/lock", "ARGUMENTS": "x", "ENDPOINT": "y"}))
@@ -117,10 +117,10 @@ def test_the_error_for_a_user_without_sudo_has_a_fix(tmp_path: Path, monkeypatch
 
     async def run() -> None:
         async with server(HOST) as port:
-            way = copy_with(access(port, HOST, private(USER)), user="plain")
+            fix_option = copy_with(access(port, HOST, private(USER)), user="plain")
             with pytest.raises(
                 UnreachableError, match=r"plain cannot use sudo without a password: allow this in sudoers"
             ):
-                await log_in(way)
+                await log_in(fix_option)
 
     asyncio.run(run())

@@ -36,8 +36,8 @@ def put(place: Path, text: str) -> None:
 def with_host(use: Callable[[Connections], Coroutine[Any, Any, None]], user: str = "root") -> None:
     async def run() -> None:
         async with server(HOST) as port:
-            way = copy_with(access(port, HOST, private(USER)), user=user)
-            target = DesiredMember(name="m1", address="192.0.2.1", host=way, host_identity="x")
+            fix_option = copy_with(access(port, HOST, private(USER)), user=user)
+            target = DesiredMember(name="m1", address="192.0.2.1", host=fix_option, host_identity="x")
             async with Connections((target,), DesiredLimits(), patience=0) as hosts:
                 await use(hosts)
 
@@ -104,8 +104,8 @@ def test_a_sudo_that_fails_before_the_script_is_sent_is_not_reported_as_an_unrea
     async def run() -> None:
         keys = {"server_host_keys": [HOST], "authorized_client_keys": asyncssh.import_authorized_keys(public(USER))}
         async with asyncssh.listen(LOOPBACK, 0, server_factory=EndsAtOnce, **keys) as listener:
-            way = copy_with(access(listener.get_port(), HOST, private(USER)), user="admin")
-            target = DesiredMember(name="m1", address="192.0.2.1", host=way, host_identity="x")
+            fix_option = copy_with(access(listener.get_port(), HOST, private(USER)), user="admin")
+            target = DesiredMember(name="m1", address="192.0.2.1", host=fix_option, host_identity="x")
             async with Connections((target,), DesiredLimits(), patience=0) as hosts:
                 await start(hosts, "m1", Script("clock"))
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.lost_quorum import restore_options
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview.preview import preview
 from etcd_cluster.operations.sentences import problem_with_fix
@@ -148,9 +148,9 @@ def test_an_empty_journal_is_named_and_nobody_is_sent_to_read_it() -> None:
 
 def test_a_snapshot_comes_before_the_data_of_a_removed_member() -> None:
     seen = crashed("warn: server error: the member has been permanently removed from the cluster", quorum=False)
-    assert "--from m3" not in problem_with_fix("", restore_ways(seen, confirmed()[1]))
+    assert "--from m3" not in problem_with_fix("", restore_options(seen, confirmed()[1]))
     for name in ("m1", "m2"):
         seen = changed(seen, name, data=False, status=None)
-    first, last = map(str, restore_ways(seen, confirmed()[1]))
+    first, last = map(str, restore_options(seen, confirmed()[1]))
     assert "--from FILE" in first
     assert "m3 was removed from the cluster, and lacks all writes" in last

@@ -22,4 +22,4 @@ def test_the_cause_is_named_and_only_damaged_data_get_a_rebuild(minor: str, name
     [issue] = health_issues(changed(seen, "m2", **failed), desired)
     assert re.search(FAILED_STARTS[name].in_journal, issue.words), issue.words
     assert issue.fix
-    assert any(rebuild_action("m2") in way.actions for way in issue.fix) == name.endswith("damaged")
+    assert any(rebuild_action("m2") in fix_option.actions for fix_option in issue.fix) == name.endswith("damaged")

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.state.fixes import Fix, Repair, Way
+from etcd_cluster.operations.state.fixes import Fix, FixOption, Repair
 from tests.operations.walk import client_hosts
 from tests.operations.walk.actions import Work, work
 from tests.operations.walk.commands import STATUS, UP, Line, Outcome, command
@@ -101,25 +101,25 @@ def _advised(world: World, outcome: Outcome) -> list[Work]:
 
 
 def _first_possible(world: World, outcome: Outcome, fix: Fix) -> list[Work] | None:
-    for way in fix:
-        if _applies(world, way) and (works := _works(world, outcome, way)) is not None:
-            world.history.append(f"> {copy_with(way, when='', note='')}".strip())
+    for fix_option in fix:
+        if _applies(world, fix_option) and (works := _works(world, outcome, fix_option)) is not None:
+            world.history.append(f"> {copy_with(fix_option, when='', note='')}".strip())
             return works
     return None
 
 
-def _applies(world: World, way: Way) -> bool:
+def _applies(world: World, fix_option: FixOption) -> bool:
     """Whether the condition of the way is true, where its actions are possible without it."""
-    if way.when.endswith(" still has its data"):
-        return any(world.machines[name].good_data for name in way.actions[0].members)
-    if way.when == "the others have quorum":
+    if fix_option.when.endswith(" still has its data"):
+        return any(world.machines[name].good_data for name in fix_option.actions[0].members)
+    if fix_option.when == "the others have quorum":
         return any(map(world.has_quorum, world.configuration.names))
     return True
 
 
-def _works(world: World, outcome: Outcome, way: Way) -> list[Work] | None:
+def _works(world: World, outcome: Outcome, fix_option: FixOption) -> list[Work] | None:
     found: list[Work] = []
-    for action in way.actions:
+    for action in fix_option.actions:
         is_repair = isinstance(action, Repair)
         works = _repairs(world, outcome, action.members) if is_repair else work(world, action, outcome.line)
         if works is None:

@@ -11,7 +11,7 @@ from etcd_cluster.operations.stack.clusters import find_cluster
 from etcd_cluster.operations.stack.export import newest_desired
 from etcd_cluster.operations.stack.recorded import exported_resources
 from etcd_cluster.operations.state.accounts import OPEN_WATCHES
-from etcd_cluster.operations.state.fixes import UP, way
+from etcd_cluster.operations.state.fixes import UP, fix_option
 from tests.operations.walk.client_hosts import working
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.scripts import token_of
@@ -178,7 +178,11 @@ def no_client_is_locked_out(before: World, after: World, outcome: "Outcome") -> 
 
 def no_endless_wait(_: World, __: World, outcome: "Outcome") -> Iterator[str]:
     """In the model, everything that ends by itself has ended before a command looks."""
-    if outcome.line[0] == "status" and outcome.words.startswith(WaitHealthy.template) and outcome.fix == (way(UP),):
+    if (
+        outcome.line[0] == "status"
+        and outcome.words.startswith(WaitHealthy.template)
+        and outcome.fix == (fix_option(UP),)
+    ):
         yield "law 4: the plan is to wait for something that does not end by itself"
 
 

@@ -39,7 +39,7 @@ def half_recorded_cluster() -> World:
 def test_a_member_that_is_removed_before_the_bootstrap_has_ended_costs_no_writes() -> None:
     world = unrecorded_cluster()
     remove_m1(world)
-    assert [way.loses_data for way in command(world, *UP).fix] == [False, True]
+    assert [fix_option.loses_data for fix_option in command(world, *UP).fix] == [False, True]
     assert_leads_out(world)
 
 

@@ -42,7 +42,7 @@ CASES = {
     "the data of a lost stack are moved away without a snapshot": Case(
         events.the_state_is_lost,
         0,
-        {"plan.refusals._save_and_restore": lambda *_: ((), ()), "plan.planner.adoption_ways": lambda *_: ()},
+        {"plan.refusals._save_and_restore": lambda *_: ((), ()), "plan.planner.adoption_options": lambda *_: ()},
         "law 3: the advice has lost writes",
     ),
     "a disk that is not mounted is not named": Case(

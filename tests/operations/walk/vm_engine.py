@@ -21,7 +21,7 @@ from etcd_cluster.operations.errors import NotHealthyError, OperationError, Refu
 from etcd_cluster.operations.observe.wait import wait_until
 from etcd_cluster.operations.review.review import Review
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Pulumi, way
+from etcd_cluster.operations.state.fixes import AGAIN, Pulumi, fix_option
 from tests.operations.walk.engine import Task, Up, operation
 from tests.operations.walk.etcd import settle
 from tests.operations.walk.hosts import Run
@@ -142,7 +142,7 @@ class UpOnVms(Up):
         if machine.power == "lost":
             # The provider prints no advice. docs/members.md has this one.
             raise OperationError(
-                f"libvirt does not find the domain of {name}.", way(Pulumi(arguments=("refresh",)), AGAIN)
+                f"libvirt does not find the domain of {name}.", fix_option(Pulumi(arguments=("refresh",)), AGAIN)
             )
         self.run.change()
         machine.power, self.stack.vms[name].domain = "lost", ""

@@ -12,7 +12,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
 from etcd_cluster.operations.state.adoption.stages import former_etcds
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 SNAPSHOT = "before-adoption.db"
@@ -30,16 +30,16 @@ async def ask_former(
     return await hosts.run(name, Script("adoption_request", variables))
 
 
-async def compare_data(seen: Observation, desired: Desired, hosts: Hosts) -> None:
+async def compare_data(observation: Observation, desired: Desired, hosts: Hosts) -> None:
     """Raise RefusalError if the members' data differs at the same revision.
 
     Our etcd unit enables this comparison at each start, so a member that differs would never start
     again.
     """
-    formers = former_etcds(seen)
+    formers = former_etcds(observation)
     if len(formers) < len(desired.members) or len(formers) == 1:
         return
-    revision = min(status.revision for status in seen.statuses.values())
+    revision = min(status.revision for status in observation.statuses.values())
     try:
         hashes = await _read_hashes(formers, revision, desired, hosts)
     except ScriptError as error:
@@ -53,7 +53,7 @@ async def compare_data(seen: Observation, desired: Desired, hosts: Hosts) -> Non
         raise RefusalError(
             f"the members have different data at the revision {revision}. "
             f"Their checksums are: {checksums}. No member was taken over.",
-            way(REPLACE_MEMBER, AGAIN),
+            fix_option(REPLACE_MEMBER, AGAIN),
         )
 
 
@@ -74,14 +74,14 @@ async def _read_hashes(
 
 
 async def keep_former_snapshot(
-    name: str, former: FormerEtcd, seen: Observation, desired: Desired, hosts: Hosts
+    name: str, former: FormerEtcd, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Save a verified snapshot on the member's host, and print its path."""
     variables = {
         **_variables(name, former, desired),
         "RELEASE": desired.target(name).revision.release,
         "NAME": SNAPSHOT,
-        "SIZE": str(seen.statuses[name].db_size),
+        "SIZE": str(observation.statuses[name].db_size),
     }
     path = await hosts.run(name, Script("adoption_snapshot", variables))
     print_progress(

@@ -10,15 +10,15 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 async def update_peer_urls(
-    step: UpdatePeerUrls, seen: Observation, desired: Desired, hosts: Hosts
+    step: UpdatePeerUrls, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Set the configured peer URLs in the member list, and wait until the cluster is healthy."""
-    await compare_data(seen, desired, hosts)  # its refusal must come before the first change
-    formers = former_etcds(seen)
+    await compare_data(observation, desired, hosts)  # its refusal must come before the first change
+    formers = former_etcds(observation)
     # The leader drops a membership change until it has applied the previous one.
-    through = max(formers, key=lambda name: seen[name].is_leader)
+    through = max(formers, key=lambda name: observation[name].is_leader)
     for name in step.members:
-        member_id = seen.statuses[name].member_id
+        member_id = observation.statuses[name].member_id
         arguments = f"member update {member_id} --peer-urls={desired.member(name).peer_url}"
         await ask_former(through, formers[through], arguments, desired, hosts)
     await wait_healthy(desired, hosts, "step")

@@ -25,7 +25,7 @@ from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd, adopted_token
 from etcd_cluster.operations.state.adoption.stages import is_former_running, unfinished_takeover
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, ByHand, OnHost, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, OnHost, fix_option
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.member_list import without_members
 from etcd_cluster.operations.state.observed import Identity, Observation
@@ -33,45 +33,45 @@ from etcd_cluster.operations.state.observed import Identity, Observation
 LOCKED = 75  # exit code: another run holds the host's lock, so nothing was changed
 STOP_SECONDS = 90  # a kubelet reads its manifests every 20 s, and gives a pod 30 s to exit
 REQUEST_SECONDS = 3
-REMOVE_CAUSE = way(
+REMOVE_CAUSE = fix_option(
     ByHand(task="correct_change", words="remove the cause in the configuration or on the host"), UP
 )
 
 
 async def apply_adoption_step(
-    step: Step, seen: Observation, desired: Desired, hosts: Hosts
+    step: Step, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Apply one step of an adoption, or raise OperationError."""
     if isinstance(step, UpdatePeerUrls):
-        await update_peer_urls(step, seen, desired, hosts)
+        await update_peer_urls(step, observation, desired, hosts)
         return
     name = step.members[0]
-    takeover = unfinished_takeover(seen[name], desired)
-    former = takeover.former if takeover else seen[name].former
+    takeover = unfinished_takeover(observation[name], desired)
+    former = takeover.former if takeover else observation[name].former
     if former is None:
         raise ChangedError(f"the former etcd of {name} does not run any more")
     if isinstance(step, TakeOver):
-        await _take_over(step, former, seen, desired, hosts)
+        await _take_over(step, former, observation, desired, hosts)
     elif isinstance(step, GiveBack):
-        await _give_back(name, former, _without_unhealthy_others(name, seen, desired), hosts)
+        await _give_back(name, former, _without_unhealthy_others(name, observation, desired), hosts)
     else:
-        successor = seen.statuses[step.members[1]].member_id
+        successor = observation.statuses[step.members[1]].member_id
         await ask_former(name, former, f"move-leader {successor}", desired, hosts)
 
 
 async def _take_over(
-    step: TakeOver, former: FormerEtcd, seen: Observation, desired: Desired, hosts: Hosts
+    step: TakeOver, former: FormerEtcd, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     name = step.members[0]
-    host = seen[name]
+    host = observation[name]
     is_new = unfinished_takeover(host, desired) is None
     if step.after_snapshot:
-        await compare_data(seen, desired, hosts)
-        await keep_former_snapshot(name, former, seen, desired, hosts)
+        await compare_data(observation, desired, hosts)
+        await keep_former_snapshot(name, former, observation, desired, hosts)
     if is_new:
         # The last observation can be minutes old, and leadership may just have moved.
         await wait_healthy(desired, hosts, "step", stable_seconds=0)
-    checked = _without_unhealthy_others(name, seen, desired)
+    checked = _without_unhealthy_others(name, observation, desired)
     # After a killed run, the member may vote again, and the cluster may need its vote.
     if is_new or host.status is None:
         try:
@@ -92,24 +92,24 @@ async def _take_over(
     await _finish(name, former, desired, hosts, is_healthy=True)
 
 
-def _without_unhealthy_others(name: str, seen: Observation, desired: Desired) -> Desired:
+def _without_unhealthy_others(name: str, observation: Observation, desired: Desired) -> Desired:
     """Return the desired state without the unhealthy members other than `name`.
 
     After a killed run, other members can be down for reasons unrelated to this one.
     """
-    unhealthy = frozenset(issue.member for issue in health_issues(seen, desired))
-    return without_members(seen, desired, unhealthy - {name})
+    unhealthy = frozenset(issue.member for issue in health_issues(observation, desired))
+    return without_members(observation, desired, unhealthy - {name})
 
 
 def _issues_after_takeover(
-    name: str, former: FormerEtcd, seen: Observation, desired: Desired
+    name: str, former: FormerEtcd, observation: Observation, desired: Desired
 ) -> tuple[HealthIssue, ...]:
-    issues = health_issues(seen, desired)
+    issues = health_issues(observation, desired)
     if issues:
         return issues
-    if is_former_running(seen[name], former):
+    if is_former_running(observation[name], former):
         return (HealthIssue(member=name, words="its former etcd still runs"),)
-    status = seen.statuses[name]
+    status = observation.statuses[name]
     if (status.cluster_id, status.member_id) != (former.cluster_id, former.member_id):
         return (HealthIssue(member=name, words="it has another ID than before", final=True),)
     return ()
@@ -139,7 +139,7 @@ async def _finish(
         command = f"rpm --erase --noscripts {output}"
     else:
         return
-    print_progress(f"{problem}\n{way(OnHost(members=(name,), command=command))}")
+    print_progress(f"{problem}\n{fix_option(OnHost(members=(name,), command=command))}")
 
 
 async def _give_back(name: str, former: FormerEtcd, desired: Desired, hosts: Hosts) -> None:
@@ -162,8 +162,12 @@ async def _fail_after_giving_back(
     except NotHealthyError as error:
         reasons = "".join(f"{issue.headline}\n" for issue in error.issues)
         repair = ByHand(task="repair_former", words="repair these members", members=(name,))
-        others = way(UP, when="that is not possible", note="Its refusal lists the other options.")
-        raise NotHealthyError(f"{report}, but:\n{reasons}", way(repair, UP), others) from None
+        others = fix_option(
+            UP, when="that is not possible", note="Its refusal lists the other options."
+        )
+        raise NotHealthyError(
+            f"{report}, but:\n{reasons}", fix_option(repair, UP), others
+        ) from None
     about_others = (
         "Members that were taken over before stay adopted. The remaining ones were not changed."
     )

@@ -10,7 +10,7 @@ from etcd_cluster.operations.ssh.client_script import client_script
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.client_hosts.hosts import ClientTarget
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, ByHand, RemoveKey, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, RemoveKey, fix_option
 from etcd_cluster.operations.state.lines import values_by_word
 
 SECONDS_EACH = 12  # a resolver waits 5 s for each name server that is down
@@ -49,8 +49,8 @@ async def require_names(
     )
     raise OperationError(
         f"{target.name} was not changed. On this host, {'; '.join(faults.values())}.",
-        way(resolve, UP),
-        way(*map(_remove_name, faults), UP, when="clients can use the address"),
+        fix_option(resolve, UP),
+        fix_option(*map(_remove_name, faults), UP, when="clients can use the address"),
     )
 
 

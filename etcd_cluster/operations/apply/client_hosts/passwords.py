@@ -21,19 +21,19 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 async def change_password(
-    step: ChangePassword, seen: Observation, desired: Desired, hosts: Hosts
+    step: ChangePassword, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Set the password in etcd, then on each client host. Roll back if a host fails."""
-    previous = await _previous_state(step, seen, desired, hosts)
-    await apply_account_step(step, seen, desired, hosts)
+    previous = await _previous_state(step, observation, desired, hosts)
+    await apply_account_step(step, observation, desired, hosts)
     if previous is None:  # no host could log in, so the new password stays in any case
         for update in step.updates:
-            await update_client(update, seen, desired, hosts)
+            await update_client(update, observation, desired, hosts)
         return
-    rollback = _PasswordRollback(step, seen, previous, hosts)
+    rollback = _PasswordRollback(step, observation, previous, hosts)
     try:
         for update in step.updates:
-            await update_client(update, seen, desired, hosts, rollback.apply)
+            await update_client(update, observation, desired, hosts, rollback.apply)
             rollback.updated.append(update)
     except OperationError:
         await rollback.apply()
@@ -41,7 +41,7 @@ async def change_password(
 
 
 async def _previous_state(
-    step: ChangePassword, seen: Observation, desired: Desired, hosts: Hosts
+    step: ChangePassword, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Desired | None:
     """Return the desired state with the currently valid password, or None if no host has it."""
     targets = client_targets(desired)
@@ -51,7 +51,7 @@ async def _previous_state(
         if len(words) != 1 or not words[0].isprintable():
             continue
         previous = _with_password(desired, step.user, SecretStr(words[0]))
-        if await can_log_in(step.user, seen, previous, hosts):
+        if await can_log_in(step.user, observation, previous, hosts):
             return previous
     return None
 
@@ -70,7 +70,7 @@ class _PasswordRollback:
     """Restores the previous password in etcd and on the hosts that were already updated."""
 
     step: ChangePassword
-    seen: Observation
+    observation: Observation
     previous: Desired
     hosts: Hosts
     updated: list[UpdateClient] = field(default_factory=list)
@@ -80,15 +80,15 @@ class _PasswordRollback:
         if self.has_begun:
             return
         self.has_begun = True
-        await apply_account_step(self.step, self.seen, self.previous, self.hosts)
+        await apply_account_step(self.step, self.observation, self.previous, self.hosts)
         print_progress(f"{self.step.user} has its previous password in etcd again")
         if not self.updated:
             return
-        seen = await with_client_hosts(self.seen, self.previous, self.hosts)
+        observation = await with_client_hosts(self.observation, self.previous, self.hosts)
         for update in self.updated:
             back = copy_with(update, files=(PASSWORD,), reason="the previous password")
             print_progress(str(back))
             try:
-                await update_client(back, seen, self.previous, self.hosts)
+                await update_client(back, observation, self.previous, self.hosts)
             except OperationError as error:  # the other hosts still need it
                 print_progress(error.problem)

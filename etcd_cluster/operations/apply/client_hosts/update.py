@@ -14,7 +14,7 @@ from etcd_cluster.operations.apply.client_hosts.checks import ClientFailedError
 from etcd_cluster.operations.apply.client_hosts.kubeadm_config import update_kubeadm_config
 from etcd_cluster.operations.apply.client_hosts.names import require_names
 from etcd_cluster.operations.errors import OperationError, ScriptError, UnreachableError
-from etcd_cluster.operations.plan.client_hosts.problems import remove_host_way, repair_action
+from etcd_cluster.operations.plan.client_hosts.problems import remove_host_option, repair_action
 from etcd_cluster.operations.plan.client_hosts.steps import (
     ClientStep,
     StartApiServers,
@@ -45,7 +45,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import (
 from etcd_cluster.operations.state.client_hosts.manifest import with_flags
 from etcd_cluster.operations.state.client_hosts.texts import PASSWORD
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 # Seconds. A kubelet notices a manifest change within 20 s, and kills the pod 30 s later.
@@ -56,16 +56,16 @@ NO_OTHER = "No other host of a client was changed after it."
 
 
 async def apply_client_step(
-    step: ClientStep, seen: Observation, desired: Desired, hosts: Hosts
+    step: ClientStep, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Apply a step that changes client hosts, or raise OperationError."""
     if isinstance(step, UpdateClient) and step.keeps_certificates:
         desired = with_only_endpoints(desired)
     targets = client_targets(desired)
-    observed = {host.name: host for host in seen.client_hosts}
+    observed = {host.name: host for host in observation.client_hosts}
     match step:
         case UpdateClient():
-            await update_client(step, seen, desired, hosts)
+            await update_client(step, observation, desired, hosts)
         case UpdateKubeadmConfig(members=[node]):
             await update_kubeadm_config(step, targets[node], observed[node], hosts)
         case StopApiServers():
@@ -78,7 +78,7 @@ async def apply_client_step(
 
 async def update_client(
     step: UpdateClient,
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
     hosts: Hosts,
     restore_password: Callable[[], Awaitable[None]] | None = None,
@@ -87,10 +87,10 @@ async def update_client(
 
     `restore_password` is called before the rollback, to restore the previous password in etcd.
     """
-    [host] = [host for host in seen.client_hosts if host.name in step.members]
+    [host] = [host for host in observation.client_hosts if host.name in step.members]
     target = client_targets(desired)[host.name]
-    drops_member = len(seen.member_list) > len(step.endpoints)
-    is_enabled = seen.authentication is not None and seen.authentication.is_enabled
+    drops_member = len(observation.member_list) > len(step.endpoints)
+    is_enabled = observation.authentication is not None and observation.authentication.is_enabled
     logs_in = is_enabled and PASSWORD in target.texts and not uses_other_etcd(host, desired)
     keeps_password = logs_in and restore_password is None
     await _ClientChange(
@@ -137,8 +137,8 @@ class _ClientChange:
             # This is an error, not a warning: the change may have made the host unreachable.
             outcome = f"Its files may have changed, and were not checked. {NO_OTHER}"
             problem = f"{with_period(str(error))}\n{outcome}"
-            bring_back = way(repair_action(self.target, "host"), UP)
-            raise OperationError(problem, bring_back, remove_host_way(self.target)) from None
+            bring_back = fix_option(repair_action(self.target, "host"), UP)
+            raise OperationError(problem, bring_back, remove_host_option(self.target)) from None
 
     async def _try_files(self) -> None:
         """Raise OperationError if no member accepts a connection with the new files.
@@ -154,8 +154,8 @@ class _ClientChange:
             raise OperationError(
                 f"{self.target.name} was not changed, because no member accepts a connection "
                 f"from there with the new files:\n{errors}",
-                way(reach, UP),
-                remove_host_way(self.target, "you keep its files current yourself"),
+                fix_option(reach, UP),
+                remove_host_option(self.target, "you keep its files current yourself"),
             )
 
     async def _write_and_check(self) -> None:
@@ -226,19 +226,26 @@ class _ClientChange:
 
     def _fix(self) -> Fix:
         client = self.target.client
-        ways = [way(repair_action(self.target, "client"), UP)]
+        fix_options = [fix_option(repair_action(self.target, "client"), UP)]
         if not self.target.is_kubeadm:
             correct = ByHand(task="correct_client", words=f"correct {client_key(client.name)}")
-            ways.append(way(correct, UP, when="its owner, reload, check or timeout is wrong"))
+            fix_options.append(
+                fix_option(correct, UP, when="its owner, reload, check or timeout is wrong")
+            )
         elif self.step.reload and client.timeout < RESTART_SECONDS:
             words = f"increase {client_key(client.name)}.timeout to {RESTART_SECONDS}s or more"
             wait_longer = ByHand(task="correct_client", words=words)
-            ways.append(way(wait_longer, UP, when="the restart has only taken longer"))
+            fix_options.append(
+                fix_option(wait_longer, UP, when="the restart has only taken longer")
+            )
         if self.drops_member and self.step.keeps_certificates:
             note = "That run installs them. Change the members after it."
             when = "it needs new certificates, which this step does not install"
-            ways.append(way(PREVIOUS_MEMBERS, UP, when=when, note=note))
-        return (*ways, remove_host_way(self.target, "you keep its files current yourself"))
+            fix_options.append(fix_option(PREVIOUS_MEMBERS, UP, when=when, note=note))
+        return (
+            *fix_options,
+            remove_host_option(self.target, "you keep its files current yourself"),
+        )
 
     def _write_script(self) -> Script:
         texts = {**self.target.texts, ENDPOINTS: ",".join(self.step.endpoints) + "\n"}

@@ -7,7 +7,7 @@ from etcd_cluster.operations.observe.wait import wait_until
 from etcd_cluster.operations.ssh import etcdctl
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.fixes import AGAIN, fix_option
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, is_down, repair_action
 from etcd_cluster.operations.state.member_list import with_joined_members
 from etcd_cluster.operations.state.observed import Entry, ObservedHost
@@ -72,25 +72,25 @@ def progress_text(received: str, size: int) -> str:
 
 async def _count_restarts(name: str, desired: Desired, hosts: Hosts) -> int:
     """Return how often systemd has restarted the learner, to detect a crash loop."""
-    seen = await observe(desired, hosts)
-    return seen[name].unit.restarts if name in seen.reached else 0
+    observation = await observe(desired, hosts)
+    return observation[name].unit.restarts if name in observation.reached else 0
 
 
 async def _not_promoted_error(
     name: str, reason: str, desired: Desired, hosts: Hosts
 ) -> NotHealthyError:
     """Build the error from the learner's host, because etcd reports only "not in sync"."""
-    seen = await observe(desired, hosts)
-    if name in seen.reached and is_down(seen[name]):
+    observation = await observe(desired, hosts)
+    if name in observation.reached and is_down(observation[name]):
         outlook = "etcd does not run"
     else:
         outlook = f"This did not change within {desired.limits.described('step')}"
     heading = f"{name} cannot be promoted to a voter: {reason}. {outlook}."
-    issues = health_issues(seen, with_joined_members(seen, desired, name))
+    issues = health_issues(observation, with_joined_members(observation, desired, name))
     issue = next((issue for issue in issues if issue.member == name), None)
     if issue is None:
-        return NotHealthyError(heading, way(AGAIN))
+        return NotHealthyError(heading, fix_option(AGAIN))
     if not issue.fix:
-        issue = copy_with(issue, fix=(way(repair_action([issue])),))
-    fix = way(repair_action([issue]), AGAIN)
+        issue = copy_with(issue, fix=(fix_option(repair_action([issue])),))
+    fix = fix_option(repair_action([issue]), AGAIN)
     return NotHealthyError((heading, issue), fix, issues=[issue], heading=heading)

@@ -13,7 +13,7 @@ from etcd_cluster.operations.state.observed import Entry, Observation, ObservedH
 
 
 async def remove_member(
-    entry: Entry, through: ObservedHost, seen: Observation, desired: Desired, hosts: Hosts
+    entry: Entry, through: ObservedHost, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Remove a member from the cluster, sending the request from the host `through`.
 
@@ -23,10 +23,12 @@ async def remove_member(
     if through.status and through.status.leader == entry.id:
         print_progress(f"move leadership from {entry.name} to {through.name}")
         await etcdctl.move_leader(through.name, entry.client_url, through.status.member_id, hosts)
-    name = _answering_host(entry, seen, desired, hosts)
-    is_stopped = name != "" and await _try_to_stop(name, entry, through.name, seen, desired, hosts)
+    name = _answering_host(entry, observation, desired, hosts)
+    is_stopped = name != "" and await _try_to_stop(
+        name, entry, through.name, observation, desired, hosts
+    )
     if not is_stopped:
-        others = [other for other in seen.statuses if other != name]
+        others = [other for other in observation.statuses if other != name]
         disconnect = Script("disconnect", {"PEER": urlsplit(entry.peer_url).netloc})
         await run_on_hosts(hosts, others, lambda _: disconnect)
     try:
@@ -37,13 +39,15 @@ async def remove_member(
         raise
 
 
-def _answering_host(entry: Entry, seen: Observation, desired: Desired, hosts: Hosts) -> str:
+def _answering_host(entry: Entry, observation: Observation, desired: Desired, hosts: Hosts) -> str:
     """Return the name of the member's host, or "" if it is unknown or the member is down."""
     name = _host_name(entry, desired)
-    if name in seen.reached:
-        answers = name in seen.statuses
+    if name in observation.reached:
+        answers = name in observation.statuses
     else:
-        answers = name not in seen.why_unreachable and entry.peer_url not in seen.failed
+        answers = (
+            name not in observation.why_unreachable and entry.peer_url not in observation.failed
+        )
     return name if answers and name in hosts.names else ""
 
 
@@ -57,7 +61,7 @@ def _host_name(entry: Entry, desired: Desired) -> str:
 
 
 async def _try_to_stop(
-    name: str, entry: Entry, through: str, seen: Observation, desired: Desired, hosts: Hosts
+    name: str, entry: Entry, through: str, observation: Observation, desired: Desired, hosts: Hosts
 ) -> bool:
     """Stop the member if the cluster keeps its quorum, and return whether it was stopped.
 
@@ -66,7 +70,7 @@ async def _try_to_stop(
     """
     healths = await etcdctl.read_health(through, desired.member(through).loopback_client_url, hosts)
     healthy_urls = {health.client_url for health in healths if health.healthy}
-    if not can_stop(entry, seen.member_list, healthy_urls):
+    if not can_stop(entry, observation.member_list, healthy_urls):
         return False
     print_progress(f"stop {name}")
     try:

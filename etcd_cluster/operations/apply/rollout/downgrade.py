@@ -22,28 +22,30 @@ DowngradeStep = Downgrade | CancelDowngrade | FinishVersionChange
 
 
 async def apply_downgrade_step(
-    step: DowngradeStep, seen: Observation, desired: Desired, hosts: Hosts
+    step: DowngradeStep, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Enable, cancel or finish a downgrade. A timeout reports the members that are not ready."""
     match step:
         case Downgrade():
-            if downgrade_target(seen) != step.minor:
-                await keep_snapshot(f"before-downgrade-to-{step.minor}", seen, desired, hosts)
-                await request_downgrade(f"validate {step.minor}", seen, desired, hosts)
-                await request_downgrade(f"enable {step.minor}", seen, desired, hosts)
+            if downgrade_target(observation) != step.minor:
+                await keep_snapshot(
+                    f"before-downgrade-to-{step.minor}", observation, desired, hosts
+                )
+                await request_downgrade(f"validate {step.minor}", observation, desired, hosts)
+                await request_downgrade(f"enable {step.minor}", observation, desired, hosts)
             await wait_healthy(desired, hosts, "step", partial(_storage_issues, step.minor))
         case CancelDowngrade():
-            await request_downgrade("cancel", seen, desired, hosts)
+            await request_downgrade("cancel", observation, desired, hosts)
         case FinishVersionChange():
             await wait_for_version(step.minor, desired, hosts)
 
 
 async def request_downgrade(
-    arguments: str, seen: Observation, desired: Desired, hosts: Hosts
+    arguments: str, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Ask etcd to `validate`, `enable` or `cancel` a downgrade."""
     # etcdctl 3.5 has no `downgrade`.
-    through = leader_among(seen[name] for name in _storage_versions(seen))
+    through = leader_among(observation[name] for name in _storage_versions(observation))
     endpoint = desired.member(through).loopback_client_url
     await etcdctl.run_downgrade(through, endpoint, arguments, hosts)
 
@@ -62,28 +64,30 @@ async def wait_for_version(minor: str, desired: Desired, hosts: Hosts) -> None:
     await wait_healthy(desired, hosts, "step", partial(_version_change_issues, minor))
 
 
-def _storage_versions(seen: Observation) -> dict[str, str]:
+def _storage_versions(observation: Observation) -> dict[str, str]:
     """Return the minor storage version of each member that reports one."""
     return {
         name: minor_version(status.storage)
-        for name, status in seen.statuses.items()
+        for name, status in observation.statuses.items()
         if status.minor not in WITHOUT_DATA_VERSION
     }
 
 
-def _storage_issues(minor: str, seen: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
-    return health_issues(seen, desired) or tuple(
+def _storage_issues(
+    minor: str, observation: Observation, desired: Desired
+) -> tuple[HealthIssue, ...]:
+    return health_issues(observation, desired) or tuple(
         HealthIssue(member=name, words=f"its storage version is not {minor} yet")
-        for name, version in _storage_versions(seen).items()
+        for name, version in _storage_versions(observation).items()
         if version != minor
     )
 
 
 def _version_change_issues(
-    minor: str, seen: Observation, desired: Desired
+    minor: str, observation: Observation, desired: Desired
 ) -> tuple[HealthIssue, ...]:
-    return _storage_issues(minor, seen, desired) or tuple(
+    return _storage_issues(minor, observation, desired) or tuple(
         HealthIssue(member=name, words="its downgrade is still enabled")
-        for name, status in seen.statuses.items()
+        for name, status in observation.statuses.items()
         if status.downgrade
     )

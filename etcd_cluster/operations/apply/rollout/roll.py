@@ -34,23 +34,23 @@ ABOUT_OTHERS = (
 
 
 async def roll_member(
-    step: Roll, seen: Observation, desired: Desired, hosts: Hosts
+    step: Roll, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
     """Switch the member to its new file set, check the cluster, and roll back on failure.
 
     Return the new observation, or None if it does not cover all members.
     """
     name = step.members[0]
-    host = seen[name]
+    host = observation[name]
     target = desired.target(name)
     # Other unhealthy members get their new file set next. They are not checked here, because this
     # member did not cause their problems, and they do not block its change.
-    unhealthy = frozenset(issue.member for issue in health_issues(seen, desired))
-    checked = without_members(seen, desired, unhealthy - {name})
+    unhealthy = frozenset(issue.member for issue in health_issues(observation, desired))
+    checked = without_members(observation, desired, unhealthy - {name})
     if step.first_of_minor:
-        await check_before_upgrade(step.first_of_minor, seen, desired, hosts)
+        await check_before_upgrade(step.first_of_minor, observation, desired, hosts)
         # The last observation is minutes old now.
-        await wait_healthy(without_members(seen, desired, unhealthy), hosts, "step")
+        await wait_healthy(without_members(observation, desired, unhealthy), hosts, "step")
     if name not in unhealthy:
         host = await _record_running_file_set(host, hosts)
     await hosts.run(name, switch_script(desired, name, restarted=step.restarted))
@@ -79,11 +79,11 @@ async def _record_running_file_set(host: ObservedHost, hosts: Hosts) -> Observed
 
 
 def _issues_after_switch(
-    target: DesiredMember, seen: Observation, desired: Desired
+    target: DesiredMember, observation: Observation, desired: Desired
 ) -> tuple[HealthIssue, ...]:
     """Return the health issues, including a member that still runs its previous file set."""
-    issues = health_issues(seen, desired)
-    if not issues and is_restart_needed(seen[target.name], target):
+    issues = health_issues(observation, desired)
+    if not issues and is_restart_needed(observation[target.name], target):
         return (HealthIssue(member=target.name, words="it still runs its previous file set"),)
     return issues
 
@@ -146,9 +146,9 @@ async def _is_release_too_old(
     """
     if not is_minor_upgrade(release, desired.target(name).revision.version):
         return False
-    seen = await observe(desired, hosts)
+    observation = await observe(desired, hosts)
     # Only if etcd does not start: a member that starts slowly may have a long log to read.
-    return name in seen.reached and is_down(seen[name])
+    return name in observation.reached and is_down(observation[name])
 
 
 def _describe_second_switch(name: str, release: str | None) -> str:

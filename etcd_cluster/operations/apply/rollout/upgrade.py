@@ -12,7 +12,7 @@ from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, RevertKeys, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, RevertKeys, fix_option
 from etcd_cluster.operations.state.health import HealthIssue
 from etcd_cluster.operations.state.observed import Observation
 
@@ -28,15 +28,15 @@ class _RaftLog(NamedTuple):
 
 
 async def check_before_upgrade(
-    minor: str, seen: Observation, desired: Desired, hosts: Hosts
+    minor: str, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Ensure that the new minor version can read all data, and save a snapshot."""
     names = [target.name for target in desired.members]
     if minor == "3.6":
         await _refuse_v2_data(names, hosts)
-    await keep_snapshot(f"before-etcd-{minor}", seen, desired, hosts)
+    await keep_snapshot(f"before-etcd-{minor}", observation, desired, hosts)
     if minor == "3.7":
-        await _force_raft_snapshots(names, seen, desired, hosts)
+        await _force_raft_snapshots(names, observation, desired, hosts)
 
 
 async def _refuse_v2_data(names: list[str], hosts: Hosts) -> None:
@@ -48,13 +48,15 @@ async def _refuse_v2_data(names: list[str], hosts: Hosts) -> None:
         raise RefusalError(
             f"{error.name}: etcd 3.6 cannot read the data of this member: {error.stderr}\n"
             "No member was upgraded.",
-            way(ByHand(task="remove_v2_data", words=REMOVE_V2, members=(error.name,)), AGAIN),
-            way(RevertKeys(keys=("release",)), UP, when="you still need this data"),
+            fix_option(
+                ByHand(task="remove_v2_data", words=REMOVE_V2, members=(error.name,)), AGAIN
+            ),
+            fix_option(RevertKeys(keys=("release",)), UP, when="you still need this data"),
         ) from None
 
 
 async def _force_raft_snapshots(
-    names: list[str], seen: Observation, desired: Desired, hosts: Hosts
+    names: list[str], observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
     """Make all members write a raft snapshot if any raft log contains etcd 3.5 entries.
 
@@ -66,17 +68,17 @@ async def _force_raft_snapshots(
     logs = await _read_raft_logs(names, hosts)
     if not any(log.has_old_entries for log in logs.values()):
         return
-    needed_index = seen.committed_index
+    needed_index = observation.committed_index
     print_progress(
         "the raft logs have entries of etcd 3.5: "
         f"every member writes a raft snapshot of entry {needed_index} or later"
     )
-    await request_downgrade("enable 3.5", seen, desired, hosts)
+    await request_downgrade("enable 3.5", observation, desired, hosts)
     try:
         look = partial(_raft_snapshot_issues, names, needed_index, hosts)
         await wait_until(look, hosts, desired.limits, "step")
     finally:
-        await request_downgrade("cancel", seen, desired, hosts)
+        await request_downgrade("cancel", observation, desired, hosts)
     await wait_for_version("3.6", desired, hosts)
 
 

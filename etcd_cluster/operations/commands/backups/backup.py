@@ -21,13 +21,13 @@ from etcd_cluster.operations.commands.shared.declaration import (
 )
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.errors import RefusalError, UnreachableError
-from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.lost_quorum import restore_options
 from etcd_cluster.operations.plan.refusals import after_repair
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.backups.reports import Backup
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, Command, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, Command, fix_option
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
 
@@ -55,14 +55,14 @@ class BackupOptions(CommandOptions):
 
 async def make_backup(options: BackupOptions, desired: Desired, hosts: Hosts) -> Answer:
     """Make a backup on one member, and return its details as a table or as JSON."""
-    seen, names = await observe_with_backups(desired, hosts)
-    if is_store_read_only(seen):
+    observation, names = await observe_with_backups(desired, hosts)
+    if is_store_read_only(observation):
         words = "set a backup.store that no other cluster uses, and remove backup.read_only"
         raise RefusalError(
             f"{desired.cluster} makes no backups, because backup.read_only is set",
-            way(ByHand(task="configure_backups", words=words), UP, AGAIN),
+            fix_option(ByHand(task="configure_backups", words=words), UP, AGAIN),
         )
-    name = _choose_member(options.member, names, seen, desired)
+    name = _choose_member(options.member, names, observation, desired)
     print_progress(f"{name} makes a backup")
     result = await run_program(name, "backup", hosts, "now")
     if result.code:
@@ -70,27 +70,27 @@ async def make_backup(options: BackupOptions, desired: Desired, hosts: Hosts) ->
     if options.json:
         return Answer(result.output)
     backup = Backup.model_validate_json(result.output)
-    return Answer(backup_table(f"new backup of {desired.cluster}:", [backup], seen))
+    return Answer(backup_table(f"new backup of {desired.cluster}:", [backup], observation))
 
 
 def _choose_member(
-    typed: str | None, names: Sequence[str], seen: Observation, desired: Desired
+    typed: str | None, names: Sequence[str], observation: Observation, desired: Desired
 ) -> str:
     """Return the member that makes the backup, or raise an error if it cannot make one."""
     if typed is None:
-        if is_healthy_voter(seen[names[0]]):
+        if is_healthy_voter(observation[names[0]]):
             return names[0]
         problem = "no member has quorum, so the newest writes could be missing in a backup."
-        issues = health_issues(seen, desired)
-        raise after_repair(problem, issues, *restore_ways(seen, desired)).error()
-    if typed in seen.why_unreachable:
-        raise UnreachableError(typed, seen.why_unreachable[typed])
+        issues = health_issues(observation, desired)
+        raise after_repair(problem, issues, *restore_options(observation, desired)).error()
+    if typed in observation.why_unreachable:
+        raise UnreachableError(typed, observation.why_unreachable[typed])
     if typed not in names:
         other = Command(arguments=("backup", names[0]), stack=desired.stack)
         raise RefusalError(
             f"the host of {typed} makes no backups yet",
-            way(UP, AGAIN),
-            way(other, when="another member can make it"),
+            fix_option(UP, AGAIN),
+            fix_option(other, when="another member can make it"),
         )
     return typed
 

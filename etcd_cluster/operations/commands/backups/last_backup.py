@@ -38,9 +38,9 @@ from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.backups.reports import Backup
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Way, way
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, FixOption, fix_option
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import bring_back_way
+from etcd_cluster.operations.state.unreachable import bring_back_option
 
 WAIVER = "ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP"
 YES = {"yes", "y", "true", "on", "1"}
@@ -66,19 +66,21 @@ async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: 
     Raise RefusalError if data would be lost unnecessarily. Never restart a member: without quorum,
     a restarted member cannot save a snapshot.
     """
-    seen = await observe(desired, hosts)
-    names = snapshot_members(seen, desired)
+    observation = await observe(desired, hosts)
+    names = snapshot_members(observation, desired)
     # An unreachable host may be making backups. But if a member responds and its host makes none,
     # `backup` was removed from the configuration.
-    if not members_with_backups(seen) and (names or not seen.unreachable):
+    if not members_with_backups(observation) and (names or not observation.unreachable):
         return NO_RESULT
     folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
     stem = f"{folder / desired.cluster}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
-    saved, problems = await _save_copies(Path(f"{stem}.db"), names, desired, seen, hosts)
+    saved, problems = await _save_copies(Path(f"{stem}.db"), names, desired, observation, hosts)
     if not saved:
         problems = [f"{desired.cluster} has no last backup: {paragraphs(problems)}\n"]
         if (names or options.required) and not _is_waived():
-            raise RefusalError(problems[0], _repair_way(names, seen, desired), _waiver_way())
+            raise RefusalError(
+                problems[0], _repair_option(names, observation, desired), _waiver_option()
+            )
     try:
         saved.append(_save_page(Path(f"{stem}.md"), desired))
     except OperationError as error:
@@ -91,25 +93,27 @@ async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: 
     return NO_RESULT
 
 
-def snapshot_members(seen: Observation, desired: Desired) -> list[str]:
+def snapshot_members(observation: Observation, desired: Desired) -> list[str]:
     """Return the stack's members that can save a snapshot: newest data first, corrupt data last."""
-    foreign = seen.foreign_hosts(desired.token_prefix, desired.known_cluster)
-    statuses = seen.statuses
+    foreign = observation.foreign_hosts(desired.token_prefix, desired.known_cluster)
+    statuses = observation.statuses
     names = statuses.keys() - set(foreign)
-    return sorted(names, key=lambda name: (is_corrupt(seen[name]), -statuses[name].applied, name))
+    return sorted(
+        names, key=lambda name: (is_corrupt(observation[name]), -statuses[name].applied, name)
+    )
 
 
 async def _save_copies(
-    path: Path, names: list[str], desired: Desired, seen: Observation, hosts: Hosts
+    path: Path, names: list[str], desired: Desired, observation: Observation, hosts: Hosts
 ) -> tuple[list[str], list[str]]:
     """Try the local snapshot and the backup. Return the success and the error messages."""
     if not names:
-        return [], [paragraphs(["no member answers.", seen.unreachable_text])]
+        return [], [paragraphs(["no member answers.", observation.unreachable_text])]
     saved = []
     problems = []
-    copies = [_save_here(path, names, desired, seen, hosts)]
-    if not is_store_read_only(seen):
-        copies.append(_save_in_store(names, seen, hosts))
+    copies = [_save_here(path, names, desired, observation, hosts)]
+    if not is_store_read_only(observation):
+        copies.append(_save_in_store(names, observation, hosts))
     for copy in copies:
         try:
             saved.append(await copy)
@@ -119,14 +123,16 @@ async def _save_copies(
 
 
 async def _save_here(
-    path: Path, names: list[str], desired: Desired, seen: Observation, hosts: Hosts
+    path: Path, names: list[str], desired: Desired, observation: Observation, hosts: Hosts
 ) -> str:
     """Save a snapshot on this machine from the first member that can, and return a message."""
     problems = []
     for name in names:
         print_progress(f"{name} saves the last snapshot of {desired.cluster}")
         try:
-            await recovery_files.save_snapshot(path, snapshot_parts(name, desired, seen, hosts))
+            await recovery_files.save_snapshot(
+                path, snapshot_parts(name, desired, observation, hosts)
+            )
         except OperationError as error:
             problems.append(str(error))
         else:
@@ -134,10 +140,14 @@ async def _save_here(
     raise OperationError(f"no snapshot was saved on this machine: {paragraphs(problems)}")
 
 
-async def _save_in_store(names: list[str], seen: Observation, hosts: Hosts) -> str:
+async def _save_in_store(names: list[str], observation: Observation, hosts: Hosts) -> str:
     """Make a backup in the backup store, and return a message with its ID."""
     problem = "the backup store has no last backup"
-    able = [name for name in members_with_backups(seen) if name in names and seen[name].has_quorum]
+    able = [
+        name
+        for name in members_with_backups(observation)
+        if name in names and observation[name].has_quorum
+    ]
     if not able:
         raise OperationError(f"{problem}, because no member has quorum")
     name = able[0]
@@ -169,15 +179,19 @@ def _is_waived() -> bool:
     return os.environ.get(WAIVER, "").strip().lower() in YES
 
 
-def _repair_way(names: list[str], seen: Observation, desired: Desired) -> Way:
-    return bring_back_way(seen, desired) if seen.unreachable and not names else way(REPAIR, AGAIN)
+def _repair_option(names: list[str], observation: Observation, desired: Desired) -> FixOption:
+    return (
+        bring_back_option(observation, desired)
+        if observation.unreachable and not names
+        else fix_option(REPAIR, AGAIN)
+    )
 
 
-def _waiver_way() -> Way:
+def _waiver_option() -> FixOption:
     value = os.environ.get(WAIVER)
     note = f"Its value {value!r} does not allow this." if value else ""
     when = "the cluster may be deleted without a last backup"
-    return way(WAIVE, AGAIN, when=when, note=note, loses_data=True)
+    return fix_option(WAIVE, AGAIN, when=when, note=note, loses_data=True)
 
 
 COMMAND = Subcommand(

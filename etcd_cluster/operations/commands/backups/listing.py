@@ -37,71 +37,73 @@ DELETE_OTHERS = with_commands(
 
 async def list_backups(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
     """Return all backups in the backup store, as tables or as JSON."""
-    seen, names = await observe_with_backups(desired, hosts)
+    observation, names = await observe_with_backups(desired, hosts)
     backups = await stored_backups(names, hosts)
-    histories = split_backups(backups, seen, desired)
+    histories = split_backups(backups, observation, desired)
     if options.json:
         entries = [
-            {**_backup_json(backup, seen), "own": backup.cluster_id not in histories.others}
+            {**_backup_json(backup, observation), "own": backup.cluster_id not in histories.others}
             for backup in backups
         ]
         return Answer(json.dumps(entries, indent=2))
     title = f"backups of {desired.cluster}:"
     if not histories.own:
         title = f"{desired.cluster} has no backup yet"
-    if not backups and not is_store_read_only(seen):
+    if not backups and not is_store_read_only(observation):
         lead = f"{title}. To make one, run in the project directory"
         title = with_commands(lead, command_line("backup", desired.stack)).rstrip()
-    warnings = seen.backups.warnings if seen.backups else ()
-    tables = [backup_table(title, histories.own, seen, warnings)]
-    can_delete = bool(histories.own) and not is_store_read_only(seen)
+    warnings = observation.backups.warnings if observation.backups else ()
+    tables = [backup_table(title, histories.own, observation, warnings)]
+    can_delete = bool(histories.own) and not is_store_read_only(observation)
     for cluster_id, others in histories.others.items():
         title = f"backups of another cluster with this name, {cluster_id}:"
         notes = [DELETE_OTHERS.format(cluster_id).rstrip()] if can_delete else []
-        tables.append(backup_table(title, others, seen, notes))
+        tables.append(backup_table(title, others, observation, notes))
     return Answer("\n\n".join(tables))
 
 
 def backup_table(
-    title: str, backups: Sequence[Backup], seen: Observation, notes: Iterable[str] = ()
+    title: str, backups: Sequence[Backup], observation: Observation, notes: Iterable[str] = ()
 ) -> str:
     """Return a table with one row per backup."""
-    return draw_table(title, COLUMNS, [_backup_row(backup, seen) for backup in backups], notes)
+    return draw_table(
+        title, COLUMNS, [_backup_row(backup, observation) for backup in backups], notes
+    )
 
 
-def _backup_json(backup: Backup, seen: Observation) -> dict[str, Any]:
-    drill = _last_drill(backup, seen)
+def _backup_json(backup: Backup, observation: Observation) -> dict[str, Any]:
+    drill = _last_drill(backup, observation)
     values = backup.model_dump(mode="json")
     values["drill"] = drill.model_dump(mode="json") if drill else None
     return values
 
 
-def _backup_row(backup: Backup, seen: Observation) -> tuple[str, ...]:
-    drill = _last_drill(backup, seen)
+def _backup_row(backup: Backup, observation: Observation) -> tuple[str, ...]:
+    drill = _last_drill(backup, observation)
     return (
         backup.short_id,
-        _age_text(backup.time, seen),
+        _age_text(backup.time, observation),
         f"{backup.time:%Y-%m-%d %H:%M}",
         size_text(backup.size),
         str(backup.revision),
         backup.member,
         backup.version,
-        f"{drill.ended} {_age_text(drill.time, seen)} ago" if drill else "-",
+        f"{drill.ended} {_age_text(drill.time, observation)} ago" if drill else "-",
     )
 
 
-def _last_drill(backup: Backup, seen: Observation) -> Drill | None:
+def _last_drill(backup: Backup, observation: Observation) -> Drill | None:
     """Return the latest drill of this backup on any host. Each host reports only its last drill."""
     drills = []
-    for host in seen.hosts:
+    for host in observation.hosts:
         drill = host.backups.drill if host.backups else None
         if drill and drill.id[:SHORT_ID_LENGTH] == backup.short_id:
             drills.append(drill)
     return max(drills, key=lambda drill: drill.time, default=None)
 
 
-def _age_text(time: datetime, seen: Observation) -> str:
-    return duration_text(max(0, seen.clock - time.timestamp()))
+def _age_text(time: datetime, observation: Observation) -> str:
+    return duration_text(max(0, observation.clock - time.timestamp()))
 
 
 COMMAND = Subcommand(

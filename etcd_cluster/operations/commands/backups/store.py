@@ -17,32 +17,32 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.backups.reports import BACKUP_LIST, Backup, lines_by_cause
 from etcd_cluster.operations.state.backups.store_causes import split_advice
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, ByHand, Way, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, FixOption, fix_option
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
-from etcd_cluster.operations.state.unreachable import bring_back_way
+from etcd_cluster.operations.state.unreachable import bring_back_option
 
 
-def members_with_backups(seen: Observation) -> list[str]:
+def members_with_backups(observation: Observation) -> list[str]:
     """Return the reachable members that make backups: healthy followers, the leader, the rest."""
 
     def rank(host: ObservedHost) -> tuple[bool, bool, bool, str]:
         return not is_healthy_voter(host), is_corrupt(host), host.is_leader, host.name
 
-    return [host.name for host in sorted(seen.hosts, key=rank) if host.backups]
+    return [host.name for host in sorted(observation.hosts, key=rank) if host.backups]
 
 
 async def observe_with_backups(desired: Desired, hosts: Hosts) -> tuple[Observation, list[str]]:
     """Return an observation and the members that make backups. Raise OperationError if none do."""
-    seen = await observe(desired, hosts)
-    names = members_with_backups(seen)
+    observation = await observe(desired, hosts)
+    names = members_with_backups(observation)
     if not names:
-        raise _no_backups_error(desired, seen)
-    return seen, names
+        raise _no_backups_error(desired, observation)
+    return observation, names
 
 
-def is_store_read_only(seen: Observation) -> bool:
+def is_store_read_only(observation: Observation) -> bool:
     """Return whether `backup.read_only` is set on any host."""
-    return any(host.backups and host.backups.read_only for host in seen.hosts)
+    return any(host.backups and host.backups.read_only for host in observation.hosts)
 
 
 def is_corrupt(host: ObservedHost) -> bool:
@@ -58,20 +58,20 @@ def is_healthy_voter(host: ObservedHost) -> bool:
     return host.status is not None and host.has_quorum and not host.status.learner
 
 
-def _no_backups_error(desired: Desired, seen: Observation) -> OperationError:
-    if not seen.hosts:
-        problem = f"no host of {desired.cluster} can be reached: {seen.unreachable_text}"
-        return OperationError(problem, bring_back_way(seen, desired))
+def _no_backups_error(desired: Desired, observation: Observation) -> OperationError:
+    if not observation.hosts:
+        problem = f"no host of {desired.cluster} can be reached: {observation.unreachable_text}"
+        return OperationError(problem, bring_back_option(observation, desired))
     configure = ByHand(
         task="configure_backups", words="set etcd-cluster:backup in the configuration"
     )
-    if not seen.unreachable:
-        return RefusalError(f"{desired.cluster} has no backups", way(configure, UP))
+    if not observation.unreachable:
+        return RefusalError(f"{desired.cluster} has no backups", fix_option(configure, UP))
     return RefusalError(
         f"no reachable host of {desired.cluster} makes backups. "
-        f"These hosts are unreachable: {seen.unreachable_text}",
-        way(configure, UP, when="backups are not configured"),
-        bring_back_way(seen, desired),
+        f"These hosts are unreachable: {observation.unreachable_text}",
+        fix_option(configure, UP, when="backups are not configured"),
+        bring_back_option(observation, desired),
     )
 
 
@@ -99,12 +99,12 @@ async def stored_backups(names: Sequence[str], hosts: Hosts, login: str = "") ->
 
 def _unreadable_store_error(problems: Mapping[str, str]) -> OperationError:
     text = "no host can read the list of backups:\n"
-    ways: list[Way] = []
+    fix_options: list[FixOption] = []
     for line in lines_by_cause(problems):
         problem, fix = split_advice(line)
         text += f"{problem}\n"
-        ways += fix
-    return OperationError(text, *dict.fromkeys(ways))
+        fix_options += fix
+    return OperationError(text, *dict.fromkeys(fix_options))
 
 
 def _last_made_first(backups: list[Backup]) -> list[Backup]:

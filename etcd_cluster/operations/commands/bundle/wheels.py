@@ -17,7 +17,7 @@ from etcd_cluster.operations.commands.shared import own_package
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.invocation import PROGRAM
 from etcd_cluster.operations.progress import print_progress
-from etcd_cluster.operations.state.fixes import AGAIN, Local, way
+from etcd_cluster.operations.state.fixes import AGAIN, Local, fix_option
 from etcd_cluster.operations.web_trust import authority_files
 
 PIP = (sys.executable, "-m", "pip")
@@ -40,7 +40,9 @@ def require_pip() -> None:
     """Raise OperationError if pip is missing, as in an environment that uv created."""
     if importlib.util.find_spec("pip") is None:
         install = Local(command=shlex.join([sys.executable, "-m", "ensurepip"]))
-        raise OperationError("a bundle needs pip, and this Python has none.", way(install, AGAIN))
+        raise OperationError(
+            "a bundle needs pip, and this Python has none.", fix_option(install, AGAIN)
+        )
 
 
 def require_other_source(folder: Path, source: str | None) -> None:

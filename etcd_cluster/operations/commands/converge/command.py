@@ -28,7 +28,7 @@ from etcd_cluster.operations.stack.recorded import RolloutOutput
 from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.client_hosts.hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Command, way
+from etcd_cluster.operations.state.fixes import AGAIN, Command, fix_option
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -48,8 +48,8 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
     """Apply all planned steps, and return the result as JSON."""
     forget_no_cluster(lock_name(desired))
     if options.bootstrap:
-        seen = await follow_plan(plan_until_recorded, without_client_hosts(desired), hosts)
-        return Answer(RolloutOutput(cluster_id=seen.cluster_ids[0]).as_json())
+        observation = await follow_plan(plan_until_recorded, without_client_hosts(desired), hosts)
+        return Answer(RolloutOutput(cluster_id=observation.cluster_ids[0]).as_json())
     if options.stack:
         await _check_unchanged(options.stack, desired, hosts)
     await warn_of_rejections(desired, hosts)
@@ -72,7 +72,7 @@ async def _check_unchanged(stack: str, desired: Desired, hosts: Hosts) -> None:
     if copy_with(recorded, departed=desired.departed) != desired:
         raise RefusalError(
             f"another run changed the desired state of {stack} after this command had read it.",
-            way(Command(arguments=("status",), stack=stack), AGAIN),
+            fix_option(Command(arguments=("status",), stack=stack), AGAIN),
         )
 
 

@@ -69,11 +69,11 @@ async def with_previous_clients(
     rotation = desired.renewal
     if rotation is None or rotation.phase != "check" or result.waiting or result.left_out:
         return result
-    seen = await observe_with_clients(desired, hosts)
-    if waiting := hosts_without_files(seen, desired):
+    observation = await observe_with_clients(desired, hosts)
+    if waiting := hosts_without_files(observation, desired):
         warn(postponed_text(desired.cluster, map(str, waiting)))
         return replace(result, refused=[f"{one.name}: {one.words}" for one in waiting], accepted=[])
-    trials = await _try_members(seen, desired, rotation.quiet, hosts)
+    trials = await _try_members(observation, desired, rotation.quiet, hosts)
     refused = obstacles(trials, rotation.generation)
     accepted = sorted(accepted_clients(trials))
     if rotation.adopted:
@@ -87,11 +87,11 @@ async def with_previous_clients(
 
 
 async def _try_members(
-    seen: Observation, desired: Desired, quiet: float, hosts: Hosts
+    observation: Observation, desired: Desired, quiet: float, hosts: Hosts
 ) -> list[Trial]:
     """Run each member in turn without the previous CA, the leader last, and return the trials."""
-    names = sorted(seen.reached, key=lambda name: (seen[name].is_leader, name))
-    names += sorted(seen.why_unreachable)  # their trial fails, so the check cannot pass
+    names = sorted(observation.reached, key=lambda name: (observation[name].is_leader, name))
+    names += sorted(observation.why_unreachable)  # their trial fails, so the check cannot pass
     interrupts = Interrupts(hosts, desired.limits.whole + quiet + FURTHER * len(names))
     refused_before = await _read_refused_clients(names, desired, hosts)
     trials: list[Trial] = []
@@ -158,15 +158,15 @@ def _undecided_clients(trial: Trial) -> set[str]:
 
 async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
     """Wait until all members are healthy, then move leadership away from this member."""
-    seen = await wait_healthy(desired, hosts, "step", stable_seconds=0)
-    seen = await with_links(seen, desired, hosts)
-    if refusal := refuse_interruption(name, seen):
+    observation = await wait_healthy(desired, hosts, "step", stable_seconds=0)
+    observation = await with_links(observation, desired, hosts)
+    if refusal := refuse_interruption(name, observation):
         raise refusal.error()
-    successor = new_leader(seen, name, set())
-    if seen[name].is_leader and successor:
+    successor = new_leader(observation, name, set())
+    if observation[name].is_leader and successor:
         step = MoveLeader(members=(name, successor))
         print_step(str(step), step.action)
-        await apply_step(step, seen, desired, hosts)
+        await apply_step(step, observation, desired, hosts)
 
 
 async def _test_journal(trial: Trial, desired: Desired, hosts: Hosts) -> None:

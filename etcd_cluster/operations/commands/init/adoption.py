@@ -109,7 +109,7 @@ def _first_answer(named: Sequence[SurveyedHost], survey: Survey) -> FormerEtcd |
 
 
 def _unreadable_error(state: FormerCluster, desired: Desired) -> OperationError:
-    refusal = refuse_obstacles(state.seen, desired, state.formers)
+    refusal = refuse_obstacles(state.observation, desired, state.formers)
     if refusal is None:
         return OperationError("the etcd on the hosts does not answer. Run the command again.")
     return refusal.error()

@@ -89,11 +89,11 @@ def result_text(result: InitResult) -> str:
 
 def _refusal_text(refusal: Refusal) -> str:
     """Format a refusal so that it advises `pulumi up` instead of running `init` again."""
-    ways = []
-    for way in refusal.fix:
-        actions = tuple(UP if action == AGAIN else action for action in way.actions)
-        ways.append(copy_with(way, actions=actions))
-    return copy_with(refusal, fix=tuple(ways)).words
+    fix_options = []
+    for fix_option in refusal.fix:
+        actions = tuple(UP if action == AGAIN else action for action in fix_option.actions)
+        fix_options.append(copy_with(fix_option, actions=actions))
+    return copy_with(refusal, fix=tuple(fix_options)).words
 
 
 def _vm_rows(config: Keys) -> list[tuple[str, str, str]]:

@@ -13,7 +13,7 @@ from http import HTTPStatus
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
-from etcd_cluster.config.files import CHECKSUMS, LocalFiles, checksum_beside, parse_checksums
+from etcd_cluster.config.files import CHECKSUMS, LocalFiles, parse_checksums, published_checksum_of
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.rules.releases import BINARIES
 from etcd_cluster.config.types import SHA256_DIGITS, WEB_URL
@@ -213,7 +213,7 @@ def _file_in(publisher: Publisher, place: str, names: Iterable[str], architectur
 
 def _local_source(publisher: Publisher, file: Path, architecture: str) -> Keys:
     _require_architecture(publisher, file.name, architecture)
-    published = checksum_beside(str(file), LocalFiles()) or _configured_checksum(file)
+    published = published_checksum_of(str(file), LocalFiles()) or _configured_checksum(file)
     if published is None:
         folder = publisher.folder.format(version=_version_in(file.name) or "VERSION")
         raise RefusalError(

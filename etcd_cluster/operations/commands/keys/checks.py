@@ -17,10 +17,10 @@ OWNERS_AT_ONCE = 32  # a small batch, because their sizes are unknown
 
 
 async def check_writes(
-    writes: Sequence[Difference], source: OpenSource, seen: Observation, desired: Desired
+    writes: Sequence[Difference], source: OpenSource, observation: Observation, desired: Desired
 ) -> None:
     """Raise RefusalError if the writes do not fit in the database or could harm Kubernetes."""
-    if refusal := refusals.refuse_full_cluster(writes, seen, desired):
+    if refusal := refusals.refuse_full_cluster(writes, observation, desired):
         raise refusal.error()
     containers = sorted(refusals.needed_containers(writes))
     restored = sorted({difference.key for difference in writes}.intersection(containers))
@@ -59,7 +59,7 @@ async def _live_encryptions(resource: bytes, wanted: set[bytes], live: KeyStore)
     return found
 
 
-async def find_doomed(writes: Sequence[Difference], live: KeyStore) -> list[bytes]:
+async def find_orphaned_objects(writes: Sequence[Difference], live: KeyStore) -> list[bytes]:
     """Return the keys of objects that Kubernetes will delete again because they have no owner."""
     objects = objects_of(writes)
     restored = {stored.metadata.uid for stored in objects.values()}

@@ -12,9 +12,9 @@ from etcd_cluster.operations.commands.shared.tables import draw_table
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.plan.keys import kubernetes
 from etcd_cluster.operations.plan.keys.differences import STATES, KeyComparison
-from etcd_cluster.operations.plan.keys.earlier import earlier_way
+from etcd_cluster.operations.plan.keys.earlier import earlier_option
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import Again, Command, way
+from etcd_cluster.operations.state.fixes import Again, Command, fix_option
 from etcd_cluster.operations.state.keys import KeyRange, KeyValue, merged_ranges, printable_key
 
 
@@ -70,9 +70,9 @@ async def _chosen_ranges(
             ranges += [KeyRange.below(resource + f"{name}/".encode()) for resource in resources]
     for problem, keys in named.items():
         if not await source.keys.first_keys(keys):
-            earlier = earlier_way(source.earlier, options.choice, desired.stack)
+            earlier = earlier_option(source.earlier, options.choice, desired.stack)
             arguments = ("keys", "--from", shlex.quote(options.source))
-            listing = way(
+            listing = fix_option(
                 Command(arguments=arguments, stack=desired.stack),
                 when="you want to see all that is missing",
             )
@@ -88,7 +88,9 @@ async def _find_resources(options: KeyOptions, roots: Roots) -> tuple[bytes, lis
         raise RefusalError(
             f"the source has the keys of {len(in_use)} Kubernetes clusters.",
             *(
-                way(Again(add=("--etcd-prefix", name)), when=f"you mean the one below {name}")
+                fix_option(
+                    Again(add=("--etcd-prefix", name)), when=f"you mean the one below {name}"
+                )
                 for name in map(printable_key, in_use)
             ),
         )
@@ -96,7 +98,7 @@ async def _find_resources(options: KeyOptions, roots: Roots) -> tuple[bytes, lis
     return root, [
         parts.resource
         for parts in samples
-        if parts.root == root and parts.namespace and parts.kind not in kubernetes.MADE_ANEW
+        if parts.root == root and parts.namespace and parts.kind not in kubernetes.RECREATED_KINDS
     ]
 
 

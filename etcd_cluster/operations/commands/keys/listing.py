@@ -9,7 +9,7 @@ from etcd_cluster.operations.commands.keys.source import open_source
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
 from etcd_cluster.operations.plan.keys.differences import STATES, KeyComparison
-from etcd_cluster.operations.plan.keys.earlier import earlier_way
+from etcd_cluster.operations.plan.keys.earlier import earlier_option
 from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
@@ -31,7 +31,7 @@ async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answ
         f"{totals['leased']} skipped because of a lease."
     )
     if not totals["missing"]:
-        summary += f"\n{earlier_way(source.earlier, options.choice, desired.stack)}"
+        summary += f"\n{earlier_option(source.earlier, options.choice, desired.stack)}"
     return Answer("\n".join([*lines, wrap_text(summary)]))
 
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from etcd_cluster.etcd.text_layout import wrap_text
-from etcd_cluster.operations.commands.keys.checks import check_writes, find_doomed
+from etcd_cluster.operations.commands.keys.checks import check_writes, find_orphaned_objects
 from etcd_cluster.operations.commands.keys.comparison import compare_keys, summary_table
 from etcd_cluster.operations.commands.keys.controllers import ControllerWatch
 from etcd_cluster.operations.commands.keys.options import KeyOptions
@@ -33,7 +33,7 @@ from etcd_cluster.operations.plan.keys.differences import (
     KeyComparison,
     objects_of,
 )
-from etcd_cluster.operations.plan.keys.earlier import earlier_way
+from etcd_cluster.operations.plan.keys.earlier import earlier_option
 from etcd_cluster.operations.plan.keys.notes import LEFT_OUT, object_notes
 from etcd_cluster.operations.plan.keys.order import plan_transactions, writes_of
 from etcd_cluster.operations.plan.keys.outcome import KeyOutcome, outcome_lines
@@ -105,7 +105,7 @@ async def restore_keys(options: RestoreKeysOptions, desired: Desired, hosts: Hos
         if refusal := refusals.refuse_replaced_claims(comparison.differences):
             raise refusal.error()
         folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
-        undo = UndoFile(folder, source.seen.cluster_ids[0])
+        undo = UndoFile(folder, source.observation.cluster_ids[0])
         outcome = await _put_back(options, source, comparison, undo, desired)
     code = 1 if outcome.losses else 0
     if options.json:
@@ -114,7 +114,7 @@ async def restore_keys(options: RestoreKeysOptions, desired: Desired, hosts: Hos
     if outcome.written:
         lines.append(f"To undo this, run:\n  {_undo_line(undo, desired)}")
     elif not outcome.losses:
-        lines.append(str(earlier_way(source.earlier, options.choice, desired.stack)).rstrip())
+        lines.append(str(earlier_option(source.earlier, options.choice, desired.stack)).rstrip())
     return Answer(wrap_text("\n".join(lines)), code)
 
 
@@ -131,8 +131,8 @@ async def _put_back(
     writes = writes_of(transactions)
     if not writes:
         return KeyOutcome()
-    await check_writes(writes, source, source.seen, desired)
-    doomed = await find_doomed(writes, source.live)
+    await check_writes(writes, source, source.observation, desired)
+    doomed = await find_orphaned_objects(writes, source.live)
     controllers = ControllerWatch(source.live, find_races(transactions))
     await controllers.require_stopped()
     notes = [*object_notes(writes, doomed), *controllers.warnings]

@@ -32,7 +32,7 @@ from etcd_cluster.operations.ssh.key_store import KeyStore, NoRevisionError
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.backups.reports import Backup
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import Again, ByHand, way
+from etcd_cluster.operations.state.fixes import Again, ByHand, fix_option
 from etcd_cluster.operations.state.names import known_spelling
 from etcd_cluster.operations.state.observed import Observation
 
@@ -49,31 +49,31 @@ class OpenSource:
     words: str
     keys: KeyStore
     live: KeyStore
-    seen: Observation
+    observation: Observation
     is_of_other_cluster: bool = False
     earlier: tuple[Backup, ...] = ()  # the backups older than this one, newest first
 
 
 async def observe_serving(desired: Desired, hosts: Hosts) -> Observation:
     """Return an observation. Raise RefusalError unless the stack's own cluster is serving."""
-    seen = await observe(desired, hosts)
+    observation = await observe(desired, hosts)
     refusal = (
-        refuse_foreign(seen, desired)
-        or refuse_during_restore(seen, desired)
-        or refuse_without_quorum(seen, desired)
+        refuse_foreign(observation, desired)
+        or refuse_during_restore(observation, desired)
+        or refuse_without_quorum(observation, desired)
     )
     if refusal:
         raise refusal.error()
-    return seen
+    return observation
 
 
 @asynccontextmanager
 async def open_live(
-    seen: Observation, desired: Desired, hosts: Hosts, snapshot: str = ""
+    observation: Observation, desired: Desired, hosts: Hosts, snapshot: str = ""
 ) -> AsyncIterator[KeyStore]:
     """Yield the live keys, accessed through a healthy follower or else the leader."""
     host = min(
-        seen.hosts_with_quorum,
+        observation.hosts_with_quorum,
         key=lambda one: (
             not is_healthy_voter(one),
             is_corrupt(one),
@@ -115,35 +115,37 @@ async def open_source(
     options: KeyOptions, desired: Desired, hosts: Hosts
 ) -> AsyncIterator[OpenSource]:
     """Yield the opened source that --from selects. Raise OperationError if it does not exist."""
-    seen = await observe_serving(desired, hosts)
+    observation = await observe_serving(desired, hosts)
     if options.revision is not None:
-        async with open_live(seen, desired, hosts) as live:
+        async with open_live(observation, desired, hosts) as live:
             keys = replace(live, revision=options.revision)
             try:
                 await keys.at_current_revision()
-                yield OpenSource(words=f"revision {keys.revision}", keys=keys, live=live, seen=seen)
+                yield OpenSource(
+                    words=f"revision {keys.revision}", keys=keys, live=live, observation=observation
+                )
             except NoRevisionError:
-                raise _no_revision_error(keys.revision, seen, desired) from None
+                raise _no_revision_error(keys.revision, observation, desired) from None
         return
-    async with open_live(seen, desired, hosts, SNAPSHOT) as live:
-        yield await _start_sandbox(options, live, seen, desired)
+    async with open_live(observation, desired, hosts, SNAPSHOT) as live:
+        yield await _start_sandbox(options, live, observation, desired)
 
 
 async def _start_sandbox(
-    options: KeyOptions, live: KeyStore, seen: Observation, desired: Desired
+    options: KeyOptions, live: KeyStore, observation: Observation, desired: Desired
 ) -> OpenSource:
     if known_spelling(options.source.strip(), desired.names) in desired.names:
         raise InvalidInputError(
             f"{options.source} is a member, so it has the same keys as the cluster.",
-            way(Again(add=("--from", LATEST)), when="you want the newest backup"),
+            fix_option(Again(add=("--from", LATEST)), when="you want the newest backup"),
         )
     is_backup = options.time or ID.fullmatch(options.source.strip().lower())
-    if is_backup and not members_with_backups(seen):
+    if is_backup and not members_with_backups(observation):
         other = ByHand(task="choose_source", words="name a file, or a revision such as rev:4711")
-        raise RefusalError(f"{desired.cluster} has no backups.", way(other))
+        raise RefusalError(f"{desired.cluster} has no backups.", fix_option(other))
     hosts = live.hosts
     async with kept_open(live.session):
-        source = await _choose_snapshot(options, desired, seen, hosts)
+        source = await _choose_snapshot(options, desired, observation, hosts)
         try:
             await deliver_snapshot(source, [live.name], hosts, SNAPSHOT)
         finally:
@@ -157,31 +159,31 @@ async def _start_sandbox(
         words=source.words,
         keys=keys,
         live=live,
-        seen=seen,
+        observation=observation,
         is_of_other_cluster=source.other_cluster,
         earlier=backups_before(source.backup, source.store),
     )
 
 
 async def _choose_snapshot(
-    options: KeyOptions, desired: Desired, seen: Observation, hosts: Hosts
+    options: KeyOptions, desired: Desired, observation: Observation, hosts: Hosts
 ) -> SnapshotSource:
     typed = options.source
     if time := options.time:
-        latest = await choose_source(LATEST, desired, seen, hosts)
+        latest = await choose_source(LATEST, desired, observation, hosts)
         typed = next((backup.id for backup in latest.store if backup.time < time), "")
         if not typed:
             raise refuse_time(time, latest.store).error()
         if typed == latest.backup:
             return latest
-    return await choose_source(typed, desired, seen, hosts, no_checksum=options.no_checksum)
+    return await choose_source(typed, desired, observation, hosts, no_checksum=options.no_checksum)
 
 
-def _no_revision_error(revision: int, seen: Observation, desired: Desired) -> RefusalError:
-    newest = max(status.revision for status in seen.statuses.values())
+def _no_revision_error(revision: int, observation: Observation, desired: Desired) -> RefusalError:
+    newest = max(status.revision for status in observation.statuses.values())
     problem = (
         f"{desired.cluster} has compacted revision {revision}, so it no longer has these values."
     )
     if revision > newest:
         problem = f"{desired.cluster} has no revision {revision}: its newest one is {newest}."
-    return RefusalError(problem, way(Again(add=("--from", LATEST)), when="you have backups"))
+    return RefusalError(problem, fix_option(Again(add=("--from", LATEST)), when="you have backups"))

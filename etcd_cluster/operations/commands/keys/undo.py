@@ -30,11 +30,12 @@ async def undo_keys(
         if not any(entry.key.startswith(prefix) for entry in entries):
             raise RefusalError(f"{path} has no key that starts with '{printable_key(prefix)}'.")
     entries = [entry for entry in entries if entry.key.startswith(prefixes or b"")]
-    seen = await observe_serving(desired, hosts)
-    if cluster_id not in seen.cluster_ids:
+    observation = await observe_serving(desired, hosts)
+    if cluster_id not in observation.cluster_ids:
         raise RefusalError(
             f"{path} belongs to the cluster {cluster_id}, "
-            f"but {desired.cluster} has the ID {', '.join(seen.cluster_ids)}. Correct --stack."
+            f"but {desired.cluster} has the ID {', '.join(observation.cluster_ids)}. "
+            "Correct --stack."
         )
     by_key = {entry.key: entry for entry in entries}
 
@@ -49,7 +50,7 @@ async def undo_keys(
         f"and restores {count_text(len(entries) - created, 'previous value')}. "
         "A key that a client has changed since then is kept."
     )
-    async with open_live(seen, desired, hosts) as live:
+    async with open_live(observation, desired, hosts) as live:
         await _check_objects(entries, live, is_chosen=bool(prefixes))
         await confirm(proposal, desired, live.session, yes=yes)
         if not yes:  # the cluster may have changed during the prompt

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from etcd_cluster.operations.commands.keys.undo_file import UndoFile, value_digest
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh.key_store import KeyStore, NoRevisionError, TooLargeError
-from etcd_cluster.operations.state.fixes import AGAIN, UP, RaiseKey, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, RaiseKey, fix_option
 from etcd_cluster.operations.state.keys import KeyValue, KeyWrite, printable_key
 
 ATTEMPTS = 5  # for a key that clients keep changing
@@ -64,7 +64,7 @@ class KeyWriter:
             if len(writes) == 1:
                 raise OperationError(
                     f"the value of {printable_key(writes[0].key)} is larger than etcd accepts.",
-                    way(RaiseKey(key="settings.max_request_bytes"), UP, AGAIN),
+                    fix_option(RaiseKey(key="settings.max_request_bytes"), UP, AGAIN),
                 ) from None
             revision = None
         if revision is None:

@@ -12,7 +12,7 @@ from etcd_cluster.operations.plan.maintenance.planner import plan_defrag
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import Command, way
+from etcd_cluster.operations.state.fixes import Command, fix_option
 
 
 async def defragment_members(
@@ -28,7 +28,7 @@ async def defragment_members(
     if options.json:
         return Answer(json.dumps(result.as_json, indent=2))
     if result.has_alarm:
-        free_space = way(Command(arguments=("free-space",), stack=desired.stack))
+        free_space = fix_option(Command(arguments=("free-space",), stack=desired.stack))
         return Answer(f"{result}\n\netcd still reports the alarm NOSPACE.\n{free_space}")
     return Answer(str(result))
 

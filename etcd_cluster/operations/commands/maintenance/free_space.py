@@ -44,7 +44,7 @@ async def free_space(options: FreeSpaceOptions, desired: Desired, hosts: Hosts) 
     if options.dry_run:
         return await show_steps(planner, options, desired, hosts)
     result = await shrink_databases(planner, done, desired.names, desired, hosts)
-    usage = await _try_read_usage(result.seen, desired, hosts)
+    usage = await _try_read_usage(result.observation, desired, hosts)
     code = RefusalError.exit_code if result.has_alarm else 0
     if options.json:
         return Answer(json.dumps(_result_json(result, usage), indent=2), code)
@@ -54,9 +54,9 @@ async def free_space(options: FreeSpaceOptions, desired: Desired, hosts: Hosts) 
     return Answer("\n\n".join([*parts, _conclusion(result)]), code)
 
 
-async def _try_read_usage(seen: Observation, desired: Desired, hosts: Hosts) -> Usage | None:
+async def _try_read_usage(observation: Observation, desired: Desired, hosts: Hosts) -> Usage | None:
     """Read the key usage from a follower. Return None on error, so the result is still printed."""
-    name = min(seen.hosts, key=lambda host: host.is_leader).name
+    name = min(observation.hosts, key=lambda host: host.is_leader).name
     print_progress(f"reading which keys fill the database of {name}")
     try:
         return await read_usage(name, desired.member(name).loopback_client_url, hosts)
@@ -97,7 +97,7 @@ def _usage_table(usage: Usage) -> str:
 
 
 def _conclusion(result: SpaceResult) -> str:
-    share = max(database_sizes(result.seen).values()) / result.desired.preflight.quota
+    share = max(database_sizes(result.observation).values()) / result.desired.preflight.quota
     accepts = "still accepts no" if result.has_alarm else "accepts"
     text = (
         f"{result.desired.cluster} {accepts} writes. "

@@ -22,7 +22,7 @@ from etcd_cluster.operations.plan.members.stop import SMALL_CLUSTER
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Again, Command, way, with_other_action
+from etcd_cluster.operations.state.fixes import AGAIN, Again, Command, fix_option, with_other_action
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -45,12 +45,14 @@ async def reboot_hosts(options: RebootOptions, desired: Desired, hosts: Hosts) -
         raise RefusalError(
             f"{desired.cluster} has fewer than three members, "
             "so it has no quorum while a host reboots",
-            way(Again(add=("--yes",)), when="you accept this"),
+            fix_option(Again(add=("--yes",)), when="you accept this"),
         )
     names = options.members or desired.names
     done: list[Step] = []
-    seen = await observe_with_clients(desired, hosts)
-    danger = refuse_reboots(await with_inspections(seen, desired, hosts, rejected=False), names)
+    observation = await observe_with_clients(desired, hosts)
+    danger = refuse_reboots(
+        await with_inspections(observation, desired, hosts, rejected=False), names
+    )
     planner = partial(plan_reboot, names=names, done=done, danger=danger)
     if options.dry_run:
         return await show_steps(planner, options, desired, hosts)
@@ -80,7 +82,7 @@ def _advise_remaining_hosts(
     reboot_rest = Command(arguments=("reboot", *remaining, *yes), stack=desired.stack)
     rebooted = ", ".join(sorted({*names} - {*remaining}))
     fix = with_other_action(error.fix, AGAIN, reboot_rest)
-    fix = fix or (way(reboot_rest, when="the cause is fixed"),)
+    fix = fix or (fix_option(reboot_rest, when="the cause is fixed"),)
     error.reword(f"{error.problem.rstrip()}\nThe reboot of {rebooted} is done.", *fix)
 
 

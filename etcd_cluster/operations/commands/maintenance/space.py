@@ -24,17 +24,17 @@ class SpaceResult:
 
     desired: Desired
     before: Mapping[str, int | None]  # bytes, for each member that was defragmented
-    seen: Observation
+    observation: Observation
 
     @property
     def has_alarm(self) -> bool:
         """Whether an alarm is still active, so that the cluster rejects writes."""
-        return bool(alarms.cluster_alarms(self.seen))
+        return bool(alarms.cluster_alarms(self.observation))
 
     @property
     def as_json(self) -> dict[str, Any]:
         """The result as JSON values, with sizes in bytes."""
-        after = database_sizes(self.seen)
+        after = database_sizes(self.observation)
         members = [
             {"name": name, "before": size, "after": after[name]}
             for name, size in self.before.items()
@@ -42,12 +42,12 @@ class SpaceResult:
         return {
             "members": members,
             "quota": self.desired.preflight.quota,
-            "alarms": alarms.cluster_alarms(self.seen),
+            "alarms": alarms.cluster_alarms(self.observation),
         }
 
     def __str__(self) -> str:
         """Return a table with one row per member."""
-        after = database_sizes(self.seen)
+        after = database_sizes(self.observation)
         quota = size_text(self.desired.preflight.quota)
         rows = [
             (name, size_text(size), size_text(after[name]), quota)
@@ -66,11 +66,11 @@ async def shrink_databases(
             f"{desired.cluster} has only one member, so all clients wait while it is defragmented"
         )
     sizes = database_sizes(await observe(desired, hosts))
-    seen = await follow_plan(planner, desired, hosts, done)
-    if seen.unreachable:
+    observation = await follow_plan(planner, desired, hosts, done)
+    if observation.unreachable:
         warn(
-            f"these hosts are unreachable, and were skipped: {seen.unreachable_text}\n"
+            f"these hosts are unreachable, and were skipped: {observation.unreachable_text}\n"
             "Their databases keep their size. Run the command again when they are back"
         )
-    before = {name: sizes.get(name) for name in names if name in seen.reached}
-    return SpaceResult(desired, before, seen)
+    before = {name: sizes.get(name) for name in names if name in observation.reached}
+    return SpaceResult(desired, before, observation)

@@ -21,7 +21,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, Way, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, FixOption, fix_option
 from etcd_cluster.operations.state.subject import is_in_program
 
 REPAIR = ByHand(task="repair_login", words="fix the SSH access to these hosts")
@@ -38,13 +38,13 @@ async def check_logins(_options: CommandOptions, desired: Desired, hosts: Hosts)
     names = [member.name for member in desired.members if not member.data_volume]
     results = await asyncio.gather(*(_login_error(name, desired, hosts) for name in names))
     errors = list(filter(None, results))
-    repair = way(REPAIR, UP, AGAIN) if is_in_program(desired) else way(REPAIR, AGAIN)
+    repair = fix_option(REPAIR, UP, AGAIN) if is_in_program(desired) else fix_option(REPAIR, AGAIN)
     if refused := [str(error) for error in errors if error.exists]:
         lines = ["SSH access to some hosts fails, so nothing is deleted:", *refused, ""]
         raise RefusalError("\n".join(lines), repair)
     if all(results) and _has_proxy_command(desired) and desired.cluster not in _lost_clusters():
         lines = ["no host answers, so nothing is deleted:", *map(str, errors), ""]
-        raise RefusalError("\n".join(lines), repair, _give_up_way(desired))
+        raise RefusalError("\n".join(lines), repair, _give_up_option(desired))
     return NO_RESULT
 
 
@@ -52,10 +52,10 @@ def _lost_clusters() -> list[str]:
     return os.environ.get(LOST, "").lower().replace(",", " ").split()
 
 
-def _give_up_way(desired: Desired) -> Way:
+def _give_up_option(desired: Desired) -> FixOption:
     clusters = ",".join([*_lost_clusters(), desired.cluster])
     confirm = ByHand(task="confirm_loss", words=f"set the environment variable {LOST}={clusters}")
-    return way(confirm, AGAIN, when="all hosts are lost for good")
+    return fix_option(confirm, AGAIN, when="all hosts are lost for good")
 
 
 def _has_proxy_command(desired: Desired) -> bool:

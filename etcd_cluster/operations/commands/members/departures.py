@@ -15,7 +15,7 @@ from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.stack.silent_hosts import note_silent_hosts
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.fixes import UP, SetKey, set_back_action, way
+from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option, set_back_action
 from etcd_cluster.operations.state.member_notes import MemberNotes
 from etcd_cluster.operations.state.mixups import mixed_up_host, owner_of_key
 from etcd_cluster.operations.state.observed import Observation
@@ -34,16 +34,18 @@ async def check_departures(
     """
     await _check_not_mixed_up(successors, roster)
     began = time.time()
-    seen = await _observe_now(roster)
+    observation = await _observe_now(roster)
     leaving = frozenset(
-        host.name for host in seen.hosts if host.name in replaced and host.has_member_files
+        host.name for host in observation.hosts if host.name in replaced and host.has_member_files
     )
     for successor in successors:
-        if successor.name in seen.reached:
+        if successor.name in observation.reached:
             await _check_successor(successor, roster)
-    if refusal := refuse_departed(seen, roster) or refuse_replaced(seen, roster, replaced, notes):
+    if refusal := refuse_departed(observation, roster) or refuse_replaced(
+        observation, roster, replaced, notes
+    ):
         raise refusal.error()
-    note_silent_hosts(roster, _silent_members(seen, replaced), began)
+    note_silent_hosts(roster, _silent_members(observation, replaced), began)
     return leaving
 
 
@@ -54,17 +56,17 @@ async def _check_not_mixed_up(successors: Sequence[DesiredMember], roster: Desir
     suspects = tuple(one for one in successors if owners[one.name])
     if not suspects:
         return
-    seen = await _observe_now(copy_with(roster, members=suspects, departed=()))
-    empty = [host.name for host in seen.hosts if not host.has_member_files]
+    observation = await _observe_now(copy_with(roster, members=suspects, departed=()))
+    empty = [host.name for host in observation.hosts if not host.has_member_files]
     hosts = [mixed_up_host(one.name, owners[one.name]) for one in suspects if one.name not in empty]
     if refusal := mixed_up_hosts(hosts):
         raise refusal.error()
 
 
-def _silent_members(seen: Observation, replaced: Collection[str]) -> list[str]:
+def _silent_members(observation: Observation, replaced: Collection[str]) -> list[str]:
     """Return the members whose hosts are being given up and do not respond at all."""
-    given_up = [host for host in seen.unreachable if host.name in replaced]
-    given_up += seen.departed.unreachable if seen.departed else ()
+    given_up = [host for host in observation.unreachable if host.name in replaced]
+    given_up += observation.departed.unreachable if observation.departed else ()
     return [
         host.name
         for host in given_up
@@ -76,21 +78,21 @@ async def _check_successor(successor: DesiredMember, roster: Desired) -> None:
     name = successor.name
     previous = roster.target(name)
     alone = copy_with(roster, members=(successor,), departed=())
-    seen = await _observe_now(alone)
+    observation = await _observe_now(alone)
     is_same_place = copy_with(successor.host, host_key=previous.host.host_key) == previous.host
-    if is_same_place and seen.has_other_host_key(name):
+    if is_same_place and observation.has_other_host_key(name):
         raise RefusalError(
             f"members.{name}.host_key is not a key of this host, "
             "which still answers with the key of the last run. Nothing was changed.",
-            way(SetKey(key=f"members.{name}.host_key", value=previous.host.host_key), UP),
+            fix_option(SetKey(key=f"members.{name}.host_key", value=previous.host.host_key), UP),
         )
-    if foreign := refuse_foreign(seen, alone):
+    if foreign := refuse_foreign(observation, alone):
         raise foreign.error()
     others = [member for member in roster.members if member.name != name]
     try:
         await asyncio.to_thread(run_preflight, alone.with_members(others), name)
     except RefusalError as error:
-        stay = way(set_back_action(previous), UP, when=f"{name} should stay on its host")
+        stay = fix_option(set_back_action(previous), UP, when=f"{name} should stay on its host")
         problem = f"the new host of {name} is not ready: {error.problem}"
         raise RefusalError(problem, error.fix[0], stay) from None
 

@@ -26,7 +26,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.previous_output import previous_text
 from etcd_cluster.operations.stack.roster import read_member_roster
 from etcd_cluster.operations.state.desired import Desired, Record
-from etcd_cluster.operations.state.fixes import RaiseKey, way
+from etcd_cluster.operations.state.fixes import RaiseKey, fix_option
 from etcd_cluster.operations.state.health import HealthIssue, is_down, unreachable_issue
 from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
@@ -63,11 +63,11 @@ async def wait_for_member(
     observations: list[Observation] = []
 
     async def find_issues() -> tuple[HealthIssue, ...]:
-        seen = await observe(own_host, hosts)
-        observations.append(seen)
-        healthy_urls = await read_healthy_urls(seen, desired, hosts)
-        issues = awaited_issues(name, seen, desired, healthy_urls, before, awaited=awaited)
-        return await _with_data_size(name, issues, hosts) if name in seen.reached else issues
+        observation = await observe(own_host, hosts)
+        observations.append(observation)
+        healthy_urls = await read_healthy_urls(observation, desired, hosts)
+        issues = awaited_issues(name, observation, desired, healthy_urls, before, awaited=awaited)
+        return await _with_data_size(name, issues, hosts) if name in observation.reached else issues
 
     # Each stage has its own timeout: booting, installing the files, and joining.
     await wait_until(find_issues, hosts, desired.limits, "step", limit_per_issue=True)
@@ -80,15 +80,17 @@ async def _read_health_before(name: str, desired: Desired, hosts: Hosts) -> Heal
     others = [other for other in desired.names if other != name]
     if not others:
         return HealthBefore()
-    seen = await observe(with_only(desired, others), hosts)
-    healthy_urls = await read_healthy_urls(seen, desired, hosts)
-    voter_urls = {entry.client_url for entry in seen.member_list if not entry.learner}
-    return HealthBefore(quorum=seen.has_quorum, unhealthy=frozenset(voter_urls - healthy_urls))
+    observation = await observe(with_only(desired, others), hosts)
+    healthy_urls = await read_healthy_urls(observation, desired, hosts)
+    voter_urls = {entry.client_url for entry in observation.member_list if not entry.learner}
+    return HealthBefore(
+        quorum=observation.has_quorum, unhealthy=frozenset(voter_urls - healthy_urls)
+    )
 
 
 def awaited_issues(
     name: str,
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
     healthy_urls: Collection[str],
     before: HealthBefore,
@@ -99,9 +101,9 @@ def awaited_issues(
 
     There are none if the machine belongs to no cluster and is not expected in one (`awaited`).
     """
-    if name not in seen.reached:
-        return (unreachable_issue(seen, desired, desired.target(name)),)
-    host = seen[name]
+    if name not in observation.reached:
+        return (unreachable_issue(observation, desired, desired.target(name)),)
+    host = observation[name]
     if host.identity is None and not host.has_quorum and not awaited:
         return ()
     if host.status and host.entries is not None:
@@ -124,7 +126,7 @@ def _stage_issue(host: ObservedHost) -> HealthIssue:
         return HealthIssue(member=host.name, words=words, journal=host.journal, restarts=restarts)
     state = "installed, but has not been started" if host.installed else "not installed"
     # Other resources install and start etcd. Until then, its journal is empty.
-    fix = (way(RaiseKey(key="limits.step"), when="the run has no other error"),)
+    fix = (fix_option(RaiseKey(key="limits.step"), when="the run has no other error"),)
     return HealthIssue(member=host.name, words=f"etcd is {state} yet", fix=fix)
 
 

@@ -16,34 +16,34 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import bring_back_way
+from etcd_cluster.operations.state.unreachable import bring_back_option
 
 
 async def join_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
     """Make the member a recorded voter if there is a cluster to join, or raise RefusalError."""
 
-    def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
-        steps = plan_early_joins(seen, desired, name)
-        if isinstance(steps, Refusal) and not refuse_any_change(seen, desired):
-            return plan_starts(seen, desired) or steps
-        return with_firewall_step(steps, seen, desired) if steps else steps
+    def plan_steps(observation: Observation, desired: Desired) -> Plan | Refusal:
+        steps = plan_early_joins(observation, desired, name)
+        if isinstance(steps, Refusal) and not refuse_any_change(observation, desired):
+            return plan_starts(observation, desired) or steps
+        return with_firewall_step(steps, observation, desired) if steps else steps
 
     done: list[Step] = []
-    seen = await follow_plan(plan_steps, desired, hosts, done)
-    if await _is_cluster_unseen(seen, desired):
-        fix = bring_back_way(seen, desired)
+    observation = await follow_plan(plan_steps, desired, hosts, done)
+    if await _is_cluster_unseen(observation, desired):
+        fix = bring_back_option(observation, desired)
         raise membership_refusals.joining_unseen_cluster(
-            name, seen.unreachable_text, fix, desired.stack
+            name, observation.unreachable_text, fix, desired.stack
         ).error()
-    if seen.has_quorum:
+    if observation.has_quorum:
         print_progress(f"{name} is a member of the cluster")
-    for reminder in endpoint_reminders(done, seen, desired):
+    for reminder in endpoint_reminders(done, observation, desired):
         warn(reminder)
 
 
-async def _is_cluster_unseen(seen: Observation, desired: Desired) -> bool:
+async def _is_cluster_unseen(observation: Observation, desired: Desired) -> bool:
     """Return whether the stack records a cluster that can only be on the unreachable hosts."""
-    if seen.identities or not seen.unreachable:
+    if observation.identities or not observation.unreachable:
         return False
     return bool(await asyncio.to_thread(export.read_cluster_id, desired))
 

@@ -14,7 +14,7 @@ from etcd_cluster.operations.errors import DeniedError, ScriptError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.plan.client_hosts.order import with_endpoint_steps
 from etcd_cluster.operations.plan.members.leave import (
-    is_left_to_plan,
+    can_skip_leave,
     why_nothing_to_leave,
 )
 from etcd_cluster.operations.plan.planner import plan_early_leave
@@ -24,7 +24,7 @@ from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import LOCKED
 from etcd_cluster.operations.state.client_hosts.hosts import with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.fixes import UP, Way, set_back_action
+from etcd_cluster.operations.state.fixes import UP, FixOption, set_back_action
 from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Observation
 
@@ -34,11 +34,13 @@ async def leave_cluster(
 ) -> None:
     """Remove the member from etcd, even if its host is unreachable, or raise RefusalError."""
 
-    def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
-        return with_endpoint_steps(plan_early_leave(seen, desired, name, notes), seen, desired)
+    def plan_steps(observation: Observation, desired: Desired) -> Plan | Refusal:
+        return with_endpoint_steps(
+            plan_early_leave(observation, desired, name, notes), observation, desired
+        )
 
     try:
-        seen = await follow_plan(plan_steps, with_only_endpoints(desired), hosts)
+        observation = await follow_plan(plan_steps, with_only_endpoints(desired), hosts)
     except ScriptError as error:
         if error.script != "archive_data" or error.code == LOCKED:
             raise
@@ -51,12 +53,12 @@ async def leave_cluster(
         # Pulumi installs a certificate for root only after this command.
         fix = [_after_revert(one, desired.target(name)) for one in error.fix]
         raise DeniedError(error.problem, *fix) from None
-    print_progress(why_nothing_to_leave(seen, desired, name))
-    if name in seen.why_unreachable:
-        print_progress(not_stopped_text(name, seen))
+    print_progress(why_nothing_to_leave(observation, desired, name))
+    if name in observation.why_unreachable:
+        print_progress(not_stopped_text(name, observation))
 
 
-def _after_revert(way_out: Way, member: DesiredMember) -> Way:
+def _after_revert(way_out: FixOption, member: DesiredMember) -> FixOption:
     if UP not in way_out.actions:
         return way_out
     note = f"Change {member.name} again after that run. {way_out.note}"
@@ -68,7 +70,7 @@ async def _leave(
 ) -> Answer:
     name = options.member
     is_typed = bool(options.stack)  # run by hand, so no rollout follows
-    if is_typed or not is_left_to_plan(await observe(desired, hosts), desired, name, notes):
+    if is_typed or not can_skip_leave(await observe(desired, hosts), desired, name, notes):
         await leave_cluster(name, desired, hosts, notes)
     return NO_RESULT
 

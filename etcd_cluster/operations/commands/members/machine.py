@@ -40,9 +40,11 @@ def require_all_members(notes: MemberNotes) -> None:
         raise OperationError(notes.export_error)
 
 
-async def read_healthy_urls(seen: Observation, desired: Desired, hosts: Hosts) -> frozenset[str]:
+async def read_healthy_urls(
+    observation: Observation, desired: Desired, hosts: Hosts
+) -> frozenset[str]:
     """Return the client URLs of all healthy members, as checked from a member with quorum."""
-    names = [host.name for host in seen.hosts if host.status and host.has_quorum]
+    names = [host.name for host in observation.hosts if host.status and host.has_quorum]
     if not names:
         return frozenset()
     endpoint = desired.member(names[0]).loopback_client_url
@@ -50,7 +52,7 @@ async def read_healthy_urls(seen: Observation, desired: Desired, hosts: Hosts) -
     return frozenset(health.client_url for health in healths if health.healthy)
 
 
-def not_stopped_text(name: str, seen: Observation) -> str:
+def not_stopped_text(name: str, observation: Observation) -> str:
     """Return the message that etcd was not stopped because the member's host is unreachable."""
-    host = seen.unreachable_host(name)
+    host = observation.unreachable_host(name)
     return f"{name}: etcd was not stopped, because {host.problem}: {host.reason}"

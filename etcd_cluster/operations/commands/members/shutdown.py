@@ -58,40 +58,40 @@ async def _try_to_stop(name: str, desired: Desired, hosts: Hosts, notes: MemberN
         print_progress(f"{name}: its machine does not exist any more, so there is nothing to stop")
         return
     await hosts.lock([name])
-    seen = await observe(with_only(desired, [name]), hosts)
+    observation = await observe(with_only(desired, [name]), hosts)
     is_deleted_next = desired.target(name).data_volume  # a VM is, an existing host is not
-    if name in seen.why_unreachable and not is_deleted_next:
-        print_progress(not_stopped_text(name, seen))
+    if name in observation.why_unreachable and not is_deleted_next:
+        print_progress(not_stopped_text(name, observation))
         return
-    if not seen.has_quorum and not any(map(is_down, seen.hosts)):
+    if not observation.has_quorum and not any(map(is_down, observation.hosts)):
         require_all_members(notes)
-        seen = await observe(desired, hosts)
-    if reason := _why_not_this_member(name, seen, desired):
+        observation = await observe(desired, hosts)
+    if reason := _why_not_this_member(name, observation, desired):
         print_progress(reason)
         return
-    healthy_urls = await read_healthy_urls(seen, desired, hosts)
-    seen = await _with_links_of(healthy_urls, seen, desired, hosts)
-    if refusal := refuse_stop(name, seen, desired, healthy_urls, notes):
+    healthy_urls = await read_healthy_urls(observation, desired, hosts)
+    observation = await _with_links_of(healthy_urls, observation, desired, hosts)
+    if refusal := refuse_stop(name, observation, desired, healthy_urls, notes):
         raise refusal.error()
-    if is_deleted_next and _keeps_data(name, seen, desired):
+    if is_deleted_next and _keeps_data(name, observation, desired):
         await _refuse_loss_of_writes(name, desired, notes)
-    if name in seen.why_unreachable:
-        print_progress(f"{not_stopped_text(name, seen)}\nThe cluster works without {name}")
+    if name in observation.why_unreachable:
+        print_progress(f"{not_stopped_text(name, observation)}\nThe cluster works without {name}")
         return
-    unlinked = [other for other in desired.voters if unlinked_members(seen, other.name)]
+    unlinked = [other for other in desired.voters if unlinked_members(observation, other.name)]
     successor_urls = healthy_urls - {other.client_url for other in unlinked}
-    await _move_leadership(seen[name], successor_urls, desired, hosts)
+    await _move_leadership(observation[name], successor_urls, desired, hosts)
     print_progress(f"stop {name}")
     await hosts.run(name, Script("stop"))
 
 
-def _keeps_data(name: str, seen: Observation, desired: Desired) -> bool:
+def _keeps_data(name: str, observation: Observation, desired: Desired) -> bool:
     """Return whether the member will restart on its volumes. Otherwise `leave` has removed it."""
     if name in desired.unconfigured:
         return False
-    if host := seen.reached.get(name):
-        return host.data and host.identity is not None and not was_removed(host, seen)
-    return listed_entry(seen, desired, name) is not None
+    if host := observation.reached.get(name):
+        return host.data and host.identity is not None and not was_removed(host, observation)
+    return listed_entry(observation, desired, name) is not None
 
 
 async def _refuse_loss_of_writes(name: str, desired: Desired, notes: MemberNotes) -> None:
@@ -107,36 +107,36 @@ async def _refuse_loss_of_writes(name: str, desired: Desired, notes: MemberNotes
 
 
 async def _with_links_of(
-    healthy_urls: frozenset[str], seen: Observation, desired: Desired, hosts: Hosts
+    healthy_urls: frozenset[str], observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation:
     """Extend the observation with the healthy members and the links between them.
 
     Only their own hosts can test those links.
     """
     healthy = [member.name for member in desired.voters if member.client_url in healthy_urls]
-    others = with_only(desired, [name for name in healthy if not is_checked(seen, name)])
+    others = with_only(desired, [name for name in healthy if not is_checked(observation, name)])
     more = await observe(others, hosts, desired.limits.observe)
-    wider = copy_with(seen, hosts=(*seen.hosts, *more.hosts))
+    wider = copy_with(observation, hosts=(*observation.hosts, *more.hosts))
     return await with_links(wider, desired, hosts)
 
 
-def _why_not_this_member(name: str, seen: Observation, desired: Desired) -> str:
+def _why_not_this_member(name: str, observation: Observation, desired: Desired) -> str:
     """Return why the etcd on the host is not this member, or an empty string if it is."""
-    if name in seen.foreign_hosts(desired.token_prefix, desired.known_cluster):
+    if name in observation.foreign_hosts(desired.token_prefix, desired.known_cluster):
         return f"{name} {FOREIGN}"
-    current = _current_name(name, seen, desired)
+    current = _current_name(name, observation, desired)
     if not current or current == name:
         return ""
     url = desired.member(name).peer_url
     return f"{name}: the member at {url} is {current} now, so it was not stopped"
 
 
-def _current_name(name: str, seen: Observation, desired: Desired) -> str | None:
+def _current_name(name: str, observation: Observation, desired: Desired) -> str | None:
     """Return the name of the member that now uses this member's peer URL, if it is known."""
-    entry = listed_entry(seen, desired, name)
+    entry = listed_entry(observation, desired, name)
     if entry and entry.name:
         return entry.name
-    host = seen.reached.get(name)
+    host = observation.reached.get(name)
     if host and host.initial:
         return initial_members(host.initial).get(desired.member(name).peer_url)
     return None

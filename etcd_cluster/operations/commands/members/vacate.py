@@ -72,8 +72,10 @@ async def _has_only_new_key(name: str, desired: Desired) -> bool:
         return False
     alone = copy_with(desired, members=(member,))
     async with Connections(alone.members, desired.limits, patience=0) as hosts:
-        seen = await observe(alone, hosts)
-    return any(one.token.startswith(desired.token_prefix) for one in seen.identities.values())
+        observation = await observe(alone, hosts)
+    return any(
+        one.token.startswith(desired.token_prefix) for one in observation.identities.values()
+    )
 
 
 def _login_fix(name: str, desired: Desired) -> str:
@@ -135,7 +137,9 @@ def _left_behind_warning(
 ) -> str:
     left = f"etcd was not uninstalled from this host, which still has the keys of {error.name}"
     problem = paragraphs([error.problem, left])
-    return problem_with_fix(problem, [uninstall.uninstall_by_hand_way(error.name, desired, when)])
+    return problem_with_fix(
+        problem, [uninstall.uninstall_by_hand_option(error.name, desired, when)]
+    )
 
 
 COMMAND = Subcommand(

@@ -60,13 +60,13 @@ async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) ->
 
 async def _read_sections(stack: str, lines: int, desired: Desired, hosts: Hosts) -> dict[str, str]:
     """Return the anonymized text of each section of the report, by title."""
-    seen, (configuration, private), pulumi_version = await asyncio.gather(
+    observation, (configuration, private), pulumi_version = await asyncio.gather(
         observe_for_status(desired, hosts),
         asyncio.to_thread(_read_configuration, stack),
         asyncio.to_thread(_pulumi_output, "version"),
     )
-    status = build_status(seen, desired)
-    accounts = (seen.authentication and seen.authentication.accounts) or Accounts()
+    status = build_status(observation, desired)
+    accounts = (observation.authentication and observation.authentication.accounts) or Accounts()
     journals = await asyncio.gather(*(_journal_text(name, lines, hosts) for name in desired.names))
     versions = (
         f"etcd-cluster {VERSION}, Pulumi {pulumi_version}, "

@@ -31,23 +31,25 @@ PATIENCE = 60.0
 
 
 async def abort_restore(
-    options: RestoreOptions, desired: Desired, seen: Observation, hosts: Hosts
+    options: RestoreOptions, desired: Desired, observation: Observation, hosts: Hosts
 ) -> Answer:
     """Abort the unfinished restore, and return the health of the previous cluster."""
-    taking_part = refuse_foreign(seen, desired) or abort_participants(seen, desired, options.lost)
+    taking_part = refuse_foreign(observation, desired) or abort_participants(
+        observation, desired, options.lost
+    )
     if isinstance(taking_part, Refusal):
         raise taking_part.error()
-    begun = begun_restore(seen)
+    begun = begun_restore(observation)
     snapshot = begun.clients if begun else SnapshotClients()
     done: list[Step] = []
-    seen = await follow_plan(_plan_steps, taking_part, hosts, done)
-    started = {host.name for host in seen.hosts if host.data and host.unit.is_started}
+    observation = await follow_plan(_plan_steps, taking_part, hosts, done)
+    started = {host.name for host in observation.hosts if host.data and host.unit.is_started}
     if 2 * len(started) > len(desired.members):
         await _wait_for_members(started, taking_part, hosts)
-    seen = await observe(desired, hosts)
-    is_healthy = not health_issues(seen, desired)
-    state = health_summary(seen, desired)
-    clients = await finish_clients(done, seen, desired, hosts, snapshot, is_restored=False)
+    observation = await observe(desired, hosts)
+    is_healthy = not health_issues(observation, desired)
+    state = health_summary(observation, desired)
+    clients = await finish_clients(done, observation, desired, hosts, snapshot, is_restored=False)
     if options.json:
         result = {
             "aborted": True,
@@ -67,14 +69,18 @@ async def abort_restore(
     return Answer(wrap_text(text))
 
 
-def _plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
-    return with_api_server_steps(plan_abort(seen, desired), seen, desired)
+def _plan_steps(observation: Observation, desired: Desired) -> Plan | Refusal:
+    return with_api_server_steps(plan_abort(observation, desired), observation, desired)
 
 
 async def _wait_for_members(names: set[str], desired: Desired, hosts: Hosts) -> None:
-    def issues_without_quorum(seen: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
-        awaited = names - {host.name for host in seen.hosts if host.has_quorum}
-        return tuple(issue for issue in health_issues(seen, desired) if issue.member in awaited)
+    def issues_without_quorum(
+        observation: Observation, desired: Desired
+    ) -> tuple[HealthIssue, ...]:
+        awaited = names - {host.name for host in observation.hosts if host.has_quorum}
+        return tuple(
+            issue for issue in health_issues(observation, desired) if issue.member in awaited
+        )
 
     print_progress("waiting for the previous members")
     limits = copy_with(desired.limits, step=min(desired.limits.step, PATIENCE))

@@ -36,7 +36,7 @@ from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.client_hosts.hosts import uses_other_etcd, with_only_endpoints
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, way
+from etcd_cluster.operations.state.fixes import UP, fix_option
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import SnapshotClients
 
@@ -92,7 +92,7 @@ class ClientsAfterRestore:
             yield f"These API servers are ready again: {', '.join(self.ready)}."
         for name, reason in self.started.items():
             if reason:
-                fix = way(
+                fix = fix_option(
                     UP, note="It gives the API server its current files, or reports the cause."
                 )
                 yield problem_with_fix(f"{name} was started, but is not ready: {reason}", [fix])
@@ -107,11 +107,11 @@ class ClientsAfterRestore:
         return {"api_servers": servers, "client_notes": self.notes}
 
 
-def declared_servers(seen: Observation, desired: Desired) -> DeclaredServers:
+def declared_servers(observation: Observation, desired: Desired) -> DeclaredServers:
     """Return the configured API servers in the observation, grouped by what a restore can do."""
-    nodes = [host for target, host in observed_pairs(seen, desired) if target.is_kubeadm]
+    nodes = [host for target, host in observed_pairs(observation, desired) if target.is_kubeadm]
     return DeclaredServers(
-        own=tuple(own_api_servers(seen, desired)),
+        own=tuple(own_api_servers(observation, desired)),
         unreachable=tuple(host.name for host in nodes if host.unreachable),
         foreign=tuple(host.name for host in nodes if uses_other_etcd(host, desired)),
     )
@@ -119,7 +119,7 @@ def declared_servers(seen: Observation, desired: Desired) -> DeclaredServers:
 
 async def finish_clients(
     done: Sequence[Step],
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
     hosts: Hosts,
     snapshot: SnapshotClients,
@@ -135,7 +135,7 @@ async def finish_clients(
     stopped = gateway_clients(desired) if may_have_patroni(snapshot, desired) else set()
     desired = with_only_endpoints(desired)
     others = tuple(client for client in desired.declared if client.name not in stopped)
-    names = started_api_servers(done) if is_restored or seen.has_quorum else []
+    names = started_api_servers(done) if is_restored or observation.has_quorum else []
     if names:
         print_progress(f"wait until these API servers are ready: {', '.join(names)}")
     started = await wait_for_api_servers(names, desired, hosts)
@@ -146,18 +146,20 @@ async def finish_clients(
         )
     if is_restored and any(client.update_kubeadm_config for client in desired.declared):
         notes += await _update_clients(plan_kubeadm_configs, desired, hosts)
-    seen = await with_client_hosts(seen, desired, hosts)
+    observation = await with_client_hosts(observation, desired, hosts)
     if is_restored:
-        notes += _stopped_client_notes(stopped, seen, desired)
-        notes += password_notes(seen, desired)
-        notes += map(str, config_problems(seen, desired))
-        notes += uncompared_reminders(own_api_servers(seen, desired), seen, desired)
-    servers = declared_servers(seen, desired)
+        notes += _stopped_client_notes(stopped, observation, desired)
+        notes += password_notes(observation, desired)
+        notes += map(str, config_problems(observation, desired))
+        notes += uncompared_reminders(own_api_servers(observation, desired), observation, desired)
+    servers = declared_servers(observation, desired)
     if servers.unreachable:
         notes.append(_unreachable_note(servers.unreachable))
     if servers.foreign and is_restored:
         problem = f"These API servers use another etcd: {', '.join(servers.foreign)}"
-        notes.append(problem_with_fix(problem, [way(UP, note="It prints how to switch them.")]))
+        notes.append(
+            problem_with_fix(problem, [fix_option(UP, note="It prints how to switch them.")])
+        )
     return ClientsAfterRestore(started=started, notes=tuple(notes))
 
 
@@ -173,11 +175,11 @@ async def _update_clients(planner: Planner, desired: Desired, hosts: Hosts) -> l
 
 
 def _stopped_client_notes(
-    clients: Collection[str], seen: Observation, desired: Desired
+    clients: Collection[str], observation: Observation, desired: Desired
 ) -> Iterator[str]:
     """Yield the remaining tasks for these clients' hosts, which the restore did not update."""
-    own = [host for one, host in observed_pairs(seen, desired) if one.client.name in clients]
-    outdated = {step.members[0] for step in plan_plain_endpoints(seen, desired)}
+    own = [host for one, host in observed_pairs(observation, desired) if one.client.name in clients]
+    outdated = {step.members[0] for step in plan_plain_endpoints(observation, desired)}
     if names := [host.name for host in own if host.name in outdated]:
         yield f"When Patroni runs, 'pulumi up' updates the endpoints of {', '.join(names)}."
     if names := [host.name for host in own if uses_other_etcd(host, desired)]:

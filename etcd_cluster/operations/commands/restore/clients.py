@@ -7,7 +7,7 @@ from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, fix_option
 from etcd_cluster.operations.state.sockets import parse_sockets
 
 LOOPBACK = "127.0.0.1"
@@ -58,5 +58,5 @@ def _local_programs_refusal(programs: set[tuple[str, str]]) -> RefusalError:
     note = "For an API server, use the address of the member in --etcd-servers."
     return RefusalError(
         f"{', '.join(places)} uses etcd at 127.0.0.1, so a restore cannot block it.",
-        way(stop, AGAIN, note=note),
+        fix_option(stop, AGAIN, note=note),
     )

@@ -60,7 +60,7 @@ from etcd_cluster.operations.stack.lock import change_under_lock, lock_name, run
 from etcd_cluster.operations.stack.roster import read_roster
 from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, fix_option
 from etcd_cluster.operations.state.names import known_spelling
 from etcd_cluster.operations.state.observed import Observation
 
@@ -86,7 +86,7 @@ def restore_cluster(options: RestoreOptions, desired: Desired) -> Answer:
         ask_for_consent(prepared.proposal.questions)
         # Patroni may have started while the question was open.
         clients = prepared.proposal.snapshot.clients
-        check = partial(check_patroni, options, clients, prepared.seen, prepared.desired)
+        check = partial(check_patroni, options, clients, prepared.observation, prepared.desired)
         _run_connected(prepared.desired, check)
     except OperationError:
         _run_connected(prepared.desired, partial(abandon_restore, prepared.desired))
@@ -111,35 +111,37 @@ async def _restore_until_question(
 ) -> PreparedRestore | Answer:
     """Return the prepared restore if it needs confirmation. Otherwise return the final result."""
     if desired.departed:
-        seen = await observe_roster(desired, hosts)
-        everyone = with_departed_hosts(seen)
+        observation = await observe_roster(desired, hosts)
+        everyone = with_departed_hosts(observation)
         is_new = not options.abort and not begun_restore(everyone)
-        if is_new and (left_out := refuse_departed(seen, desired, then=AGAIN)):
+        if is_new and (left_out := refuse_departed(observation, desired, then=AGAIN)):
             raise left_out.error()
         desired = desired.with_members(members_still_restoring(everyone, desired.departed))
-    seen = await with_client_hosts(await observe(desired, hosts), desired, hosts)
-    options = replace(options, lost=_lost_members(options.lost, seen, desired))
+    observation = await with_client_hosts(await observe(desired, hosts), desired, hosts)
+    options = replace(options, lost=_lost_members(options.lost, observation, desired))
     if options.abort:
-        return await abort_restore(options, desired, seen, hosts)
-    taking_part = participants(seen, desired, options.lost)
+        return await abort_restore(options, desired, observation, hosts)
+    taking_part = participants(observation, desired, options.lost)
     if isinstance(taking_part, Refusal):
         raise taking_part.error()
-    reinstalled = reinstalled_members(seen)
-    if begun := begun_restore(seen):
+    reinstalled = reinstalled_members(observation)
+    if begun := begun_restore(observation):
         print_progress(
             f"a restore of {desired.cluster} from {begun.source} is not finished. Continuing it"
         )
-        restored = await choose_file_sets(options, taking_part, seen, begun.minor, hosts)
-        if too_old := refuse_unreadable_rest(seen, restored, begun.minor):
+        restored = await choose_file_sets(options, taking_part, observation, begun.minor, hosts)
+        if too_old := refuse_unreadable_rest(observation, restored, begun.minor):
             raise too_old.error()
-        await check_patroni(options, begun.clients, seen, taking_part, hosts)
+        await check_patroni(options, begun.clients, observation, taking_part, hosts)
         return await finish_restore(
             options, taking_part, restored, reinstalled, hosts, snapshot=begun.clients
         )
     if not options.yes and is_unattended():
         raise no_terminal_refusal()
     still_lost = tuple(name for name in options.lost if name not in reinstalled)
-    prepared = await prepare_restore(replace(options, lost=still_lost), taking_part, seen, hosts)
+    prepared = await prepare_restore(
+        replace(options, lost=still_lost), taking_part, observation, hosts
+    )
     if isinstance(prepared, Answer):
         return prepared
     sys.stderr.write(wrap_text(f"{prepared.proposal}\n"))
@@ -148,17 +150,19 @@ async def _restore_until_question(
     return prepared
 
 
-def _lost_members(typed: tuple[str, ...], seen: Observation, desired: Desired) -> tuple[str, ...]:
+def _lost_members(
+    typed: tuple[str, ...], observation: Observation, desired: Desired
+) -> tuple[str, ...]:
     """Return the --lost names as the cluster spells them, or raise InvalidInputError if unknown."""
     names = set(desired.names)
-    for host in seen.hosts:
+    for host in observation.hosts:
         names.update(host.peers)
     lost = tuple(known_spelling(name, names) for name in typed)
     if unknown := set(lost) - names:
         raise InvalidInputError(
             f"--lost: {desired.cluster} has no member {', '.join(sorted(unknown))}. "
             f"Its members are {', '.join(sorted(names))}",
-            way(ByHand(task="correct_option", words="correct --lost"), AGAIN),
+            fix_option(ByHand(task="correct_option", words="correct --lost"), AGAIN),
         )
     return lost
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from etcd_cluster.operations.errors import RefusalError, StoppedError
-from etcd_cluster.operations.state.fixes import Again, way
+from etcd_cluster.operations.state.fixes import Again, fix_option
 
 
 class Question(NamedTuple):
@@ -19,7 +19,7 @@ class Question(NamedTuple):
 
 def no_terminal_refusal() -> RefusalError:
     """Return the refusal for when confirmation is required but nobody can answer."""
-    agreed = way(Again(add=("--yes",)), when="you agree beforehand", loses_data=True)
+    agreed = fix_option(Again(add=("--yes",)), when="you agree beforehand", loses_data=True)
     return RefusalError(
         "this command asks before it changes anything, but nobody can answer here.", agreed
     )

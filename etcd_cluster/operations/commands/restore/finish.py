@@ -23,8 +23,8 @@ from etcd_cluster.operations.plan.restore.quota import larger_quota_actions
 from etcd_cluster.operations.plan.restore.unfinished import (
     abort_obstacle,
     begun_restore,
+    options_to_end_restore,
     restore_command,
-    ways_to_end_restore,
 )
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.sentences import problem_with_fix
@@ -39,8 +39,8 @@ from etcd_cluster.operations.state.fixes import (
     UP_WITHOUT_PREVIEW,
     ByHand,
     Command,
-    Way,
-    way,
+    FixOption,
+    fix_option,
 )
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import SnapshotClients
@@ -51,7 +51,7 @@ from etcd_cluster.operations.state.space import database_sizes
 class PreparedRestore:
     """A snapshot that has been restored on every host, next to the member's current data."""
 
-    seen: Observation  # the observation before the preparation
+    observation: Observation  # the observation before the preparation
     desired: Desired  # with only the members that get the snapshot
     restored: Desired  # the same, with the file set that each member starts with
     proposal: Proposal
@@ -60,10 +60,10 @@ class PreparedRestore:
 async def begin_restore(options: RestoreOptions, prepared: PreparedRestore, hosts: Hosts) -> Answer:
     """Run a prepared restore to completion, unless another run has changed the cluster since."""
 
-    def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
-        if _is_outdated(prepared, seen):
-            return refusal("another run changed the cluster in the meantime.", way(AGAIN))
-        return plan_restore(seen, desired, prepared.proposal.snapshot)
+    def plan_steps(observation: Observation, desired: Desired) -> Plan | Refusal:
+        if _is_outdated(prepared, observation):
+            return refusal("another run changed the cluster in the meantime.", fix_option(AGAIN))
+        return plan_restore(observation, desired, prepared.proposal.snapshot)
 
     proposal = prepared.proposal
     return await finish_restore(
@@ -92,26 +92,26 @@ async def finish_restore(
     `restored` is `desired` with the file sets that the members start with.
     """
 
-    def plan_steps(seen: Observation, desired: Desired) -> Plan | Refusal:
-        return with_api_server_steps(planner(seen, desired), seen, desired)
+    def plan_steps(observation: Observation, desired: Desired) -> Plan | Refusal:
+        return with_api_server_steps(planner(observation, desired), observation, desired)
 
     done: list[Step] = []
     try:
-        seen = await follow_plan(plan_steps, restored, hosts, done, reads_accounts=True)
+        observation = await follow_plan(plan_steps, restored, hosts, done, reads_accounts=True)
     except (NotHealthyError, ScriptError) as error:
-        seen = await observe(restored, hosts)
-        if begun_restore(seen) is None:
+        observation = await observe(restored, hosts)
+        if begun_restore(observation) is None:
             raise
-        raise _unfinished_error(error, seen, desired, restored) from None
-    await _test_as_client(seen, desired, hosts)
-    result = restore_result(seen, desired, not_as_configured(restored, desired), reinstalled)
-    clients = await finish_clients(done, seen, desired, hosts, snapshot, is_restored=True)
+        raise _unfinished_error(error, observation, desired, restored) from None
+    await _test_as_client(observation, desired, hosts)
+    result = restore_result(observation, desired, not_as_configured(restored, desired), reinstalled)
+    clients = await finish_clients(done, observation, desired, hosts, snapshot, is_restored=True)
     result = replace(result, clients=clients, has_kubernetes=may_have_kubernetes(snapshot, desired))
     return _result_answer(options, result, str(result))
 
 
 async def confirm_earlier_restore(
-    options: RestoreOptions, desired: Desired, seen: Observation, hosts: Hosts
+    options: RestoreOptions, desired: Desired, observation: Observation, hosts: Hosts
 ) -> Answer:
     """Test a cluster that was already restored from this snapshot, and report no change."""
     text = (
@@ -120,55 +120,57 @@ async def confirm_earlier_restore(
     )
     try:
         # The run that restored it may have been killed before this test.
-        await _test_as_client(seen, desired, hosts)
+        await _test_as_client(observation, desired, hosts)
     except OperationError as error:
         raise OperationError(f"{text}.\n{error.problem}", *error.fix) from None
-    return _result_answer(options, restore_result(seen, desired), text)
+    return _result_answer(options, restore_result(observation, desired), text)
 
 
-def untried_members(seen: Observation, restored: Desired) -> tuple[str, ...]:
+def untried_members(observation: Observation, restored: Desired) -> tuple[str, ...]:
     """Return the members that will start with a file set other than their last good one."""
     return tuple(
         target.name
         for target in restored.members
-        if seen[target.name].last_good != target.revision.id
+        if observation[target.name].last_good != target.revision.id
     )
 
 
-def _is_outdated(prepared: PreparedRestore, seen: Observation) -> bool:
+def _is_outdated(prepared: PreparedRestore, observation: Observation) -> bool:
     """Return whether another run restored or changed the cluster after the user was asked."""
-    begun = {host.restore_token for host in seen.hosts if host.restore_token}
-    finished = {identity.token for identity in seen.identities.values()}
+    begun = {host.restore_token for host in observation.hosts if host.restore_token}
+    finished = {identity.token for identity in observation.identities.values()}
     if prepared.proposal.snapshot.token in begun | finished:
         return False
-    return bool(begun) or seen.cluster_ids != prepared.seen.cluster_ids
+    return bool(begun) or observation.cluster_ids != prepared.observation.cluster_ids
 
 
 def _unfinished_error(
-    error: OperationError, seen: Observation, desired: Desired, restored: Desired
+    error: OperationError, observation: Observation, desired: Desired, restored: Desired
 ) -> OperationError:
     if isinstance(error, ScriptError):
         error = with_fix(error, other_sources=())
     problem = f"{error.problem.rstrip()}\nThe restore is not finished."
-    is_damaged = any(damage_cause(host, seen) for host in seen.hosts)
-    if isinstance(error, NotHealthyError) and is_damaged and not abort_obstacle(seen):
+    is_damaged = any(damage_cause(host, observation) for host in observation.hosts)
+    if isinstance(error, NotHealthyError) and is_damaged and not abort_obstacle(observation):
         note = "This aborts it: it cannot be finished with damaged data. Then restore again."
-        abort = way(restore_command(desired, "--abort"), note=note)
+        abort = fix_option(restore_command(desired, "--abort"), note=note)
         return OperationError(problem, abort, issues=error.issues)
-    ways = list(error.fix)
+    fix_options = list(error.fix)
     if isinstance(error, NotHealthyError) and error.unhealthy:
-        untried = error.unhealthy.intersection(untried_members(seen, restored))
-        ways += _other_file_set_ways(desired.stack, not_as_configured(restored, desired), untried)
-    ways += ways_to_end_restore(seen, desired)
-    return OperationError(problem, *ways, issues=error.issues)
+        untried = error.unhealthy.intersection(untried_members(observation, restored))
+        fix_options += _other_file_set_options(
+            desired.stack, not_as_configured(restored, desired), untried
+        )
+    fix_options += options_to_end_restore(observation, desired)
+    return OperationError(problem, *fix_options, issues=error.issues)
 
 
-def _other_file_set_ways(
+def _other_file_set_options(
     stack: str, kept: Collection[str], untried: Collection[str]
-) -> Iterator[Way]:
+) -> Iterator[FixOption]:
     """Yield fixes that give members another file set. `untried` were never healthy with theirs."""
     if untried:
-        yield way(
+        yield fix_option(
             ByHand(task="correct_configuration", words="correct the configuration"),
             UP_WITHOUT_PREVIEW,
             when="the cause is the configured file set, "
@@ -176,13 +178,13 @@ def _other_file_set_ways(
             note="It uploads the files, and then refuses to continue.",
         )
     if kept:
-        yield way(
+        yield fix_option(
             Command(arguments=("restore", "--as-configured"), stack=stack),
             when=f"the last good file set of {comma_list(kept)} cannot work any more",
         )
 
 
-async def _test_as_client(seen: Observation, desired: Desired, hosts: Hosts) -> None:
+async def _test_as_client(observation: Observation, desired: Desired, hosts: Hosts) -> None:
     """Write and read a key at each member's client URL. Even a healthy member can reject this."""
 
     def test_script(name: str) -> Script:
@@ -192,28 +194,30 @@ async def _test_as_client(seen: Observation, desired: Desired, hosts: Hosts) -> 
     try:
         await run_on_hosts(hosts, desired.names, test_script)
     except ScriptError as error:
-        raise _client_test_error(error, seen, desired) from None
+        raise _client_test_error(error, observation, desired) from None
 
 
-def _client_test_error(error: ScriptError, seen: Observation, desired: Desired) -> OperationError:
+def _client_test_error(
+    error: ScriptError, observation: Observation, desired: Desired
+) -> OperationError:
     problem = (
         f"{desired.cluster} has the data of the snapshot, "
         f"but a write and a read at {error.name} failed: {error.stderr}\n"
     )
     if "space exceeded" in error.stderr:
         free_space = Command(arguments=("free-space",), stack=desired.stack)
-        size = max(database_sizes(seen).values(), default=0)
+        size = max(database_sizes(observation).values(), default=0)
         return OperationError(
             f"{problem}The database is full.",
-            way(*larger_quota_actions(size, desired)),
-            way(free_space, when="the snapshot has many old revisions or deleted keys"),
+            fix_option(*larger_quota_actions(size, desired)),
+            fix_option(free_space, when="the snapshot has many old revisions or deleted keys"),
         )
     if "permission denied" in error.stderr:
         has_plan = desired.authentication is not None
         cause = f"The cause: {denial_text([tools_user(error.name)])}"
         problem += f"{problem_with_fix(with_period(cause), () if has_plan else UNLOCK)}\n"
     status = Command(arguments=("status",), stack=desired.stack)
-    return OperationError(problem, way(status, note="It shows what to do."))
+    return OperationError(problem, fix_option(status, note="It shows what to do."))
 
 
 def _result_answer(options: RestoreOptions, result: RestoreResult, text: str) -> Answer:

@@ -26,31 +26,31 @@ from etcd_cluster.operations.state.restores import SnapshotClients
 async def check_patroni(
     options: RestoreOptions,
     snapshot: SnapshotClients,
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
     hosts: Hosts,
 ) -> PatroniSigns:
     """Raise RefusalError if Patroni may be running, or return the signs if told to ignore them."""
-    begun = begun_restore(seen)
-    is_too_late = begun is not None and is_finished_somewhere(seen, begun.token)
+    begun = begun_restore(observation)
+    is_too_late = begun is not None and is_finished_somewhere(observation, begun.token)
     if is_too_late or not may_have_patroni(snapshot, desired):
         return PatroniSigns()
-    signs = await _search_hosts(seen, desired, hosts)
+    signs = await _search_hosts(observation, desired, hosts)
     if not begun:  # afterwards, the client ports are closed
-        others = _unknown_places(await connected_clients(desired, hosts), seen, desired)
+        others = _unknown_places(await connected_clients(desired, hosts), observation, desired)
         signs = replace(signs, unchecked=(*signs.unchecked, *others))
-    refusal = refuse_running_patroni(signs, is_serving=seen.has_quorum and not begun)
+    refusal = refuse_running_patroni(signs, is_serving=observation.has_quorum and not begun)
     if refusal and not options.skip_patroni_check:
         raise refusal.error()
     return signs
 
 
-async def _search_hosts(seen: Observation, desired: Desired, hosts: Hosts) -> PatroniSigns:
+async def _search_hosts(observation: Observation, desired: Desired, hosts: Hosts) -> PatroniSigns:
     """Search for Patroni processes on the hosts of members and of the gateway's clients."""
     logins = {name: name for name in desired.names}
     running = set()
     unchecked = set()
-    for target, host in observed_pairs(seen, desired):
+    for target, host in observed_pairs(observation, desired):
         if target.client.name not in gateway_clients(desired) or uses_other_etcd(host, desired):
             continue
         if host.unreachable and not host.is_unreadable:
@@ -70,13 +70,13 @@ async def _search_hosts(seen: Observation, desired: Desired, hosts: Hosts) -> Pa
 
 
 def _unknown_places(
-    connected: Collection[str], seen: Observation, desired: Desired
+    connected: Collection[str], observation: Observation, desired: Desired
 ) -> Iterator[str]:
     """Yield why Patroni may run on other hosts. It stays connected only while etcd serves."""
     known = {member.address for member in desired.members}
     known.update(host.login.address for client in desired.declared for host in client.hosts)
     if others := [address for address in connected if address not in known]:
         yield f"the connected clients at {', '.join(others)} may be Patroni"
-    is_whole = seen.has_quorum and not seen.unreachable
+    is_whole = observation.has_quorum and not observation.unreachable
     if not is_whole and not knows_gateway_hosts(desired):
         yield "etcd cannot show all its clients now, and `clients` lacks the `hosts` of some"

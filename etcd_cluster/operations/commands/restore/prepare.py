@@ -69,42 +69,44 @@ from etcd_cluster.operations.state.restores import Origin
 
 
 async def prepare_restore(
-    options: RestoreOptions, desired: Desired, seen: Observation, hosts: Hosts
+    options: RestoreOptions, desired: Desired, observation: Observation, hosts: Hosts
 ) -> PreparedRestore | Answer:
     """Prepare the restore on all hosts. Return an Answer if this snapshot was already restored."""
-    _check_hosts(seen, desired)
+    _check_hosts(observation, desired)
     if options.disable_auth and (contradiction := refuse_disabling(desired)):
         raise contradiction.error()
-    if copies := refuse_manifest_copies(seen, desired):
+    if copies := refuse_manifest_copies(observation, desired):
         raise copies.error()
-    servers = declared_servers(seen, desired)
+    servers = declared_servers(observation, desired)
     connected = await connected_clients(desired, hosts)
     await hosts.lock(desired.names)
     source = await choose_source(
-        options.source, desired, seen, hosts, no_checksum=options.no_checksum
+        options.source, desired, observation, hosts, no_checksum=options.no_checksum
     )
-    reinstalled = reinstalled_members(seen)
-    with_clients = seen
-    seen = Observation(hosts=tuple(host for host in seen.hosts if host.name not in reinstalled))
-    if is_restored(seen, source.sha256) and not options.again:
+    reinstalled = reinstalled_members(observation)
+    with_clients = observation
+    observation = Observation(
+        hosts=tuple(host for host in observation.hosts if host.name not in reinstalled)
+    )
+    if is_restored(observation, source.sha256) and not options.again:
         source.close()
-        return await confirm_earlier_restore(options, desired, seen, hosts)
+        return await confirm_earlier_restore(options, desired, observation, hosts)
     try:
         await deliver_snapshot(source, desired.names, hosts, RESTORED)
         contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
-        restored = await choose_file_sets(options, desired, seen, contents.minor, hosts)
+        restored = await choose_file_sets(options, desired, observation, contents.minor, hosts)
         accounts = None if _starts_without_authentication(options, desired) else contents.accounts
-        _check_snapshot(contents.minor, accounts, seen, desired, restored)
-        quota = await _check_file_sets(contents.size, seen, restored, hosts)
+        _check_snapshot(contents.minor, accounts, observation, desired, restored)
+        quota = await _check_file_sets(contents.size, observation, restored, hosts)
         clients = await read_snapshot_clients(
             desired.names[0], RESTORED, hosts, desired.limits.whole
         )
         clients = copy_with(clients, keeps_users=accounts is not None)
         patroni = await check_patroni(options, clients, with_clients, desired, hosts)
-        snapshot = describe_snapshot(options, desired, seen, source, contents)
+        snapshot = describe_snapshot(options, desired, observation, source, contents)
         snapshot = copy_with(snapshot, clients=clients)
         ready = await follow_plan(
-            lambda seen, desired: plan_preparation(seen, desired, snapshot),
+            lambda observation, desired: plan_preparation(observation, desired, snapshot),
             without_client_hosts(restored),
             hosts,
         )
@@ -137,33 +139,39 @@ async def prepare_restore(
         rescued=source.rescued,
         from_file=source.file is not None and not source.member,
         other_cluster=source.other_cluster,
-        shares_store=source.other_cluster and not is_store_read_only(seen),
+        shares_store=source.other_cluster and not is_store_read_only(observation),
         beside=source.beside,
-        newer=_newer_backup(seen, source, revision, disagreeing),
+        newer=_newer_backup(observation, source, revision, disagreeing),
         disagreeing=disagreeing,
         kept=not_as_configured(restored, desired),
-        untried=untried_members(seen, restored),
+        untried=untried_members(observation, restored),
         auth_limits=auth_limits,
         sets_users=bool(desired.authentication),
         keeps_other_users=bool(desired.adopt),
         quota_warning=quota_warning(contents.size, quota, desired),
         corrupt=contents.corrupt,
-        blamed=_blamed_member(source, seen),
-        releases=_changed_releases(seen, restored),
+        blamed=_blamed_member(source, observation),
+        releases=_changed_releases(observation, restored),
     )
-    return PreparedRestore(seen=with_clients, desired=desired, restored=restored, proposal=proposal)
+    return PreparedRestore(
+        observation=with_clients, desired=desired, restored=restored, proposal=proposal
+    )
 
 
 async def choose_file_sets(
-    options: RestoreOptions, desired: Desired, seen: Observation, snapshot_minor: str, hosts: Hosts
+    options: RestoreOptions,
+    desired: Desired,
+    observation: Observation,
+    snapshot_minor: str,
+    hosts: Hosts,
 ) -> Desired:
     """Return the desired state with the file set that each member starts with after the restore."""
     if options.as_configured:
         return desired
     # For a removed member, even the desired file set can predate the tools' root role in etcd.
-    names = desired.names if desired.authentication else untried_members(seen, desired)
+    names = desired.names if desired.authentication else untried_members(observation, desired)
     last_good = await read_last_good(names, hosts)
-    return with_healthy_file_sets(seen, desired, last_good, snapshot_minor)
+    return with_healthy_file_sets(observation, desired, last_good, snapshot_minor)
 
 
 async def abandon_restore(desired: Desired, hosts: Hosts) -> None:
@@ -176,13 +184,13 @@ async def abandon_restore(desired: Desired, hosts: Hosts) -> None:
 def describe_snapshot(
     options: RestoreOptions,
     desired: Desired,
-    seen: Observation,
+    observation: Observation,
     source: SnapshotSource,
     contents: SnapshotContents,
 ) -> Snapshot:
     """Return the snapshot's details for the restore steps, with a new cluster token."""
-    previous_ids = recorded_cluster_ids(seen, desired)
-    revisions = [status.revision for status in seen.statuses.values()]
+    previous_ids = recorded_cluster_ids(observation, desired)
+    revisions = [status.revision for status in observation.statuses.values()]
     highest_revision = max([source.newest, *revisions])
     time = f"{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
     token_parts = [desired.token_prefix, "restored", time, secrets.token_hex(4)]
@@ -205,38 +213,44 @@ def _starts_without_authentication(options: RestoreOptions, desired: Desired) ->
     return options.disable_auth or desired.authentication is not None
 
 
-def _check_hosts(seen: Observation, desired: Desired) -> None:
-    without_user = [name for name in desired.names if seen[name].lacks_user]
+def _check_hosts(observation: Observation, desired: Desired) -> None:
+    without_user = [name for name in desired.names if observation[name].lacks_user]
     refusal = (
-        refuse_foreign(seen, desired)
-        or refuse_restore_without_files(seen, desired, without_user)
-        or refuse_masked_units(seen, desired)
+        refuse_foreign(observation, desired)
+        or refuse_restore_without_files(observation, desired, without_user)
+        or refuse_masked_units(observation, desired)
     )
     if refusal:
         raise refusal.error()
 
 
 def _check_snapshot(
-    minor: str, accounts: Accounts | None, seen: Observation, desired: Desired, restored: Desired
+    minor: str,
+    accounts: Accounts | None,
+    observation: Observation,
+    desired: Desired,
+    restored: Desired,
 ) -> None:
     """Raise RefusalError if members cannot start from this snapshot, or clients cannot use it."""
     as_configured = set(desired.names) - set(not_as_configured(restored, desired))
     refusal = (
-        refuse_later_data(minor, restored, has_quorum=seen.has_quorum)
+        refuse_later_data(minor, restored, has_quorum=observation.has_quorum)
         or refuse_distant_minors(restored)
-        or refuse_restore_without_files(seen, desired, as_configured)
+        or refuse_restore_without_files(observation, desired, as_configured)
         or refuse_authentication(accounts, desired)
     )
     if refusal:
         raise refusal.error()
 
 
-async def _check_file_sets(size: int, seen: Observation, restored: Desired, hosts: Hosts) -> int:
+async def _check_file_sets(
+    size: int, observation: Observation, restored: Desired, hosts: Hosts
+) -> int:
     """Return the quota that members start with. Raise RefusalError if clients could not write."""
     last_good = await read_last_good(restored.names, hosts)
     quota = starting_quota(restored, last_good)
-    expired = refuse_expired_certificates(seen, restored, last_good)
-    if refusal := expired or refuse_full_database(size, quota, seen, restored):
+    expired = refuse_expired_certificates(observation, restored, last_good)
+    if refusal := expired or refuse_full_database(size, quota, observation, restored):
         raise refusal.error()
     return quota
 
@@ -256,10 +270,10 @@ def _disagreeing_backup(source: SnapshotSource) -> Backup | None:
 
 
 def _newer_backup(
-    seen: Observation, source: SnapshotSource, revision: int, disagreeing: Backup | None
+    observation: Observation, source: SnapshotSource, revision: int, disagreeing: Backup | None
 ) -> Backup | None:
     """Return the most recent backup if its revision is higher than the snapshot's."""
-    reported = seen.backups.newest if seen.backups else None
+    reported = observation.backups.newest if observation.backups else None
     last = source.store[0] if source.store else reported
     if last and last != disagreeing and _revision_of(last) > revision:
         return last
@@ -270,16 +284,16 @@ def _revision_of(backup: Backup) -> int:
     return backup.revision or 0
 
 
-def _blamed_member(source: SnapshotSource, seen: Observation) -> str:
+def _blamed_member(source: SnapshotSource, observation: Observation) -> str:
     """Return the member that saved the snapshot if it has a CORRUPT alarm, otherwise ""."""
-    return source.member if source.member and is_corrupt(seen[source.member]) else ""
+    return source.member if source.member and is_corrupt(observation[source.member]) else ""
 
 
-def _changed_releases(seen: Observation, restored: Desired) -> dict[str, tuple[str, str]]:
+def _changed_releases(observation: Observation, restored: Desired) -> dict[str, tuple[str, str]]:
     """Return (current version, new version) for each member whose etcd version changes."""
     releases = {}
     for target in restored.members:
-        version = (seen[target.name].release or "").partition("-")[0]
+        version = (observation[target.name].release or "").partition("-")[0]
         if version and version != target.revision.version:
             releases[target.name] = (version, target.revision.version)
     return releases

@@ -10,7 +10,14 @@ from etcd_cluster.operations.commands.restore.client_hosts import (
 from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, Fix, Pulumi, RemoveMembers, ReplaceHosts, way
+from etcd_cluster.operations.state.fixes import (
+    UP,
+    Fix,
+    Pulumi,
+    RemoveMembers,
+    ReplaceHosts,
+    fix_option,
+)
 from etcd_cluster.operations.state.observed import Observation
 
 PREVIOUS_DATA = f"{paths.DATA}/before-"  # followed by the token of the restore
@@ -72,19 +79,21 @@ class RestoreResult:
             if self.clients.started:
                 note = "The API servers get their endpoints in that run."
             remove = RemoveMembers(members=still_configured)
-            shrink = way(remove, UP, when="the cluster can stay smaller")
+            shrink = fix_option(remove, UP, when="the cluster can stay smaller")
             other_hosts = ReplaceHosts(members=still_configured)
             if not self.has_vms:
-                return (way(other_hosts, UP, note=note), shrink)
+                return (fix_option(other_hosts, UP, note=note), shrink)
             return (
-                way(Pulumi(arguments=("refresh",)), UP, when="their VMs are deleted", note=note),
-                way(other_hosts, UP, when="they are of kind ssh"),
+                fix_option(
+                    Pulumi(arguments=("refresh",)), UP, when="their VMs are deleted", note=note
+                ),
+                fix_option(other_hosts, UP, when="they are of kind ssh"),
                 shrink,
             )
         if self.reinstalled:
-            return (way(UP, note="It installs etcd on their hosts, and they join."),)
+            return (fix_option(UP, note="It installs etcd on their hosts, and they join."),)
         if self.lost:
-            return (way(UP, note="It removes them from the stack."),)
+            return (fix_option(UP, note="It removes them from the stack."),)
         return ()
 
     @property
@@ -102,23 +111,23 @@ class RestoreResult:
 
 
 def restore_result(
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
     kept: tuple[str, ...] = (),
     reinstalled: tuple[str, ...] = (),
 ) -> RestoreResult:
     """Build the result of a restore from an observation of the restored cluster."""
-    [token] = {identity.token for identity in seen.identities.values()}
+    [token] = {identity.token for identity in observation.identities.values()}
     lost: set[str] = set()
-    for origin in seen.origins:
+    for origin in observation.origins:
         lost.update(origin.lost)
     return RestoreResult(
         cluster=desired.cluster,
-        cluster_id=seen.cluster_ids[0],
-        revision=max((status.revision for status in seen.statuses.values()), default=0),
+        cluster_id=observation.cluster_ids[0],
+        revision=max((status.revision for status in observation.statuses.values()), default=0),
         members=desired.names,
         previous=f"{PREVIOUS_DATA}{token}",
-        lost=tuple(sorted(lost - set(seen.reached) - set(reinstalled))),
+        lost=tuple(sorted(lost - set(observation.reached) - set(reinstalled))),
         reinstalled=reinstalled,
         kept=kept,
         unconfigured=desired.unconfigured,

@@ -1,7 +1,7 @@
 """Attaches fixes to the errors that the restore scripts report. Pure."""
 
 from etcd_cluster.operations.errors import OperationError, ScriptError
-from etcd_cluster.operations.plan.restore.installation import upload_way
+from etcd_cluster.operations.plan.restore.installation import upload_option
 from etcd_cluster.operations.state.faults import Fault
 from etcd_cluster.operations.state.fixes import Fix
 
@@ -30,5 +30,5 @@ def _fix_in_restore(name: str, fault: Fault, other_sources: Fix) -> Fix | None:
         ):
             return other_sources
         case "not_installed" | "not_uploaded":
-            return (upload_way(),)
+            return (upload_option(),)
     return fault.fix(name) or None

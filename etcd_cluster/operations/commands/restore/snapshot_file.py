@@ -18,7 +18,15 @@ from etcd_cluster.operations.commands.restore import packings
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.snapshot.pages import DamagedError, check_pages, is_database
-from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Fix, FreeSpace, Way, way
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    Again,
+    ByHand,
+    Fix,
+    FixOption,
+    FreeSpace,
+    fix_option,
+)
 from etcd_cluster.operations.state.units import size_text
 
 PAGE = 512  # bytes. A snapshot consists of whole pages
@@ -63,9 +71,9 @@ def open_snapshot(path: Path, limit: SizeLimit, *, no_checksum: bool = False) ->
         raise InvalidInputError(problem, another_source()) from None
 
 
-def another_source(what: str = "another file, a backup or a member", when: str = "") -> Way:
+def another_source(what: str = "another file, a backup or a member", when: str = "") -> FixOption:
     """Return the fix that tells the user to choose another source with --from."""
-    return way(ByHand(task="choose_source", words=f"name {what} with --from"), when=when)
+    return fix_option(ByHand(task="choose_source", words=f"name {what} with --from"), when=when)
 
 
 def _unpack_file(file: IO[bytes], path: Path, limit: SizeLimit, files: ExitStack) -> IO[bytes]:
@@ -116,7 +124,7 @@ def _too_large_refusal(path: Path, limit: SizeLimit) -> RefusalError:
         return RefusalError(f"{problem}.", _unpack_by_hand())
     return RefusalError(
         f"{problem}, and the host of {limit.member} has no more free space.",
-        way(FreeSpace(member=limit.member, path=str(paths.DATA)), AGAIN),
+        fix_option(FreeSpace(member=limit.member, path=str(paths.DATA)), AGAIN),
         _unpack_by_hand("the snapshot is only a small part of this file"),
     )
 
@@ -145,7 +153,9 @@ def _no_checksum_refusal(path: Path) -> RefusalError:
         "Its pages are intact, but a changed value cannot be detected, "
         "and the last writes can be missing.",
         another_source("this member, backup or snapshot", has_data),
-        way(Again(add=(NO_CHECKSUM,)), when="this file is all that is left", loses_data=True),
+        fix_option(
+            Again(add=(NO_CHECKSUM,)), when="this file is all that is left", loses_data=True
+        ),
     )
 
 
@@ -208,18 +218,20 @@ def _temporary_file_error(error: OSError) -> OperationError:
     elsewhere = ByHand(task="set_tmpdir", words="set TMPDIR to a directory with enough free space")
     return OperationError(
         f"a temporary copy of the snapshot cannot be written on this machine: {error.strerror}.",
-        way(elsewhere, AGAIN),
+        fix_option(elsewhere, AGAIN),
     )
 
 
-def _unpack_by_hand(when: str = "") -> Way:
+def _unpack_by_hand(when: str = "") -> FixOption:
     words = "unpack the file yourself, and name the snapshot with --from"
-    return way(ByHand(task="unpack", words=words), when=when)
+    return fix_option(ByHand(task="unpack", words=words), when=when)
 
 
 def _damage_fix() -> Fix:
     copy = ByHand(task="copy_file", words="copy the file again")
-    return way(copy, AGAIN, when="the original is intact"), another_source(when="it is damaged too")
+    return fix_option(copy, AGAIN, when="the original is intact"), another_source(
+        when="it is damaged too"
+    )
 
 
 def _digest(file: IO[bytes], length: int) -> "hashlib._Hash":

@@ -37,7 +37,16 @@ from etcd_cluster.operations.state.accounts import UNLOCK, is_denial
 from etcd_cluster.operations.state.backups.history import BackupHistories, split_backups
 from etcd_cluster.operations.state.backups.reports import CLOCK_TOLERANCE, SHORT_ID_LENGTH, Backup
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Command, Fix, OnHost, Way, way
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    Again,
+    ByHand,
+    Command,
+    Fix,
+    FixOption,
+    OnHost,
+    fix_option,
+)
 from etcd_cluster.operations.state.names import known_spelling
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.subject import is_in_program
@@ -45,7 +54,7 @@ from etcd_cluster.operations.state.unreachable import RECORD_LOGIN
 
 ID = re.compile(f"{LATEST}|[0-9a-f]{{1,64}}")  # of a backup
 _CORRECT_OR_CHOOSE = (
-    way(ByHand(task="correct", words="correct this"), AGAIN),
+    fix_option(ByHand(task="correct", words="correct this"), AGAIN),
     another_source(when="the backup is damaged"),
 )
 
@@ -75,20 +84,25 @@ class SnapshotSource:
 
 
 async def choose_source(
-    typed: str, desired: Desired, seen: Observation, hosts: Hosts, *, no_checksum: bool = False
+    typed: str,
+    desired: Desired,
+    observation: Observation,
+    hosts: Hosts,
+    *,
+    no_checksum: bool = False,
 ) -> SnapshotSource:
     """Return the snapshot that --from selects. Raise OperationError if it does not exist."""
     typed = typed.strip()
     if not typed:  # for example, from an unset shell variable
-        latest = way(Again(add=("--from", LATEST)), when="you want the newest backup")
+        latest = fix_option(Again(add=("--from", LATEST)), when="you want the newest backup")
         raise InvalidInputError("--from is empty.", latest)
-    names = sorted({*desired.names, *seen.reached, *seen.why_unreachable})
+    names = sorted({*desired.names, *observation.reached, *observation.why_unreachable})
     member = known_spelling(typed, names)
     if member in names:
-        return await _from_member(member, desired, seen, hosts)
+        return await _from_member(member, desired, observation, hosts)
     if ID.fullmatch(typed.lower()):  # an ID wins over a file name: use ./NAME for the file
-        return await _from_store(typed.lower(), desired, seen, hosts)
-    return _from_file(_find_file(typed, desired), _size_limit(seen), no_checksum=no_checksum)
+        return await _from_store(typed.lower(), desired, observation, hosts)
+    return _from_file(_find_file(typed, desired), _size_limit(observation), no_checksum=no_checksum)
 
 
 async def deliver_snapshot(
@@ -121,7 +135,7 @@ def _find_file(typed: str, desired: Desired) -> Path:
     raise InvalidInputError(
         f"'{typed}' is not a member, not a file on this machine, and not the ID of a backup.",
         another_source("a member or a file"),
-        _list_backups_way(desired, when="you want a backup"),
+        _list_backups_option(desired, when="you want a backup"),
     )
 
 
@@ -136,20 +150,26 @@ async def _deliver_to_host(source: SnapshotSource, name: str, path: str, hosts: 
 
 
 async def _from_store(
-    typed: str, desired: Desired, seen: Observation, hosts: Hosts
+    typed: str, desired: Desired, observation: Observation, hosts: Hosts
 ) -> SnapshotSource:
-    names = members_with_backups(seen)
+    names = members_with_backups(observation)
     if not names:
-        raise RefusalError(f"{desired.cluster} has no backup store.", *_ways_without_store(seen))
+        raise RefusalError(
+            f"{desired.cluster} has no backup store.", *_options_without_store(observation)
+        )
     try:
         backups, login = await _read_store(names, desired.store_login.get_secret_value(), hosts)
     except OperationError as error:
-        other_ways = _ways_without_store(seen, "the store cannot be repaired")
-        record_login = [RECORD_LOGIN] if is_in_program(desired) and not seen.has_quorum else []
-        raise OperationError(f"{error.problem}\n", *record_login, *error.fix, *other_ways) from None
-    histories = split_backups(backups, seen, desired)
+        other_options = _options_without_store(observation, "the store cannot be repaired")
+        record_login = (
+            [RECORD_LOGIN] if is_in_program(desired) and not observation.has_quorum else []
+        )
+        raise OperationError(
+            f"{error.problem}\n", *record_login, *error.fix, *other_options
+        ) from None
+    histories = split_backups(backups, observation, desired)
     if typed == LATEST:
-        backup = _latest_backup(histories, desired, seen)
+        backup = _latest_backup(histories, desired, observation)
     else:
         backup = _backup_by_id(typed, backups, desired)
     return SnapshotSource(
@@ -183,33 +203,35 @@ async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[
         raise error from None
 
 
-def _latest_backup(histories: BackupHistories, desired: Desired, seen: Observation) -> Backup:
-    backups = histories.latest_candidates(has_identity=bool(seen.identities))
+def _latest_backup(
+    histories: BackupHistories, desired: Desired, observation: Observation
+) -> Backup:
+    backups = histories.latest_candidates(has_identity=bool(observation.identities))
     if len(backups) > 1:
         raise RefusalError(
             f"the store has backups of {len(backups)} clusters with the name {desired.cluster}, "
             "and nothing shows which one has the right data.",
-            *map(_choose_cluster_way, backups),
+            *map(_choose_cluster_option, backups),
         )
     if not backups:
         raise RefusalError(
             f"the store of {desired.cluster} has no backup yet.",
-            *_ways_without_store(seen),
-            *restore_from_damaged(seen, desired),
+            *_options_without_store(observation),
+            *restore_from_damaged(observation, desired),
         )
     backup = backups[0]
-    if backup.time.timestamp() > seen.clock + CLOCK_TOLERANCE.total_seconds():
+    if backup.time.timestamp() > observation.clock + CLOCK_TOLERANCE.total_seconds():
         short_id = backup.short_id
         raise RefusalError(
             f"the newest backup, {short_id}, has a time in the future: {_time_text(backup.time)}. "
             "A clock was wrong, so another backup can be newer.",
-            _list_backups_way(desired, f"name the right one, for example --from {short_id}"),
+            _list_backups_option(desired, f"name the right one, for example --from {short_id}"),
         )
     return backup
 
 
-def _choose_cluster_way(newest: Backup) -> Way:
-    return way(
+def _choose_cluster_option(newest: Backup) -> FixOption:
+    return fix_option(
         Again(add=("--from", newest.short_id)),
         when=f"you want the data of cluster {newest.cluster_id}",
         note=f"{newest.member} made this backup at {_time_text(newest.time)}, "
@@ -222,21 +244,23 @@ def _backup_by_id(typed: str, backups: list[Backup], desired: Desired) -> Backup
     if len(matches) == 1:
         return matches[0]
     problem = "several backups whose IDs start with" if matches else "no backup"
-    ways = []
+    fix_options = []
     if Path(typed).is_file():
-        ways.append(way(Again(add=("--from", f"./{typed}")), when="you mean the file of this name"))
-    ways.append(_list_backups_way(desired))
-    raise RefusalError(f"the store of {desired.cluster} has {problem} '{typed}'.", *ways)
+        fix_options.append(
+            fix_option(Again(add=("--from", f"./{typed}")), when="you mean the file of this name")
+        )
+    fix_options.append(_list_backups_option(desired))
+    raise RefusalError(f"the store of {desired.cluster} has {problem} '{typed}'.", *fix_options)
 
 
 async def _from_member(
-    name: str, desired: Desired, seen: Observation, hosts: Hosts
+    name: str, desired: Desired, observation: Observation, hosts: Hosts
 ) -> SnapshotSource:
-    host = seen.reached.get(name)
+    host = observation.reached.get(name)
     if not host or not (host.data or host.status):  # a running etcd keeps a deleted database open
-        reason = seen.why_unreachable.get(name, "its host has no data")
+        reason = observation.why_unreachable.get(name, "its host has no data")
         problem = f"{name} cannot save a snapshot: {reason}."
-        raise RefusalError(problem, *_ways_without_member(name, seen))
+        raise RefusalError(problem, *_options_without_member(name, observation))
     folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
     path = folder / f"{name}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}.db"
     print_progress(f"{name} saves a snapshot of its data")
@@ -244,11 +268,11 @@ async def _from_member(
         if host.has_wrong_owner and not host.status:  # the copy of its data runs as the user etcd
             print_progress(f"{name}: the user etcd must own its files for that; correcting this")
             await hosts.run(name, Script("repair_owner"))
-        await recovery_files.save_snapshot(path, snapshot_parts(name, desired, seen, hosts))
+        await recovery_files.save_snapshot(path, snapshot_parts(name, desired, observation, hosts))
     except ScriptError as error:
         if is_denial(error.stderr):
-            raise _snapshot_denied(name, seen) from None
-        raise with_fix(error, _ways_after_failed_save(name, seen, desired)) from None
+            raise _snapshot_denied(name, observation) from None
+        raise with_fix(error, _options_after_failed_save(name, observation, desired)) from None
     print_progress(f"the snapshot of {name}, with all secrets of the cluster, is in {path}")
     saved = replace(_from_file(path, SizeLimit()), member=name)
     if host.status:
@@ -265,61 +289,65 @@ def _from_file(path: Path, limit: SizeLimit, *, no_checksum: bool = False) -> Sn
     return SnapshotSource(words=description, sha256=file.sha256, file=file, rescued=file.was_sealed)
 
 
-def _size_limit(seen: Observation) -> SizeLimit:
+def _size_limit(observation: Observation) -> SizeLimit:
     """Return the snapshot size limit, which the host with the least free space determines."""
-    limits = [SizeLimit(host.disk_free, host.name) for host in seen.hosts if host.disk_size]
+    limits = [SizeLimit(host.disk_free, host.name) for host in observation.hosts if host.disk_size]
     return min([SizeLimit(), *limits], key=lambda limit: limit.free)
 
 
-def _ways_without_store(seen: Observation, when: str = "") -> Fix:
+def _options_without_store(observation: Observation, when: str = "") -> Fix:
     """Return fixes that suggest a source other than the backup store."""
-    member = newest_member(seen)
+    member = newest_member(observation)
     if not member:
         return (another_source("a snapshot file", when),)
-    from_member = way(
+    from_member = fix_option(
         Again(add=("--from", member)), when=when, note=f"This restores the data of {member}."
     )
     return from_member, another_source("this file", "a snapshot file has better data")
 
 
-def _ways_without_member(name: str, seen: Observation) -> Fix:
+def _options_without_member(name: str, observation: Observation) -> Fix:
     """Return fixes that suggest a source other than this member."""
-    others = Observation(hosts=tuple(host for host in seen.hosts if host.name != name))
-    *ways, from_file = _ways_without_store(others)
-    if seen.backups:
+    others = Observation(hosts=tuple(host for host in observation.hosts if host.name != name))
+    *fix_options, from_file = _options_without_store(others)
+    if observation.backups:
         latest = Again(add=("--from", LATEST))
-        ways.append(way(latest, when="you want the newest backup", loses_data=True))
-    return (*ways, from_file)
+        fix_options.append(fix_option(latest, when="you want the newest backup", loses_data=True))
+    return (*fix_options, from_file)
 
 
-def _snapshot_denied(name: str, seen: Observation) -> OperationError:
+def _snapshot_denied(name: str, observation: Observation) -> OperationError:
     """Return the error for 'permission denied' while saving a snapshot.
 
     Permissions cannot be changed without quorum, but copying the data files requires none.
     """
     stop = OnHost(members=(name,), command="systemctl stop etcd")
     note = "The restore then takes a copy of its data. The last writes can be missing there."
-    ways = UNLOCK if seen.has_quorum else (way(stop, AGAIN, note=note, loses_data=True),)
+    fix_options = (
+        UNLOCK if observation.has_quorum else (fix_option(stop, AGAIN, note=note, loses_data=True),)
+    )
     return OperationError(
         f"{name} cannot save a snapshot: authentication is on in etcd, "
         "and the tools certificate of its host gets 'permission denied'.",
-        *ways,
+        *fix_options,
     )
 
 
-def _ways_after_failed_save(name: str, seen: Observation, desired: Desired) -> Fix:
+def _options_after_failed_save(name: str, observation: Observation, desired: Desired) -> Fix:
     # Of the members that are down, suggest only those later by name. Otherwise two members that
     # cannot start would keep suggesting each other.
-    untried = tuple(host for host in seen.hosts if host.status or host.name >= name)
-    copy = way(*from_database(name, desired.stack), when="nothing else is left", loses_data=True)
-    return (*_ways_without_member(name, Observation(hosts=untried)), copy)
+    untried = tuple(host for host in observation.hosts if host.status or host.name >= name)
+    copy = fix_option(
+        *from_database(name, desired.stack), when="nothing else is left", loses_data=True
+    )
+    return (*_options_without_member(name, Observation(hosts=untried)), copy)
 
 
-def _list_backups_way(
+def _list_backups_option(
     desired: Desired, words: str = "name one of them with --from", when: str = ""
-) -> Way:
+) -> FixOption:
     listing = Command(arguments=("backups",), stack=desired.stack)
-    return way(listing, ByHand(task="choose_source", words=words), when=when)
+    return fix_option(listing, ByHand(task="choose_source", words=words), when=when)
 
 
 def _time_text(time: datetime) -> str:

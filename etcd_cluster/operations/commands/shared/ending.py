@@ -32,7 +32,7 @@ _RUN: ContextVar[CommandRun | None] = ContextVar("run", default=None)
 
 
 @contextmanager
-def followed_run() -> Iterator[CommandRun]:
+def tracked_run() -> Iterator[CommandRun]:
     """Yield a CommandRun that tracks the progress of the command run in this context."""
     run = CommandRun()
     token = _RUN.set(run)

@@ -12,7 +12,7 @@ from etcd_cluster.operations.ssh.host_lock import HEARTBEAT_TIMEOUT
 from etcd_cluster.operations.ssh.interface import Hosts, Session
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, way
+from etcd_cluster.operations.state.fixes import AGAIN, fix_option
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.units import size_text
 
@@ -23,14 +23,14 @@ RESTORED = str(paths.ROOT / "restore/etcd.db")  # the snapshot of a restore, on 
 
 
 async def snapshot_parts(
-    name: str, desired: Desired, seen: Observation, hosts: Hosts
+    name: str, desired: Desired, observation: Observation, hosts: Hosts
 ) -> AsyncGenerator[bytes]:
     """Save a new snapshot on this member's host, and yield its content in chunks.
 
     If etcd does not respond, the snapshot is made from a copy of its data, and may lack the latest
     writes.
     """
-    printed = await hosts.run(name, _save_script(seen[name], desired), desired.limits.whole)
+    printed = await hosts.run(name, _save_script(observation[name], desired), desired.limits.whole)
     values = {"FILE": printed.strip(), "PART": str(PART), "SILENCE": str(HEARTBEAT_TIMEOUT)}
     session = await hosts.open_session(name, Script("send_snapshot", values))
     try:
@@ -88,4 +88,4 @@ async def _send_parts(
             print_progress(f"{name}: received {size_text(sent)} of {size_text(size)}")
     if "done" not in await session.ask("", ANSWER):
         problem = f"{name}: the snapshot was damaged on its way to the host."
-        raise OperationError(problem, way(AGAIN))
+        raise OperationError(problem, fix_option(AGAIN))

@@ -37,5 +37,7 @@ def print_verdict(command: str, desired: Desired, error: OperationError | None) 
 
 async def _read_verdict(desired: Desired) -> Verdict:
     async with Connections(all_logins(desired), desired.limits, patience=0) as hosts:
-        seen = await observe_with_clients(desired, hosts, member_seconds=desired.limits.observe)
-        return judge_cluster(await with_inspections(seen, desired, hosts), desired)
+        observation = await observe_with_clients(
+            desired, hosts, member_seconds=desired.limits.observe
+        )
+        return judge_cluster(await with_inspections(observation, desired, hosts), desired)

@@ -22,9 +22,11 @@ class AuthenticationStatus(Record):
     open_users: tuple[str, ...] = ()  # users whose permissions gateway clients get with no password
 
 
-def authentication_status(seen: Observation, desired: Desired) -> AuthenticationStatus | None:
+def authentication_status(
+    observation: Observation, desired: Desired
+) -> AuthenticationStatus | None:
     """Compare etcd's authentication with the configuration. Return None if it was not observed."""
-    observed = seen.authentication
+    observed = observation.authentication
     if observed is None:
         return None
     accounts = observed.accounts

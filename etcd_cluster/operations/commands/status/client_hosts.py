@@ -81,9 +81,11 @@ class KubeadmConfigStatus(Record):
         return f"{self.name}: {state} ({self.reason})"
 
 
-def kubeadm_config_statuses(seen: Observation, desired: Desired) -> tuple[KubeadmConfigStatus, ...]:
+def kubeadm_config_statuses(
+    observation: Observation, desired: Desired
+) -> tuple[KubeadmConfigStatus, ...]:
     """Return the status of each kubeadm-config ConfigMap that a ready API server can provide."""
-    nodes = compare_configs(seen, desired)
+    nodes = compare_configs(observation, desired)
     return tuple(_config_status(node, is_only=len(nodes) == 1) for node in nodes)
 
 
@@ -101,12 +103,14 @@ def _config_status(node: ComparedConfig, *, is_only: bool) -> KubeadmConfigStatu
     )
 
 
-def client_host_statuses(seen: Observation, desired: Desired) -> tuple[ClientHostStatus, ...]:
+def client_host_statuses(
+    observation: Observation, desired: Desired
+) -> tuple[ClientHostStatus, ...]:
     """Return the status of every client on each of its hosts."""
-    problems = {problem.name: problem for problem in client_warnings(seen, desired)}
+    problems = {problem.name: problem for problem in client_warnings(observation, desired)}
     return tuple(
         _host_status(target, host, problems.get(host.name), desired)
-        for target, host in observed_pairs(seen, desired)
+        for target, host in observed_pairs(observation, desired)
     )
 
 

@@ -38,7 +38,7 @@ from etcd_cluster.operations.state.backups.reports import BackupSummary
 from etcd_cluster.operations.state.client_copies import ExpiryWarning, expiry_warnings
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 from etcd_cluster.operations.state.finding import ClusterFinding
-from etcd_cluster.operations.state.fixes import UP, Fix, Repair, RevertKeys, Way, way
+from etcd_cluster.operations.state.fixes import UP, Fix, FixOption, Repair, RevertKeys, fix_option
 from etcd_cluster.operations.state.health import HealthIssue, is_outdated
 from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.member_list import (
@@ -138,36 +138,41 @@ async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
 
 async def observe_for_status(desired: Desired, hosts: Hosts) -> Observation:
     """Return an observation with everything that `build_status` needs."""
-    seen = await observe_with_clients(desired, hosts)
-    seen = await with_inspections(seen, desired, hosts, whole=True)
-    return await with_store(seen, hosts)
+    observation = await observe_with_clients(desired, hosts)
+    observation = await with_inspections(observation, desired, hosts, whole=True)
+    return await with_store(observation, hosts)
 
 
-def build_status(seen: Observation, desired: Desired) -> ClusterStatus:
+def build_status(observation: Observation, desired: Desired) -> ClusterStatus:
     """Build the cluster status from an observation."""
-    verdict = judge_cluster(seen, desired)
+    verdict = judge_cluster(observation, desired)
     issues = verdict.issues
     found = verdict.findings
-    members = [_member_status(one, seen, issues.get(one.name), found) for one in desired.members]
-    members += [_unconfigured_status(entry, seen) for entry in unconfigured_entries(seen, desired)]
+    members = [
+        _member_status(one, observation, issues.get(one.name), found) for one in desired.members
+    ]
+    members += [
+        _unconfigured_status(entry, observation)
+        for entry in unconfigured_entries(observation, desired)
+    ]
     return ClusterStatus(
         cluster=desired.cluster,
-        state=_first_line(seen, desired),
+        state=_first_line(observation, desired),
         problems=verdict.problems,
         preview=_with_findings(verdict.preview, found),
         members=tuple(members),
         findings=found,
         clients=desired.clients,
-        client_hosts=client_host_statuses(seen, desired),
-        kubeadm_configs=kubeadm_config_statuses(seen, desired),
-        rejected=seen.rejected,
-        denied=denied_users(seen, desired),
-        authentication=authentication_status(seen, desired),
-        expiring=expiry_warnings(desired, seen.clock),
-        broken_links=seen.broken_links,
+        client_hosts=client_host_statuses(observation, desired),
+        kubeadm_configs=kubeadm_config_statuses(observation, desired),
+        rejected=observation.rejected,
+        denied=denied_users(observation, desired),
+        authentication=authentication_status(observation, desired),
+        expiring=expiry_warnings(desired, observation.clock),
+        broken_links=observation.broken_links,
         warnings=tuple(str(finding) for finding in found if finding.kind not in WITH_OWN_KEY),
         renewal=desired.renewal,
-        backups=seen.backups,
+        backups=observation.backups,
     )
 
 
@@ -185,17 +190,17 @@ def with_edits(status: ClusterStatus, edits: WaitingEdits) -> ClusterStatus:
     )
 
 
-def _after_correction(advice: Way) -> Way:
+def _after_correction(advice: FixOption) -> FixOption:
     if UP not in advice.actions:
         return advice
     return copy_with(advice, actions=(RevertKeys(), *advice.actions))
 
 
-def _first_line(seen: Observation, desired: Desired) -> str:
+def _first_line(observation: Observation, desired: Desired) -> str:
     """Return the health summary, plus the configured members that are not in the cluster."""
-    summary = health_summary(seen, desired)
-    absent = [name for name in desired.names if not listed_entry(seen, desired, name)]
-    if seen.member_list and absent:
+    summary = health_summary(observation, desired)
+    absent = [name for name in desired.names if not listed_entry(observation, desired, name)]
+    if observation.member_list and absent:
         return f"{summary}; not in the cluster: {', '.join(absent)}"
     return summary
 
@@ -204,7 +209,10 @@ def _with_findings(planned: Preview, found: Sequence[ClusterFinding]) -> Preview
     """Return the preview with the fix of the first serious finding, if it has no usable fix."""
     troubles = [finding for finding in found if is_trouble(finding) and finding.fix]
     denial = next((finding for finding in troubles if finding.kind == "denied"), None)
-    if denial and planned.fix in {(), (way(UP),)}:  # that run would get 'permission denied' too
+    if denial and planned.fix in {
+        (),
+        (fix_option(UP),),
+    }:  # that run would get 'permission denied' too
         return copy_with(planned, fix=denial.fix)
     if planned.fix or not troubles:
         return planned
@@ -212,7 +220,7 @@ def _with_findings(planned: Preview, found: Sequence[ClusterFinding]) -> Preview
     first = troubles[0]
     is_of_files = first.kind == "changed_files"
     return copy_with(
-        planned, fix=(way(Repair(members=first.members)),) if is_of_files else first.fix
+        planned, fix=(fix_option(Repair(members=first.members)),) if is_of_files else first.fix
     )
 
 
@@ -223,7 +231,7 @@ def _host_address(target: DesiredMember) -> str:
 
 def _member_status(
     target: DesiredMember,
-    seen: Observation,
+    observation: Observation,
     issue: HealthIssue | None,
     found: Sequence[ClusterFinding],
 ) -> MemberStatus:
@@ -236,20 +244,22 @@ def _member_status(
         fix=issue.fix if issue else next(iter(own), ()),
         wanted=target.revision.id,
     )
-    host = seen.reached.get(target.name)
+    host = observation.reached.get(target.name)
     if host is None:
         return member
-    member = _with_host_values(member, host, target, seen.inspections.get(host.name, Inspection()))
-    return _with_etcd_values(member, host, seen)
+    member = _with_host_values(
+        member, host, target, observation.inspections.get(host.name, Inspection())
+    )
+    return _with_etcd_values(member, host, observation)
 
 
-def _unconfigured_status(entry: Entry, seen: Observation) -> MemberStatus:
+def _unconfigured_status(entry: Entry, observation: Observation) -> MemberStatus:
     """Return the status of a member that is in etcd but not configured, as its peers report it."""
-    leaders = {status.leader for status in seen.statuses.values()}
+    leaders = {status.leader for status in observation.statuses.values()}
     return MemberStatus(
         name=entry.name or entry.peer_url,
         host=urlsplit(entry.peer_url).hostname or "",
-        health=GONE if entry.peer_url in seen.failed else HEALTHY,
+        health=GONE if entry.peer_url in observation.failed else HEALTHY,
         leader=entry.id in leaders,
         learner=entry.learner,
         wanted="",
@@ -274,11 +284,13 @@ def _with_host_values(
     )
 
 
-def _with_etcd_values(member: MemberStatus, host: ObservedHost, seen: Observation) -> MemberStatus:
+def _with_etcd_values(
+    member: MemberStatus, host: ObservedHost, observation: Observation
+) -> MemberStatus:
     """Return `member` with the values that etcd reports, or unchanged if etcd does not respond."""
     if not host.status:
         return member
-    most_applied = max(status.applied for status in seen.statuses.values())
+    most_applied = max(status.applied for status in observation.statuses.values())
     return copy_with(
         member,
         leader=host.is_leader,

@@ -10,7 +10,7 @@ from etcd_cluster.operations.commands.status.options import StatusOptions
 from etcd_cluster.operations.commands.status.page import write_page
 from etcd_cluster.operations.commands.status.table import status_table, wide_table
 from etcd_cluster.operations.commands.status.watch import watch_status
-from etcd_cluster.operations.plan.findings.verdict import NOT_WELL
+from etcd_cluster.operations.plan.findings.verdict import EXIT_NEEDS_ATTENTION
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 
@@ -25,7 +25,11 @@ async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) ->
     status = with_edits(status, edits)
     if options.html:
         write_page(options.html, status)
-    code = 0 if status.as_desired and not (options.strict and status.has_warning) else NOT_WELL
+    code = (
+        0
+        if status.as_desired and not (options.strict and status.has_warning)
+        else EXIT_NEEDS_ATTENTION
+    )
     if options.json:
         return Answer(status.model_dump_json(indent=2, by_alias=True), code)
     return Answer(wide_table(status) if options.wide else status_table(status), code)

@@ -76,19 +76,19 @@ class StatusView:
                 await hosts.sleep(PAUSE)
 
     async def _show_table(self, hosts: Hosts, *, inspects: bool = False) -> None:
-        seen = await observe_with_clients(self.desired, hosts)
+        observation = await observe_with_clients(self.desired, hosts)
         if inspects:
-            inspected = await with_inspections(seen, self.desired, hosts)
+            inspected = await with_inspections(observation, self.desired, hosts)
             self._inspected = inspected.with_failures("links", {})  # links are retested each time
-        seen = copy_with(
-            seen,
+        observation = copy_with(
+            observation,
             inspections=self._inspected.inspections,
             closed_ports=self._inspected.closed_ports,
-            failed_probes={**self._inspected.failed_probes, **seen.failed_probes},
+            failed_probes={**self._inspected.failed_probes, **observation.failed_probes},
             rejected=self._inspected.rejected,
             authentication=self._inspected.authentication,
         )
-        status = with_edits(build_status(seen, self.desired), self._edits)
+        status = with_edits(build_status(observation, self.desired), self._edits)
         columns, lines = shutil.get_terminal_size()
         self.table = wide_table(status) if self._wide else status_table(status, min(columns, WIDTH))
         _write_now(frame(self.table, columns, lines))

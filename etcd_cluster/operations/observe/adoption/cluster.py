@@ -20,23 +20,25 @@ Records = Mapping[str, Mapping[str, str]]  # the values of adoption_record.sh, b
 async def read_former_cluster(desired: Desired) -> FormerCluster:
     """Read the cluster to adopt without changing it. Raise OperationError if a script fails."""
     async with Connections(desired.members, desired.limits, patience=0) as hosts:
-        seen = await observe_with_accounts(desired, hosts)
+        observation = await observe_with_accounts(desired, hosts)
         script = Script("adoption_record")
         values = await asyncio.gather(
-            *(read_values(name, script, desired, hosts) for name in seen.reached)
+            *(read_values(name, script, desired, hosts) for name in observation.reached)
         )
-    records = dict(zip(seen.reached, values, strict=True))
-    formers = _recorded_formers(seen, desired, records) | former_etcds(seen)
-    return FormerCluster(seen=seen, formers=formers, backups=_former_backups(formers, records))
+    records = dict(zip(observation.reached, values, strict=True))
+    formers = _recorded_formers(observation, desired, records) | former_etcds(observation)
+    return FormerCluster(
+        observation=observation, formers=formers, backups=_former_backups(formers, records)
+    )
 
 
 def _recorded_formers(
-    seen: Observation, desired: Desired, records: Records
+    observation: Observation, desired: Desired, records: Records
 ) -> dict[str, FormerEtcd]:
     """Return the recorded former etcd of each member that an earlier run took over."""
     return {
         host.name: FormerEtcd.model_validate_json(records[host.name]["member.json"])
-        for host in seen.hosts
+        for host in observation.hosts
         if own_takeover(host, desired)
     }
 

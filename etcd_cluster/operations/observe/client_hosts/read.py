@@ -25,14 +25,16 @@ READYZ_SECONDS = 5.0
 DURING_RESTORE = 0.2  # /readyz waits for etcd, whose ports are closed until the last step
 
 
-async def with_client_hosts(seen: Observation, desired: Desired, hosts: Hosts) -> Observation:
+async def with_client_hosts(
+    observation: Observation, desired: Desired, hosts: Hosts
+) -> Observation:
     """Observe the client hosts, and add them to the observation."""
     if not desired.declared:
-        return seen
-    is_restoring = any(host.has_begun_restore for host in seen.hosts)
+        return observation
+    is_restoring = any(host.has_begun_restore for host in observation.hosts)
     readyz = DURING_RESTORE if is_restoring else READYZ_SECONDS
     observed = await _observe_all(desired, hosts, desired.limits.observe, readyz)
-    return copy_with(seen, client_hosts=observed)
+    return copy_with(observation, client_hosts=observed)
 
 
 async def observe_with_clients(
@@ -43,12 +45,12 @@ async def observe_with_clients(
     `seconds` replaces limits.observe for the clients. `member_seconds` is an additional timeout for
     each member.
     """
-    seen, observed = await asyncio.gather(
+    observation, observed = await asyncio.gather(
         observe_roster(desired, hosts, member_seconds),
         _observe_all(desired, hosts, seconds or desired.limits.observe),
     )
-    seen = await with_vm_states(copy_with(seen, client_hosts=observed), desired)
-    return await with_links(seen, desired, hosts)
+    observation = await with_vm_states(copy_with(observation, client_hosts=observed), desired)
+    return await with_links(observation, desired, hosts)
 
 
 async def _observe_all(

@@ -17,7 +17,15 @@ from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.accounts import PAGE, ROOT, ObservedAccounts, own_role
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.finding import ClusterFinding
-from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, RemoveKey, SetKey, Way, way
+from etcd_cluster.operations.state.fixes import (
+    UP,
+    ByHand,
+    Fix,
+    FixOption,
+    RemoveKey,
+    SetKey,
+    fix_option,
+)
 
 REASON = "clients of the gateway get its permissions without a password"
 
@@ -53,20 +61,20 @@ def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | No
     removals = [
         RemoveKey(key=key_path(("clients", name, "gateway"))) for name in desired.gateway_users
     ]
-    ways = [
-        *_release_ways(needed, desired),
-        way(*removals, UP, when="the gateway can wait until the phase 'sign'"),
+    fix_options = [
+        *_release_options(needed, desired),
+        fix_option(*removals, UP, when="the gateway can wait until the phase 'sign'"),
     ]
     if not desired.known_cluster:
         words = "give each member a server certificate with its own name as the common name"
         rename = ByHand(task="rename_certificates", words=words)
-        ways.append(way(rename, UP, when="no member is taken over yet"))
+        fix_options.append(fix_option(rename, UP, when="no member is taken over yet"))
     return refusal(
         f"the gateway is not turned on: its clients would get the permissions of "
         f"{comma_list(needed)} without a password, "
         "because a server certificate has this common name. "
         f"The user is not deleted, because other clients may need it ({PAGE}).",
-        *ways,
+        *fix_options,
     )
 
 
@@ -87,16 +95,16 @@ def gateway_fix(observed: ObservedAccounts | None, desired: Desired) -> Fix:
     if observed is None or not open_users(observed, desired):
         return ()
     if desired.authentication is None:
-        return (way(SetKey(key="authentication", value="true"), UP),)
+        return (fix_option(SetKey(key="authentication", value="true"), UP),)
     needed = _needed_users(observed, desired)
     if not (needed and desired.adopt):
-        return (way(UP),)
+        return (fix_option(UP),)
     note = "Give every client its new files first. Repeat the run until the phase 'done'."
-    replace = way(SetKey(key="adopted_certificates", value="replace"), UP, note=note)
-    return (replace, *_release_ways(needed, desired))
+    replace = fix_option(SetKey(key="adopted_certificates", value="replace"), UP, note=note)
+    return (replace, *_release_options(needed, desired))
 
 
-def _release_ways(needed: list[str], desired: Desired) -> Iterator[Way]:
+def _release_options(needed: list[str], desired: Desired) -> Iterator[FixOption]:
     """Yield the option to mark these users as deletable, unless one of them is configured.
 
     A takeover still needs the user. Adding its role lets this program delete it afterwards.
@@ -104,7 +112,7 @@ def _release_ways(needed: list[str], desired: Desired) -> Iterator[Way]:
     if _configured_names(desired).isdisjoint(needed):
         commands = [f"etcdctl role add {shlex.quote(own_role(name))}" for name in needed]
         words = with_commands("on a member, run as etcd's root user", *commands)
-        yield way(
+        yield fix_option(
             ByHand(task="release_users", words=words),
             UP,
             when="no client uses a certificate with this common name",

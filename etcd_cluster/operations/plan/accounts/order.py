@@ -31,15 +31,17 @@ from etcd_cluster.operations.state.accounts import (
 )
 from etcd_cluster.operations.state.adoption.stages import members_to_take_over
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, Wait, way
+from etcd_cluster.operations.state.fixes import AGAIN, Wait, fix_option
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import without_unreachable
 from etcd_cluster.operations.state.observed import Observation
 
 
-def with_account_steps(plan: Plan | Refusal, seen: Observation, desired: Desired) -> Plan | Refusal:
+def with_account_steps(
+    plan: Plan | Refusal, observation: Observation, desired: Desired
+) -> Plan | Refusal:
     """Add the steps for etcd's users to the plan, if the observation includes the users."""
-    observed = seen.authentication
+    observed = observation.authentication
     if isinstance(plan, Refusal) or observed is None or desired.authentication is None:
         return plan
     if any(isinstance(step, Bootstrap) for step in plan):
@@ -47,20 +49,22 @@ def with_account_steps(plan: Plan | Refusal, seen: Observation, desired: Desired
     if observed.accounts is None:
         return (*plan, CompareAccounts()) if plan else refuse_unread(observed)
     # A cluster that needs repair may not respond for long, and the repair needs no user.
-    reachable = without_unreachable(seen, desired)
-    is_settled = not (health_issues(seen, reachable) or members_to_take_over(seen, desired))
+    reachable = without_unreachable(observation, desired)
+    is_settled = not (
+        health_issues(observation, reachable) or members_to_take_over(observation, desired)
+    )
     refused = refuse_enabling(observed, desired) or refuse_gateway(observed, desired)
     if is_settled and refused:
         return refused
     opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=False)
-    if is_settled and len(seen.identities) == len(reachable.members):
+    if is_settled and len(observation.identities) == len(reachable.members):
         return (*opening, *plan, *closing)
     return (*plan, *opening, *closing)
 
 
-def plan_restored_accounts(seen: Observation, desired: Desired) -> Plan | Refusal:
+def plan_restored_accounts(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan the steps that give a restored, healthy cluster exactly the desired users."""
-    observed = seen.authentication
+    observed = observation.authentication
     if observed is None or desired.authentication is None:
         return ()
     if observed.accounts is None:
@@ -99,7 +103,7 @@ def refuse_unread(observed: ObservedAccounts) -> Refusal:
     problem = f"the users of etcd cannot be read: {observed.complaint}."
     if observed.is_denied:
         return refusal(f"{problem} No host has a tools certificate for root.", DISABLE_AS_ROOT)
-    return refusal(problem, way(Wait(until="etcd answers again"), AGAIN))
+    return refusal(problem, fix_option(Wait(until="etcd answers again"), AGAIN))
 
 
 def watch_reminders(steps: Iterable[Step]) -> Iterator[str]:

@@ -11,14 +11,14 @@ from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.accounts import PAGE, Accounts, ObservedAccounts, tools_user
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, SetKey, Wait, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, SetKey, Wait, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 TURN_OFF = SetKey(key="authentication", value="false")
 
 
 def refuse_former_accounts(
-    seen: Observation, desired: Desired, formers: Mapping[str, FormerEtcd]
+    observation: Observation, desired: Desired, formers: Mapping[str, FormerEtcd]
 ) -> Refusal | None:
     """Return a refusal if the configuration does not match the users of the cluster to adopt."""
     is_enabled = any(former.has_authentication for former in formers.values())
@@ -27,16 +27,16 @@ def refuse_former_accounts(
         return refusal(
             "authentication is enabled in this cluster, "
             f"but the configuration has no key `authentication` ({PAGE}).",
-            way(SetKey(key="authentication", value="true"), name_clients, UP),
-            way(TURN_OFF, UP, when="every client may use all keys"),
+            fix_option(SetKey(key="authentication", value="true"), name_clients, UP),
+            fix_option(TURN_OFF, UP, when="every client may use all keys"),
         )
-    observed = seen.authentication
+    observed = observation.authentication
     has_begun = len(formers) < len(desired.members)  # then some former common names are not known
     if observed is None or not desired.authentication or has_begun:
         return None
     if observed.accounts is None:
         problem = f"the users of the cluster cannot be read: {observed.complaint}."
-        return refusal(problem, way(Wait(until="etcd answers again"), AGAIN))
+        return refusal(problem, fix_option(Wait(until="etcd answers again"), AGAIN))
     if not observed.is_enabled:
         return refuse_enabling(observed, desired)
     return (
@@ -69,7 +69,7 @@ def refuse_enabling(observed: ObservedAccounts, desired: Desired) -> Refusal | N
     return refusal(
         "authentication is not turned on, because clients can still have certificates "
         "of the adopted cluster, and etcd may have no users for their common names.",
-        way(TURN_OFF, UP, note=note),
+        fix_option(TURN_OFF, UP, note=note),
     )
 
 
@@ -92,8 +92,8 @@ def _refuse_unnamed(
     return refusal(
         f"the cluster has users that are not in the configuration: {comma_list(names)}. "
         "They would get no new certificates, and a restore would delete them.",
-        way(write, UP),
-        way(delete, AGAIN, when="no client needs one of them"),
+        fix_option(write, UP),
+        fix_option(delete, AGAIN, when="no client needs one of them"),
     )
 
 
@@ -106,7 +106,7 @@ def _refuse_names(names: list[str]) -> Refusal:
     return refusal(
         f"the cluster has users that cannot be clients in the configuration: {comma_list(names)}. "
         f"The name of a client has {CLIENT_NAME_FORM}.",
-        way(rename, AGAIN),
+        fix_option(rename, AGAIN),
     )
 
 
@@ -118,5 +118,5 @@ def _refuse_passwords(observed: ObservedAccounts) -> Refusal | None:
     return refusal(
         f"the adoption would change the password of {comma_list(observed.wrong_passwords)}, "
         "and so lock out a client.",
-        way(write, UP, note="You can remove that key after the adoption."),
+        fix_option(write, UP, note="You can remove that key after the adoption."),
     )

@@ -22,7 +22,7 @@ from etcd_cluster.operations.state.adoption.cluster import FormerBackups, Former
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
 from etcd_cluster.operations.state.adoption.stages import former_etcds
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, RemoveKey, SetKey, way
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, RemoveKey, SetKey, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 ROOM_TO_GROW = 1.25
@@ -31,10 +31,10 @@ LATER = "You can change this after the adoption."
 
 def judge_adoption(cluster: FormerCluster, desired: Desired, spec: ClusterSpec) -> list[Refusal]:
     """Return all refusals that prevent this configuration from adopting the cluster."""
-    refusals = refusals_before_installation(cluster.seen, desired)
+    refusals = refusals_before_installation(cluster.observation, desired)
     running = {
         name: former
-        for name, former in former_etcds(cluster.seen).items()
+        for name, former in former_etcds(cluster.observation).items()
         if former.cluster_id == desired.adopt
     }
     for refuse in (_refuse_lower_limits, _refuse_tls):
@@ -42,7 +42,7 @@ def judge_adoption(cluster: FormerCluster, desired: Desired, spec: ClusterSpec) 
         refusals += islice(filter(None, of_members), 1)
     others = (
         refuse_member_names(running.values()),
-        _refuse_large_database(spec, running, cluster.seen),
+        _refuse_large_database(spec, running, cluster.observation),
         _refuse_lost_backups(spec, cluster.backups) if cluster.backups else None,
         refuse_losses(spec, running),
     )
@@ -58,22 +58,22 @@ def refuse_member_names(formers: Iterable[FormerEtcd]) -> Refusal | None:
     words = f"write a host name into the option `name` of etcd, {ONE_AT_A_TIME}"
     return refusal(
         f"members of this program cannot have these names: {comma_list(invalid)}.",
-        way(ByHand(task="rename_members", words=words), AGAIN),
+        fix_option(ByHand(task="rename_members", words=words), AGAIN),
     )
 
 
 def _refuse_large_database(
-    spec: ClusterSpec, formers: Mapping[str, FormerEtcd], seen: Observation
+    spec: ClusterSpec, formers: Mapping[str, FormerEtcd], observation: Observation
 ) -> Refusal | None:
     unlimited = [name for name, former in formers.items() if has_no_quota(former.process.options)]
-    size = max((seen.statuses[name].db_size for name in unlimited), default=0)
+    size = max((observation.statuses[name].db_size for name in unlimited), default=0)
     if size * ROOM_TO_GROW <= spec.settings.quota:
         return None
     quota = f"{math.ceil(size * ROOM_TO_GROW / SIZES['GiB'])}GiB"
     return refusal(
         f"the database has {size // SIZES['MiB']} MiB and no limit. "
         f"After the takeover, etcd refuses all writes at {format_size(spec.settings.quota)}.",
-        way(SetKey(key="settings.quota", value=quota), UP),
+        fix_option(SetKey(key="settings.quota", value=quota), UP),
     )
 
 
@@ -85,7 +85,7 @@ def _refuse_lower_limits(spec: ClusterSpec, name: str, former: FormerEtcd) -> Re
     return refusal(
         f"{name} runs with higher limits than the configuration has, "
         "so etcd could refuse writes after its takeover.",
-        way(*actions, UP, note=LATER),
+        fix_option(*actions, UP, note=LATER),
     )
 
 
@@ -95,12 +95,12 @@ def _refuse_tls(spec: ClusterSpec, name: str, former: FormerEtcd) -> Refusal | N
     if settings.cipher_suites and has_rsa:
         return refusal(
             f"{name} has a certificate with an RSA key, which settings.cipher_suites excludes.",
-            way(RemoveKey(key="settings.cipher_suites"), UP, note=LATER),
+            fix_option(RemoveKey(key="settings.cipher_suites"), UP, note=LATER),
         )
     if settings.tls_min_version == "TLS1.3" and minor_version(former.version) == OLDEST_MINOR:
         return refusal(
             f"{name} runs etcd {OLDEST_MINOR}, which may not support TLS 1.3.",
-            way(RemoveKey(key="settings.tls_min_version"), UP, note=LATER),
+            fix_option(RemoveKey(key="settings.tls_min_version"), UP, note=LATER),
         )
     return None
 
@@ -111,12 +111,12 @@ def _refuse_lost_backups(spec: ClusterSpec, backups: FormerBackups) -> Refusal |
         return refusal(
             f"the hosts make backups into {backups.store}. Without `backup` in the configuration, "
             "this run would stop them, and delete their password from the hosts.",
-            way(write, UP, note=f"This stack takes the password from the hosts. {LATER}"),
+            fix_option(write, UP, note=f"This stack takes the password from the hosts. {LATER}"),
         )
     if spec.name != backups.cluster:
         return refusal(
             f"the backup store has this cluster's backups under the name {backups.cluster}, "
             f"so a cluster with the name {spec.name} would not find them.",
-            way(SetKey(key="name", value=backups.cluster), UP),
+            fix_option(SetKey(key="name", value=backups.cluster), UP),
         )
     return None

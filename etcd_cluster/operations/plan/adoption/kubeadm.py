@@ -22,10 +22,10 @@ def manifest_obstacles(process: FormerProcess) -> Iterator[tuple[str, str, str]]
         )
 
 
-def reset_warnings(seen: Observation) -> Iterator[str]:
+def reset_warnings(observation: Observation) -> Iterator[str]:
     """Yield a warning for each directory with member data that `kubeadm reset` would empty."""
-    for place in sorted({host.reset_directory for host in seen.hosts} - {""}):
-        names = comma_list(host.name for host in seen.hosts if host.reset_directory == place)
+    for place in sorted({host.reset_directory for host in observation.hosts} - {""}):
+        names = comma_list(host.name for host in observation.hosts if host.reset_directory == place)
         lead = (
             f"'kubeadm reset' can delete the data of {names}, because it empties {place}. "
             f"Mount the disk in another place ({manual_page('adoption')}), "

@@ -21,7 +21,7 @@ from etcd_cluster.operations.state.adoption import urls
 from etcd_cluster.operations.state.adoption.cluster import FormerCluster
 from etcd_cluster.operations.state.adoption.former_etcd import FormerEtcd
 from etcd_cluster.operations.state.client_hosts.endpoints import has_name
-from etcd_cluster.operations.state.fixes import UP, ByHand, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, fix_option
 
 
 class Loss(NamedTuple):
@@ -58,7 +58,9 @@ def refuse_lost_names(spec: ClusterSpec, cluster: FormerCluster) -> Refusal | No
     formers = {}
     for name, former in cluster.formers.items():
         if former.server:  # version 0.3.0 recorded no DNS names
-            server = copy_with(former.server, names=former.server.names or cluster.seen[name].names)
+            server = copy_with(
+                former.server, names=former.server.names or cluster.observation[name].names
+            )
             formers[name] = copy_with(former, server=server)
     of_members = (_name_losses(spec, former, formers) for former in formers.values())
     return _refuse(spec, chain.from_iterable(of_members))
@@ -75,7 +77,7 @@ def _refuse(spec: ClusterSpec, found: Iterable[Loss]) -> Refusal | None:
         f"  {NAMESPACE}:adopt_without: {json.dumps([*spec.adopt_without, *losses])}\n",
     ]
     words = "keep what a client needs, write the other names into `adopt_without`"
-    return refusal("\n".join(lines), way(ByHand(task="keep_or_give_up", words=words), UP))
+    return refusal("\n".join(lines), fix_option(ByHand(task="keep_or_give_up", words=words), UP))
 
 
 def _losses(spec: ClusterSpec, formers: Mapping[str, FormerEtcd]) -> Iterator[Loss]:

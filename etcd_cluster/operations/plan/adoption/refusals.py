@@ -32,16 +32,16 @@ from etcd_cluster.operations.state.fixes import (
     RemoveMembers,
     SetKey,
     SwitchOff,
-    way,
+    fix_option,
 )
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import listed_entry
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import bring_back_way
+from etcd_cluster.operations.state.unreachable import bring_back_option
 
 PAGE = manual_page("adoption")
-BY_RESTORE = way(
+BY_RESTORE = fix_option(
     ByHand(task="create_other_stack", words="create another stack without `adopt`"),
     UP,
     when="that is not possible",
@@ -49,12 +49,12 @@ BY_RESTORE = way(
     "Stop all former members before clients use the new ones.",
     loses_data=True,
 )
-WRONG_HOSTS = way(
+WRONG_HOSTS = fix_option(
     ByHand(task="correct_addresses", words="correct the addresses in the configuration"),
     UP,
     when="these are the wrong hosts",
 )
-OTHER_MEMBERS = way(
+OTHER_MEMBERS = fix_option(
     ByHand(task="write_members", words="write all its members into the configuration"),
     UP,
     when="the cluster still runs on other hosts",
@@ -71,13 +71,15 @@ ONLY_NEW_FILES = "Then members refuse every client that does not have its new fi
 Formers = Mapping[str, FormerEtcd]
 
 
-def refuse_other_etcd(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_other_etcd(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if hosts run an etcd that no stack manages, with advice on adopting it."""
     formers = {
-        name: former for name, former in former_etcds(seen).items() if seen[name].has_other_etcd
+        name: former
+        for name, former in former_etcds(observation).items()
+        if observation[name].has_other_etcd
     }
     if not formers:
-        starting = [host.name for host in seen.hosts if host.has_other_etcd]
+        starting = [host.name for host in observation.hosts if host.has_other_etcd]
         return foreign_etcd(starting) if starting else None
     problem = (
         f"etcd runs on {comma_list(formers)}, but this program did not start it. "
@@ -88,42 +90,45 @@ def refuse_other_etcd(seen: Observation, desired: Desired) -> Refusal | None:
         words="stop it, and make sure that nothing starts it again",
         members=tuple(formers),
     )
-    others = (WRONG_HOSTS, way(stop, AGAIN, when="you do not need that etcd", loses_data=True))
-    if desired.adopt and (desired.known_cluster or seen.identities):
-        return refusal(problem, way(UP, when="an adoption is not finished"), *others)
-    if desired.known_cluster or seen.identities:
+    others = (
+        WRONG_HOSTS,
+        fix_option(stop, AGAIN, when="you do not need that etcd", loses_data=True),
+    )
+    if desired.adopt and (desired.known_cluster or observation.identities):
+        return refusal(problem, fix_option(UP, when="an adoption is not finished"), *others)
+    if desired.known_cluster or observation.identities:
         return refusal(problem, *others)
     listing = [one for one in formers.values() if one.members and one.cluster_id]
-    obstacles = refuse_obstacles(seen, desired, formers)
+    obstacles = refuse_obstacles(observation, desired, formers)
     if listing:
         lines = "\n".join(configuration_lines(listing, desired))
         problem += f"This configuration adopts the cluster while it runs ({PAGE}):\n{lines}\n"
     if obstacles:
         return refusal(f"{problem}But {obstacles.problem}", *obstacles.fix, *others)
     write = ByHand(task="write_adoption", words="write these lines into the configuration")
-    return refusal(problem, way(write, UP, when="you want to adopt that cluster"), *others)
+    return refusal(problem, fix_option(write, UP, when="you want to adopt that cluster"), *others)
 
 
-def refuse_unfinished_takeover(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_unfinished_takeover(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if the takeover of a member was interrupted."""
-    names = [host.name for host in seen.hosts if unfinished_takeover(host, desired)]
+    names = [host.name for host in observation.hosts if unfinished_takeover(host, desired)]
     if not names:
         return None
-    return refusal(f"the takeover of {comma_list(names)} was interrupted.", way(UP))
+    return refusal(f"the takeover of {comma_list(names)} was interrupted.", fix_option(UP))
 
 
 def refuse_adopted_by_other(
-    seen: Observation, desired: Desired, foreign: tuple[str, ...]
+    observation: Observation, desired: Desired, foreign: tuple[str, ...]
 ) -> Refusal | None:
     """Return a refusal if another stack has adopted this stack's cluster on these hosts."""
-    is_adopted = any(ADOPTED in (seen[name].token or "") for name in foreign)
-    if not is_adopted or desired.known_cluster not in seen.cluster_ids:
+    is_adopted = any(ADOPTED in (observation[name].token or "") for name in foreign)
+    if not is_adopted or desired.known_cluster not in observation.cluster_ids:
         return None
     retire = Pulumi(arguments=("stack", "rm", "--force"))
     return refusal(
         f"another stack has adopted the cluster {desired.known_cluster}, "
         f"so this stack does not change {comma_list(foreign)} any more.",
-        way(
+        fix_option(
             retire,
             when="the other stack runs the cluster",
             note="That deletes only the state. 'pulumi destroy' would delete its VMs.",
@@ -131,7 +136,7 @@ def refuse_adopted_by_other(
     )
 
 
-def adoption_ways(theirs: Observation, desired: Desired) -> Fix:
+def adoption_options(theirs: Observation, desired: Desired) -> Fix:
     """Return the fix option to adopt another stack's cluster, if `theirs` shows it is healthy."""
     obstacle = (
         _refuse_begun_restore(theirs)
@@ -142,29 +147,31 @@ def adoption_ways(theirs: Observation, desired: Desired) -> Fix:
         return ()
     adopt = SetKey(key="adopt", value=theirs.cluster_ids[0])
     note = f"This stack then takes over the members while they run ({PAGE})."
-    return (way(adopt, UP, when="you have no copy", note=note),)
+    return (fix_option(adopt, UP, when="you have no copy", note=note),)
 
 
-def takeover_refusals(seen: Observation, desired: Desired) -> list[Refusal]:
+def takeover_refusals(observation: Observation, desired: Desired) -> list[Refusal]:
     """Return the independent refusals that prevent the takeover of the next member."""
-    formers = former_etcds(seen)
+    formers = former_etcds(observation)
     first = (
         _refuse_pause(desired)
-        or _refuse_begun_restore(seen)
-        or _refuse_unreachable(seen, desired)
-        or _refuse_nothing(seen, desired, formers)
+        or _refuse_begun_restore(observation)
+        or _refuse_unreachable(observation, desired)
+        or _refuse_nothing(observation, desired, formers)
         or _refuse_other_cluster(desired, formers)
     )
     if first:
         return [first]
-    obstacles = refuse_obstacles(seen, desired, formers)
+    obstacles = refuse_obstacles(observation, desired, formers)
     if obstacles and not all(former.is_answering for former in formers.values()):
         return [obstacles]
-    members = _refuse_stopped(seen, desired, formers) or _refuse_other_members(desired, formers)
+    members = _refuse_stopped(observation, desired, formers) or _refuse_other_members(
+        desired, formers
+    )
     versions = {name: former.version for name, former in formers.items()}
     release = _refuse_two_minors(versions) or refuse_release(desired, formers)
-    health = None if members else _refuse_unhealthy(seen, desired)
-    accounts = refuse_former_accounts(seen, desired, formers)
+    health = None if members else _refuse_unhealthy(observation, desired)
+    accounts = refuse_former_accounts(observation, desired, formers)
     return list(filter(None, (obstacles, members, release, health, accounts)))
 
 
@@ -172,53 +179,55 @@ def _refuse_pause(desired: Desired) -> Refusal | None:
     if not desired.pause_after:
         return None
     note = "A member that is not healthy is given back, and that ends the run."
-    return refusal("a takeover cannot pause.", way(RemoveKey(key="pause_after"), UP, note=note))
+    return refusal(
+        "a takeover cannot pause.", fix_option(RemoveKey(key="pause_after"), UP, note=note)
+    )
 
 
-def _refuse_begun_restore(seen: Observation) -> Refusal | None:
-    names = [host.name for host in seen.hosts if host.has_begun_restore]
+def _refuse_begun_restore(observation: Observation) -> Refusal | None:
+    names = [host.name for host in observation.hosts if host.has_begun_restore]
     if not names:
         return None
     end = ByHand(task="end_former_restore", words="finish or abort it with that stack")
     problem = f"another stack has started a restore on {comma_list(names)}."
-    return refusal(problem, way(end, AGAIN), BY_RESTORE)
+    return refusal(problem, fix_option(end, AGAIN), BY_RESTORE)
 
 
-def _refuse_unreachable(seen: Observation, desired: Desired) -> Refusal | None:
-    if not seen.unreachable:
+def _refuse_unreachable(observation: Observation, desired: Desired) -> Refusal | None:
+    if not observation.unreachable:
         return None
-    names = tuple(seen.why_unreachable)
+    names = tuple(observation.why_unreachable)
     return refusal(
-        f"these hosts are unreachable: {seen.unreachable_text}. "
+        f"these hosts are unreachable: {observation.unreachable_text}. "
         "A member is taken over only while every host answers.",
-        bring_back_way(seen, desired),
-        *_ways_without(seen, names, when="a host is lost"),
-        *(() if seen.has_quorum else (OTHER_MEMBERS,)),
+        bring_back_option(observation, desired),
+        *_options_without(observation, names, when="a host is lost"),
+        *(() if observation.has_quorum else (OTHER_MEMBERS,)),
         BY_RESTORE,
     )
 
 
-def _ways_without(seen: Observation, names: tuple[str, ...], *, when: str) -> Fix:
+def _options_without(observation: Observation, names: tuple[str, ...], *, when: str) -> Fix:
     """Return the option to adopt the cluster without these members, if the rest has quorum."""
-    if not any(host.has_quorum for host in seen.hosts if host.name not in names):
+    if not any(host.has_quorum for host in observation.hosts if host.name not in names):
         return ()
     words = f"remove {comma_list(names)} from the cluster with 'etcdctl member remove'"
     remove = ByHand(task="remove_former_members", words=words, members=names)
     note = "Add members again after the phase 'sign'."
-    return (way(remove, RemoveMembers(members=names), UP, when=when, note=note),)
+    return (fix_option(remove, RemoveMembers(members=names), UP, when=when, note=note),)
 
 
-def _refuse_nothing(seen: Observation, desired: Desired, formers: Formers) -> Refusal | None:
-    if formers or seen.identities:
+def _refuse_nothing(observation: Observation, desired: Desired, formers: Formers) -> Refusal | None:
+    if formers or observation.identities:
         return None
     start = ByHand(task="start_former", words="start its members, or correct `ports`")
     return refusal(
         f"the cluster {desired.adopt} cannot be adopted, because no etcd listens on the port "
         f"{desired.peer_port} of {comma_list(desired.names)}.",
         WRONG_HOSTS,
-        way(start, UP, when="the cluster is on these hosts"),
+        fix_option(start, UP, when="the cluster is on these hosts"),
         OTHER_MEMBERS,
-        way(RemoveKey(key="adopt"), UP, when="you need a new, empty cluster"),
+        fix_option(RemoveKey(key="adopt"), UP, when="you need a new, empty cluster"),
     )
 
 
@@ -237,16 +246,18 @@ def _refuse_other_cluster(desired: Desired, formers: Formers) -> Refusal | None:
     [cluster_id, *more] = {former.cluster_id for former in others.values()}
     if more or any(former.cluster_id == desired.adopt for former in formers.values()):
         return refusal(problem, WRONG_HOSTS)
-    adopt = way(SetKey(key="adopt", value=cluster_id), UP, when="you mean that cluster")
+    adopt = fix_option(SetKey(key="adopt", value=cluster_id), UP, when="you mean that cluster")
     return refusal(problem, WRONG_HOSTS, adopt)
 
 
-def refuse_obstacles(seen: Observation, desired: Desired, formers: Formers) -> Refusal | None:
+def refuse_obstacles(
+    observation: Observation, desired: Desired, formers: Formers
+) -> Refusal | None:
     """Return a refusal if one of these etcd processes cannot be taken over in its current setup."""
     obstacles = [
         (name, obstacle)
         for name, former in formers.items()
-        for obstacle in find_obstacles(former, desired.member(name), seen[name].clock)
+        for obstacle in find_obstacles(former, desired.member(name), observation[name].clock)
     ]
     if not obstacles:
         return None
@@ -255,21 +266,25 @@ def refuse_obstacles(seen: Observation, desired: Desired, formers: Formers) -> R
     actions = [ByHand(task=task, words=words) for words, task in tasks.items()]
     problem = "\n".join(["the cluster cannot be adopted as it runs:", *lines, ""])
     silent = tuple(name for name, one in obstacles if one.task == "repair_former")
-    without = _ways_without(seen, silent, when="it cannot be repaired") if silent else ()
-    return refusal(problem, way(*actions, AGAIN), *without, BY_RESTORE)
+    without = _options_without(observation, silent, when="it cannot be repaired") if silent else ()
+    return refusal(problem, fix_option(*actions, AGAIN), *without, BY_RESTORE)
 
 
-def _refuse_stopped(seen: Observation, desired: Desired, formers: Formers) -> Refusal | None:
-    names = tuple(name for name in members_to_take_over(seen, desired) if name not in formers)
+def _refuse_stopped(observation: Observation, desired: Desired, formers: Formers) -> Refusal | None:
+    names = tuple(
+        name for name in members_to_take_over(observation, desired) if name not in formers
+    )
     if not names:
         return None
-    if seen.member_list and not all(listed_entry(seen, desired, name) for name in names):
+    if observation.member_list and not all(
+        listed_entry(observation, desired, name) for name in names
+    ):
         return None  # it is no member at all
     start = ByHand(task="start_former", words=f"start etcd on {comma_list(names)}", members=names)
     return refusal(
         f"etcd does not run on {comma_list(names)}. Only a healthy cluster is adopted.",
-        way(start, AGAIN),
-        *_ways_without(seen, names, when="it cannot start"),
+        fix_option(start, AGAIN),
+        *_options_without(observation, names, when="it cannot start"),
         BY_RESTORE,
     )
 
@@ -293,8 +308,8 @@ def _refuse_other_members(desired: Desired, formers: Formers) -> Refusal | None:
     return refusal(
         f"the members of the cluster are not those of the configuration:\n{listed}"
         f"The configuration needs their names, addresses and `ports`:\n{lines}\n",
-        way(write, UP, note="Change `members` after the adoption."),
-        way(update, AGAIN, when="a peer URL does not lead to that address on every host"),
+        fix_option(write, UP, note="Change `members` after the adoption."),
+        fix_option(update, AGAIN, when="a peer URL does not lead to that address on every host"),
     )
 
 
@@ -317,7 +332,7 @@ def _refuse_two_minors(versions: Mapping[str, str]) -> Refusal | None:
         task="finish_former_upgrade", words="finish the upgrade, with the tool that started it"
     )
     problem = f"the members run different minor versions of etcd ({running})."
-    return refusal(problem, way(finish, AGAIN), BY_RESTORE)
+    return refusal(problem, fix_option(finish, AGAIN), BY_RESTORE)
 
 
 def refuse_release(desired: Desired, formers: Formers) -> Refusal | None:
@@ -329,19 +344,23 @@ def refuse_release(desired: Desired, formers: Formers) -> Refusal | None:
         runs = f"{name} runs etcd {running}"
         if running < Version(3, 4, 0):
             upgrade = ByHand(task="upgrade_former", words="upgrade the cluster to etcd 3.4")
-            return refusal(f"{runs}, which is too old to adopt.", way(upgrade, AGAIN), BY_RESTORE)
+            return refusal(
+                f"{runs}, which is too old to adopt.", fix_option(upgrade, AGAIN), BY_RESTORE
+            )
         if wanted.minor != minor or wanted < running:
             return refusal(
                 f"{runs}, so it cannot be taken over with etcd {wanted}.",
-                way(ChangeRelease(minor=minor), UP, note="Change the release after the adoption."),
+                fix_option(
+                    ChangeRelease(minor=minor), UP, note="Change the release after the adoption."
+                ),
             )
     return None
 
 
-def _refuse_unhealthy(seen: Observation, desired: Desired) -> Refusal | None:
-    issues = health_issues(seen, desired)
+def _refuse_unhealthy(observation: Observation, desired: Desired) -> Refusal | None:
+    issues = health_issues(observation, desired)
     problems = [(issue.member, issue.words) for issue in issues]
-    for name, status in seen.statuses.items():
+    for name, status in observation.statuses.items():
         # The normal plan tolerates problems that it can repair, but a takeover repairs nothing.
         reported = [*status.errors, *(["a downgrade"] if status.downgrade else [])]
         if reported and all(issue.member != name for issue in issues):
@@ -354,14 +373,14 @@ def _refuse_unhealthy(seen: Observation, desired: Desired) -> Refusal | None:
     )
     lines = ["only a healthy cluster is adopted:", *group_by_text(problems), ""]
     names = tuple(sorted({name for name, _ in problems}))
-    without = _ways_without(seen, names, when="a member cannot be repaired")
-    fix = (way(repair, AGAIN), *without, BY_RESTORE)
+    without = _options_without(observation, names, when="a member cannot be repaired")
+    fix = (fix_option(repair, AGAIN), *without, BY_RESTORE)
     return IssueRefusal(problem="\n".join(lines), fix=fix, stated=issues)
 
 
-def refuse_new_host(seen: Observation, desired: Desired, name: str) -> Refusal | None:
+def refuse_new_host(observation: Observation, desired: Desired, name: str) -> Refusal | None:
     """Return a refusal if a member must join on a host that has no former certificates."""
-    if not desired.adopt or own_takeover(seen[name], desired):
+    if not desired.adopt or own_takeover(observation[name], desired):
         return None
     return no_former_certificates((name,))
 
@@ -371,20 +390,22 @@ def no_former_certificates(names: tuple[str, ...]) -> Refusal:
     later = f"Then replace the certificates ({PAGE}). Members can join after the phase 'sign'."
     return refusal(
         f"{comma_list(names)} cannot join: {ONLY_TAKEN_OVER}.",
-        way(RemoveMembers(members=names), UP, when="the others have quorum", note=later),
-        way(*OWN_CERTIFICATES, UP, when="that cannot wait", note=ONLY_NEW_FILES),
+        fix_option(RemoveMembers(members=names), UP, when="the others have quorum", note=later),
+        fix_option(*OWN_CERTIFICATES, UP, when="that cannot wait", note=ONLY_NEW_FILES),
     )
 
 
 def refuse_restore_on_new_hosts(
-    seen: Observation, desired: Desired, names: Iterable[str]
+    observation: Observation, desired: Desired, names: Iterable[str]
 ) -> Refusal | None:
     """Return a refusal if a restore needs former certificates on a host that has none."""
-    new = tuple(name for name in names if desired.adopt and not own_takeover(seen[name], desired))
+    new = tuple(
+        name for name in names if desired.adopt and not own_takeover(observation[name], desired)
+    )
     if not new:
         return None
     lost = Again(add=("--lost", ",".join(new)))
-    without = way(SwitchOff(members=new), lost, when="clients do not have their new files")
-    ways = (without,) if len(new) < len(desired.members) else ()
-    with_own = way(*OWN_CERTIFICATES, UP_WITHOUT_PREVIEW, AGAIN, note=ONLY_NEW_FILES)
-    return refusal(f"{comma_list(new)} cannot start: {ONLY_TAKEN_OVER}.", *ways, with_own)
+    without = fix_option(SwitchOff(members=new), lost, when="clients do not have their new files")
+    fix_options = (without,) if len(new) < len(desired.members) else ()
+    with_own = fix_option(*OWN_CERTIFICATES, UP_WITHOUT_PREVIEW, AGAIN, note=ONLY_NEW_FILES)
+    return refusal(f"{comma_list(new)} cannot start: {ONLY_TAKEN_OVER}.", *fix_options, with_own)

@@ -25,21 +25,21 @@ from etcd_cluster.operations.state.observed import Observation
 INTERRUPTED = "its takeover was interrupted"
 
 
-def plan_adoption(seen: Observation, desired: Desired) -> Plan | Refusal:
+def plan_adoption(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan the takeover of all remaining members. The normal plan follows afterwards."""
-    if unfinished := _plan_unfinished(seen, desired):
+    if unfinished := _plan_unfinished(observation, desired):
         return unfinished
-    if refusals := takeover_refusals(seen, desired):
+    if refusals := takeover_refusals(observation, desired):
         return refusals[0]
-    if refusal := refuse_missing_files(seen, seen.reached):
+    if refusal := refuse_missing_files(observation, observation.reached):
         return refusal
-    order = restart_order(seen, members_to_take_over(seen, desired), unhealthy=())
-    steps = _plan_peer_urls(seen, desired)
+    order = restart_order(observation, members_to_take_over(observation, desired), unhealthy=())
+    steps = _plan_peer_urls(observation, desired)
     for name in order:
-        former = seen[name].former
+        former = observation[name].former
         is_final = name == order[-1] and former is not None and _changes_minor(former, desired)
         is_first = len(order) == len(desired.members) and name == order[0]
-        steps += plan_leader_move(seen, name, unhealthy=())
+        steps += plan_leader_move(observation, name, unhealthy=())
         steps.append(
             TakeOver(
                 members=(name,),
@@ -51,31 +51,31 @@ def plan_adoption(seen: Observation, desired: Desired) -> Plan | Refusal:
     return (*steps, UpdateFirewall(members=desired.names))
 
 
-def refusals_before_installation(seen: Observation, desired: Desired) -> list[Refusal]:
+def refusals_before_installation(observation: Observation, desired: Desired) -> list[Refusal]:
     """Return the refusals that the plan will report once Pulumi has installed the release."""
-    if not members_to_take_over(seen, desired):
+    if not members_to_take_over(observation, desired):
         return []
-    if unfinished := _plan_unfinished(seen, desired):
+    if unfinished := _plan_unfinished(observation, desired):
         return [unfinished] if isinstance(unfinished, Refusal) else []
-    return takeover_refusals(seen, desired)
+    return takeover_refusals(observation, desired)
 
 
-def _plan_peer_urls(seen: Observation, desired: Desired) -> list[Step]:
+def _plan_peer_urls(observation: Observation, desired: Desired) -> list[Step]:
     names = {
         name
-        for former in former_etcds(seen).values()
+        for former in former_etcds(observation).values()
         for name, peer_urls, _ in former.members
         if peer_urls != desired.member(name).peer_url
     }
     return [UpdatePeerUrls(members=tuple(sorted(names)))] if names else []
 
 
-def _plan_unfinished(seen: Observation, desired: Desired) -> Plan | Refusal:
+def _plan_unfinished(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan the step that finishes or reverts an interrupted takeover.
 
     It does not need a healthy cluster, because it stops no member that is voting.
     """
-    for host in seen.hosts:
+    for host in observation.hosts:
         takeover = unfinished_takeover(host, desired)
         if takeover is None or takeover.former is None:
             continue
@@ -85,7 +85,7 @@ def _plan_unfinished(seen: Observation, desired: Desired) -> Plan | Refusal:
             refusal := refuse_release(desired, {host.name: takeover.former})
         ):
             return refusal
-        is_last = members_to_take_over(seen, desired) == (host.name,)
+        is_last = members_to_take_over(observation, desired) == (host.name,)
         is_final = is_last and _changes_minor(takeover.former, desired)
         return (TakeOver(members=(host.name,), reason=INTERRUPTED, is_final=is_final),)
     return ()

@@ -28,7 +28,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import (
     uses_this_cluster,
 )
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, RemoveKey, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, RemoveKey, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -44,12 +44,12 @@ class ComparedConfig:
     is_early: bool  # the node or the members must be changed first
 
 
-def compare_configs(seen: Observation, desired: Desired) -> list[ComparedConfig]:
+def compare_configs(observation: Observation, desired: Desired) -> list[ComparedConfig]:
     """Return one comparison per Kubernetes cluster, and per client whose nodes all fail to read.
 
     Nodes can differ in paths and DNS names. The ConfigMap is current if it matches any one node.
     """
-    nodes = sorted(_compare_on_nodes(seen, desired), key=_rank)
+    nodes = sorted(_compare_on_nodes(observation, desired), key=_rank)
     readers = {node.target.client.name for node in nodes if not node.config.problem}
     chosen: dict[str, ComparedConfig] = {}
     for node in nodes:
@@ -63,26 +63,26 @@ def _rank(node: ComparedConfig) -> tuple[bool, bool]:
     return bool(node.difference), not node.target.client.update_kubeadm_config
 
 
-def _compare_on_nodes(seen: Observation, desired: Desired) -> Iterator[ComparedConfig]:
+def _compare_on_nodes(observation: Observation, desired: Desired) -> Iterator[ComparedConfig]:
     """Yield a comparison for each node that uses this stack's files, or will after its step."""
     urls = configured_urls(desired)
-    steps = plan_updates(seen, desired, urls).steps
+    steps = plan_updates(observation, desired, urls).steps
     restarting = {step.members[0] for step in steps if step.reload and not step.keeps_certificates}
-    for target, host in observed_pairs(seen, desired):
+    for target, host in observed_pairs(observation, desired):
         server = host.api_server
         if server is None or server.config is None or kubeadm.OVERRIDES in server.flags:
             continue
         has_step = host.name in restarting
         if not has_step and (has_other_paths(server) or not uses_this_cluster(host, desired)):
             continue
-        endpoints = named_endpoints(urls, host.endpoints, seen, desired, adds_names=has_step)
+        endpoints = named_endpoints(urls, host.endpoints, observation, desired, adds_names=has_step)
         yield ComparedConfig(
             target=target,
             config=server.config,
             endpoints=endpoints,
             paths=server.paths,
-            difference=_difference(server.config, endpoints, server.paths, seen, desired),
-            is_early=has_step or bool(members_to_take_over(seen, desired)),
+            difference=_difference(server.config, endpoints, server.paths, observation, desired),
+            is_early=has_step or bool(members_to_take_over(observation, desired)),
         )
 
 
@@ -90,7 +90,7 @@ def _difference(
     config: KubeadmConfig,
     endpoints: Sequence[str],
     paths: Mapping[str, str],
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
 ) -> str:
     if config.problem:
@@ -99,19 +99,19 @@ def _difference(
         return "etcd.external in place of etcd.local"
     parts = [key for flag, key in kubeadm.FILE_KEYS.items() if config.paths[flag] != paths[flag]]
     if set(config.endpoints) != set(endpoints):
-        parts += endpoint_changes(config.endpoints, endpoints, seen, desired)
+        parts += endpoint_changes(config.endpoints, endpoints, observation, desired)
     elif not set(config.http_endpoints).issubset(endpoints):
         parts.append("httpEndpoints")
     return ", ".join(parts)
 
 
-def plan_kubeadm_configs(seen: Observation, desired: Desired) -> Plan:
+def plan_kubeadm_configs(observation: Observation, desired: Desired) -> Plan:
     """Plan the updates of outdated ConfigMaps, which follow the steps on the nodes."""
     return tuple(
         UpdateKubeadmConfig(
             members=(node.target.name,), endpoints=node.endpoints, reason=node.difference
         )
-        for node in compare_configs(seen, desired)
+        for node in compare_configs(observation, desired)
         if node.difference and node.target.client.update_kubeadm_config
     )
 
@@ -134,35 +134,41 @@ def config_problem(node: ComparedConfig) -> ClientProblem | None:
         kind="by_hand",
         words=f"this ConfigMap is outdated ({node.difference}), "
         "and 'kubeadm upgrade' and 'kubeadm join' write manifests from it",
-        fix=(way(allow, UP), way(edit, when="you keep it current yourself")),
+        fix=(fix_option(allow, UP), fix_option(edit, when="you keep it current yourself")),
     )
 
 
-def config_problems(seen: Observation, desired: Desired) -> list[ClientProblem]:
+def config_problems(observation: Observation, desired: Desired) -> list[ClientProblem]:
     """Return the problems with all ConfigMaps that the user must fix."""
-    return list(filter(None, map(config_problem, compare_configs(seen, desired))))
+    return list(filter(None, map(config_problem, compare_configs(observation, desired))))
 
 
 def config_fix(target: ClientTarget) -> Fix:
     """Return the fix options for a node that cannot read or write the ConfigMap."""
     repair = ByHand(task="repair_node", words=f"repair this on {target.host.name}")
     remove = RemoveKey(key=client_key(target.client.name, "update_kubeadm_config"))
-    return way(repair, UP), way(remove, UP, when="you keep the ConfigMap current yourself")
+    return fix_option(repair, UP), fix_option(
+        remove, UP, when="you keep the ConfigMap current yourself"
+    )
 
 
-def config_map_reminders(done: Collection[Step], seen: Observation, desired: Desired) -> list[str]:
+def config_map_reminders(
+    done: Collection[Step], observation: Observation, desired: Desired
+) -> list[str]:
     """Return reminders to edit the ConfigMap if these steps changed an API server's flags."""
     updates = [step for step in done if isinstance(step, UpdateClient)]
     changed = [step.members[0] for step in updates if MANIFEST in step.files]
-    return uncompared_reminders(changed, seen, desired)
+    return uncompared_reminders(changed, observation, desired)
 
 
-def uncompared_reminders(names: Collection[str], seen: Observation, desired: Desired) -> list[str]:
+def uncompared_reminders(
+    names: Collection[str], observation: Observation, desired: Desired
+) -> list[str]:
     """Return reminders to edit the ConfigMaps of these API servers, if they were not compared."""
-    compared = compare_configs(seen, desired)
+    compared = compare_configs(observation, desired)
     readers = {node.target.client.name for node in compared if not node.config.problem}
     reminders = {}
-    for target, host in observed_pairs(seen, desired):
+    for target, host in observed_pairs(observation, desired):
         if host.name in names and host.api_server and target.client.name not in readers:
             reminders[target.client.name] = (
                 f"The ConfigMap {kubeadm.CONFIG_MAP} was not checked. Before the next "

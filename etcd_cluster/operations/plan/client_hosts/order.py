@@ -55,86 +55,93 @@ from etcd_cluster.operations.state.observed import Entry, Observation
 
 
 def with_client_steps(
-    planned: Plan | Refusal, seen: Observation, desired: Desired
+    planned: Plan | Refusal, observation: Observation, desired: Desired
 ) -> Plan | Refusal:
     """Add the steps that update client hosts to the plan for the members."""
-    if not observed_pairs(seen, desired):
+    if not observed_pairs(observation, desired):
         return planned
     if isinstance(planned, Refusal):
-        return _plan_renewals(planned, seen, desired) or planned
-    steps = _with_host_steps(planned, seen, desired)
+        return _plan_renewals(planned, observation, desired) or planned
+    steps = _with_host_steps(planned, observation, desired)
     if isinstance(steps, Refusal):
         return steps
     pause = first_place(steps, lambda step: isinstance(step, Pause))
     if any(isinstance(step, ClientStep) for step in steps[pause:]):
         return steps  # the ConfigMap is updated only after the nodes
-    return (*steps[:pause], *plan_kubeadm_configs(seen, desired), *steps[pause:])
+    return (*steps[:pause], *plan_kubeadm_configs(observation, desired), *steps[pause:])
 
 
-def _with_host_steps(planned: Plan, seen: Observation, desired: Desired) -> Plan | Refusal:
+def _with_host_steps(planned: Plan, observation: Observation, desired: Desired) -> Plan | Refusal:
     change = first_place(planned, is_change)
-    leaving = _serving_entries(planned[:change], seen, desired)
+    leaving = _serving_entries(planned[:change], observation, desired)
     if leaving:
-        return _with_steps_before_removal(planned, leaving, seen, desired)
-    steps = _client_steps(seen, desired, configured_urls(desired))
-    if desired.revokes_clients or members_to_take_over(seen, desired):
+        return _with_steps_before_removal(planned, leaving, observation, desired)
+    steps = _client_steps(observation, desired, configured_urls(desired))
+    if desired.revokes_clients or members_to_take_over(observation, desired):
         return (*planned, *steps)  # before that, members do not accept the files
     pause = first_place(planned, lambda step: isinstance(step, Pause))
-    if change < pause and (refusal := _refuse_lost_names(seen, desired)):
+    if change < pause and (refusal := _refuse_lost_names(observation, desired)):
         return planned[:change] or refusal
-    urgent = _with_other_trust(seen, desired) | _with_dead_password(seen, desired)
-    first, _ = _split_steps(steps, urgent | _with_ending_names(seen, desired), desired)
+    urgent = _with_other_trust(observation, desired) | _with_dead_password(observation, desired)
+    first, _ = _split_steps(steps, urgent | _with_ending_names(observation, desired), desired)
     changed = {name for step in planned[:pause] for name in step.members}
-    if (expected := with_next_names(seen, desired, changed)) is not seen:
+    if (expected := with_next_names(observation, desired, changed)) is not observation:
         steps = _client_steps(expected, desired, configured_urls(desired))
     last = [step for step in steps if step not in first]
     return (*planned[:change], *first, *planned[change:pause], *last, *planned[pause:])
 
 
 def with_endpoint_steps(
-    planned: Plan | Refusal, seen: Observation, desired: Desired
+    planned: Plan | Refusal, observation: Observation, desired: Desired
 ) -> Plan | Refusal:
     """Prepend to a `leave` plan the steps that remove the member from the clients' endpoints."""
-    if isinstance(planned, Refusal) or not (leaving := _serving_entries(planned, seen, desired)):
+    if isinstance(planned, Refusal) or not (
+        leaving := _serving_entries(planned, observation, desired)
+    ):
         return planned
-    staying = [entry for entry in voting_entries(seen.member_list) if entry not in leaving]
+    staying = [entry for entry in voting_entries(observation.member_list) if entry not in leaving]
     endpoints = [entry.client_url for entry in sorted(staying, key=lambda entry: entry.name)]
-    updates = plan_updates(seen, with_only_endpoints(desired), endpoints)
-    if refusal := _refuse_removal(leaving, endpoints, updates.problems, seen, desired):
+    updates = plan_updates(observation, with_only_endpoints(desired), endpoints)
+    if refusal := _refuse_removal(leaving, endpoints, updates.problems, observation, desired):
         return refusal
-    users = _users_of(leaving, seen, desired)
+    users = _users_of(leaving, observation, desired)
     return (*(step for step in updates.steps if step.members[0] in users), *planned)
 
 
-def plan_plain_endpoints(seen: Observation, desired: Desired) -> Plan:
+def plan_plain_endpoints(observation: Observation, desired: Desired) -> Plan:
     """Plan to remove lost members from the endpoints of clients that a restore did not stop."""
-    updates = plan_updates(seen, with_only_endpoints(desired), configured_urls(desired))
+    updates = plan_updates(observation, with_only_endpoints(desired), configured_urls(desired))
     return tuple(step for step in updates.steps if ENDPOINTS in step.files)
 
 
-def client_problems(seen: Observation, desired: Desired) -> list[ClientProblem]:
+def client_problems(observation: Observation, desired: Desired) -> list[ClientProblem]:
     """Return the problems of client hosts that will still be outdated after the plan."""
-    return plan_updates(seen, desired, configured_urls(desired)).problems
+    return plan_updates(observation, desired, configured_urls(desired)).problems
 
 
-def hosts_without_files(seen: Observation, desired: Desired) -> list[ClientProblem]:
+def hosts_without_files(observation: Observation, desired: Desired) -> list[ClientProblem]:
     """Return the problems of hosts that lack new files and may be locked out by a CA removal."""
     lacking = {
         host.name
-        for target, host in observed_pairs(seen, desired)
+        for target, host in observed_pairs(observation, desired)
         if changed_texts(host, target) or host.is_unchecked
     }
-    waiting = [problem for problem in client_problems(seen, desired) if problem.kind == "waits"]
+    waiting = [
+        problem for problem in client_problems(observation, desired) if problem.kind == "waits"
+    ]
     return [problem for problem in waiting if problem.name in lacking]
 
 
-def _client_steps(seen: Observation, desired: Desired, endpoints: Sequence[str]) -> Plan:
-    return (*plan_start(seen, desired, endpoints), *plan_updates(seen, desired, endpoints).steps)
+def _client_steps(observation: Observation, desired: Desired, endpoints: Sequence[str]) -> Plan:
+    return (
+        *plan_start(observation, desired, endpoints),
+        *plan_updates(observation, desired, endpoints).steps,
+    )
 
 
-def _with_other_trust(seen: Observation, desired: Desired) -> set[str]:
+def _with_other_trust(observation: Observation, desired: Desired) -> set[str]:
     """Return the hosts with an outdated CA bundle, which may reject the restarted members."""
-    pairs = observed_pairs(seen, desired)
+    pairs = observed_pairs(observation, desired)
     return {
         host.name
         for target, host in pairs
@@ -142,48 +149,48 @@ def _with_other_trust(seen: Observation, desired: Desired) -> set[str]:
     }
 
 
-def _with_dead_password(seen: Observation, desired: Desired) -> set[str]:
+def _with_dead_password(observation: Observation, desired: Desired) -> set[str]:
     """Return the hosts that cannot log in because etcd already has their new password."""
-    observed = seen.authentication
+    observed = observation.authentication
     if observed is None or not (observed.is_enabled and observed.has_gateway):
         return set()
     return {
         host.name
-        for target, host in observed_pairs(seen, desired)
+        for target, host in observed_pairs(observation, desired)
         if has_other_password(host, target) and target.client.name not in observed.wrong_passwords
     }
 
 
-def _with_ending_names(seen: Observation, desired: Desired) -> set[str]:
+def _with_ending_names(observation: Observation, desired: Desired) -> set[str]:
     """Return the hosts that must switch to a member's address before it loses a DNS name.
 
     After an unfinished change, a client can still use the endpoints of its previous files.
     """
-    if not has_ending_names(seen, desired):
+    if not has_ending_names(observation, desired):
         return set()
     return {
         host.name
-        for host in seen.client_hosts
-        if host.is_unchecked or ending_endpoints(host.endpoints, seen, desired)
+        for host in observation.client_hosts
+        if host.is_unchecked or ending_endpoints(host.endpoints, observation, desired)
     }
 
 
-def _refuse_lost_names(seen: Observation, desired: Desired) -> Refusal | None:
+def _refuse_lost_names(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if new certificates would break all endpoints of a host we cannot update."""
-    for problem in client_problems(seen, desired):
-        known = _last_endpoints(problem.name, seen, desired)
-        ending = ending_endpoints(known, seen, desired)
+    for problem in client_problems(observation, desired):
+        known = _last_endpoints(problem.name, observation, desired)
+        ending = ending_endpoints(known, observation, desired)
         if ending and len(ending) == len(known) and problem.kind != "foreign":
             return refuse_lost_names([*map(host_in, ending)], problem)
     return None
 
 
-def _users_of(entries: Sequence[Entry], seen: Observation, desired: Desired) -> set[str]:
+def _users_of(entries: Sequence[Entry], observation: Observation, desired: Desired) -> set[str]:
     """Return the hosts that use these members as endpoints, or would after a rollback."""
-    urls = {url for entry in entries for url in endpoints_of(entry, seen, desired)}
+    urls = {url for entry in entries for url in endpoints_of(entry, observation, desired)}
     return {
         host.name
-        for host in seen.client_hosts
+        for host in observation.client_hosts
         if host.is_unchecked or not urls.isdisjoint(host.endpoints)
     }
 
@@ -212,42 +219,46 @@ def is_change(step: Step) -> bool:
 
 
 def _with_steps_before_removal(
-    planned: Plan, leaving: Sequence[Entry], seen: Observation, desired: Desired
+    planned: Plan, leaving: Sequence[Entry], observation: Observation, desired: Desired
 ) -> Plan | Refusal:
     urls = {entry.peer_url for entry in leaving}
     place = first_place(planned, lambda one: isinstance(one, RemoveMember) and one.peer_url in urls)
     # A member that is rebuilt stays in the configuration.
     endpoints = [url for url in configured_urls(desired) if url != leaving[0].client_url]
     if place == 0:  # a new member whose host is unreachable has not joined
-        voting = {entry.client_url for entry in voting_entries(seen.member_list)}
+        voting = {entry.client_url for entry in voting_entries(observation.member_list)}
         endpoints = [url for url in endpoints if url in voting]
-    rejects_new_files = desired.revokes_clients and outdated_members(seen, desired)
+    rejects_new_files = desired.revokes_clients and outdated_members(observation, desired)
     usable = with_only_endpoints(desired) if rejects_new_files else desired
-    problems = plan_updates(seen, usable, endpoints).problems
-    if refusal := _refuse_removal(leaving, endpoints, problems, seen, desired):
+    problems = plan_updates(observation, usable, endpoints).problems
+    if refusal := _refuse_removal(leaving, endpoints, problems, observation, desired):
         return planned[:place] or refusal
-    steps = _client_steps(seen, usable, endpoints) if endpoints else ()
-    first, last = _split_steps(steps, _users_of(leaving, seen, desired), desired)
+    steps = _client_steps(observation, usable, endpoints) if endpoints else ()
+    first, last = _split_steps(steps, _users_of(leaving, observation, desired), desired)
     return (*planned[:place], *first, *planned[place:], *last)
 
 
-def _serving_entries(planned: Plan, seen: Observation, desired: Desired) -> list[Entry]:
+def _serving_entries(planned: Plan, observation: Observation, desired: Desired) -> list[Entry]:
     """Return the members that the plan removes while they are still serving clients."""
-    if not seen.client_hosts or any(status.errors for status in seen.statuses.values()):
+    if not observation.client_hosts or any(
+        status.errors for status in observation.statuses.values()
+    ):
         return []
     removals = [step for step in planned if isinstance(step, RemoveMember)]
-    entries = filter(None, (find_entry(seen.member_list, step.peer_url) for step in removals))
-    return [entry for entry in entries if is_serving(entry, seen, desired)]
+    entries = filter(
+        None, (find_entry(observation.member_list, step.peer_url) for step in removals)
+    )
+    return [entry for entry in entries if is_serving(entry, observation, desired)]
 
 
-def is_serving(entry: Entry, seen: Observation, desired: Desired) -> bool:
+def is_serving(entry: Entry, observation: Observation, desired: Desired) -> bool:
     """Return whether this member is a voter that responds to clients."""
     if entry.learner:
         return False
     if entry.peer_url not in {member.peer_url for member in desired.voters}:
-        return entry.peer_url not in seen.failed
+        return entry.peer_url not in observation.failed
     return any(
-        host.status and host.status.member_id == entry.id for host in seen.hosts if host.data
+        host.status and host.status.member_id == entry.id for host in observation.hosts if host.data
     )
 
 
@@ -255,37 +266,43 @@ def _refuse_removal(
     leaving: Sequence[Entry],
     staying: Collection[str],
     problems: Sequence[ClientProblem],
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
 ) -> Refusal | None:
     """Return a refusal if the removal would break all endpoints of a host we cannot update."""
     if desired.revokes_clients:
         return None
     for problem in problems:
-        known = set(_last_endpoints(problem.name, seen, desired))
-        needed = [entry.name for entry in leaving if known & endpoints_of(entry, seen, desired)]
-        working = {*staying, *named_endpoints(staying, known, seen, desired)}
+        known = set(_last_endpoints(problem.name, observation, desired))
+        needed = [
+            entry.name for entry in leaving if known & endpoints_of(entry, observation, desired)
+        ]
+        working = {*staying, *named_endpoints(staying, known, observation, desired)}
         if needed and known.isdisjoint(working) and problem.kind != "foreign":
             return refuse_lock_out(needed, problem)
     return None
 
 
-def _last_endpoints(name: str, seen: Observation, desired: Desired) -> tuple[str, ...]:
-    [host] = [host for host in seen.client_hosts if host.name == name]
+def _last_endpoints(name: str, observation: Observation, desired: Desired) -> tuple[str, ...]:
+    [host] = [host for host in observation.client_hosts if host.name == name]
     last = client_targets(desired)[name].last_delivered(desired)
     return last.endpoints if host.unreachable and last else host.endpoints
 
 
-def _plan_renewals(refusal: Refusal, seen: Observation, desired: Desired) -> Plan:
+def _plan_renewals(refusal: Refusal, observation: Observation, desired: Desired) -> Plan:
     """Plan client certificate renewals if the refusal is only about unreachable members."""
-    if not seen.has_quorum or desired.revokes_clients or members_to_take_over(seen, desired):
+    if (
+        not observation.has_quorum
+        or desired.revokes_clients
+        or members_to_take_over(observation, desired)
+    ):
         return ()
-    unreachable = refuse_unreachable(seen, desired)
+    unreachable = refuse_unreachable(observation, desired)
     if unreachable is None or refusal.fix != unreachable.fix:
         return ()
     steps = (
         renewal_step(target, host, desired)
-        for target, host in observed_pairs(seen, desired)
+        for target, host in observed_pairs(observation, desired)
         if CA not in changed_texts(host, target)
     )
     return tuple(filter(None, steps))

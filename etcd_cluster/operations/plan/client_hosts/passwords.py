@@ -35,15 +35,15 @@ from etcd_cluster.operations.state.client_hosts.hosts import (
 )
 from etcd_cluster.operations.state.client_hosts.texts import CERTIFICATE, PASSWORD
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, way
+from etcd_cluster.operations.state.fixes import UP, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 
 def with_passwords_on_hosts(
-    planned: Plan | Refusal, seen: Observation, desired: Desired
+    planned: Plan | Refusal, observation: Observation, desired: Desired
 ) -> Plan | Refusal:
     """Return the plan without the steps that would leave a client host unable to log in."""
-    observed = seen.authentication
+    observed = observation.authentication
     if isinstance(planned, Refusal) or observed is None or not desired.authentication:
         return planned
     if observed.accounts is None:  # so etcd may have another password
@@ -53,11 +53,11 @@ def with_passwords_on_hosts(
     for step in planned:
         if step not in steps:
             continue
-        if refused := _refuse_lock_out(step, seen, desired):
+        if refused := _refuse_lock_out(step, observation, desired):
             refusal = refusal or refused
             steps = _without(step, steps, desired)
         elif isinstance(step, ChangePassword):
-            steps = _with_updates(step, steps, seen, desired)
+            steps = _with_updates(step, steps, observation, desired)
     return steps or refusal or ()
 
 
@@ -65,7 +65,7 @@ def _has_password(step: Step) -> bool:
     return isinstance(step, UpdateClient) and PASSWORD in step.files
 
 
-def _refuse_lock_out(step: Step, seen: Observation, desired: Desired) -> Refusal | None:
+def _refuse_lock_out(step: Step, observation: Observation, desired: Desired) -> Refusal | None:
     if desired.revokes_clients:  # such a host is locked out anyway
         return None
     if not isinstance(step, EnableAuthentication | ChangePassword | DropPassword):
@@ -73,7 +73,7 @@ def _refuse_lock_out(step: Step, seen: Observation, desired: Desired) -> Refusal
     targets = client_targets(desired)
     refusals = (
         _refuse_for_host(step, targets[problem.name], problem, desired)
-        for problem in hosts_without_files(seen, desired)
+        for problem in hosts_without_files(observation, desired)
     )
     return next(filter(None, refusals), None)
 
@@ -114,11 +114,13 @@ def _without(step: Step, steps: Plan, desired: Desired) -> Plan:
     return (*steps[:place], *(one for one in later if one not in held))
 
 
-def _with_updates(step: ChangePassword, steps: Plan, seen: Observation, desired: Desired) -> Plan:
+def _with_updates(
+    step: ChangePassword, steps: Plan, observation: Observation, desired: Desired
+) -> Plan:
     """Merge the delivery of the new password into `step`, so that nothing runs in between."""
     pairs = [
         (target, host)
-        for target, host in observed_pairs(seen, desired)
+        for target, host in observed_pairs(observation, desired)
         if target.client.name == step.user and not uses_other_etcd(host, desired)
     ]
     behind = {host.name for target, host in pairs if has_other_password(host, target)}
@@ -133,7 +135,7 @@ def _with_updates(step: ChangePassword, steps: Plan, seen: Observation, desired:
     return (*steps[:place], copy_with(step, updates=tuple(updates)), *later)
 
 
-def password_notes(seen: Observation, desired: Desired) -> list[str]:
+def password_notes(observation: Observation, desired: Desired) -> list[str]:
     """Return a note about hosts whose password differs from etcd's after a restore.
 
     A restore sets the newest password, even that of a failed run, but delivers it to no host.
@@ -141,11 +143,11 @@ def password_notes(seen: Observation, desired: Desired) -> list[str]:
     passwords = desired_passwords(desired)
     names = [
         host.name
-        for target, host in observed_pairs(seen, desired)
+        for target, host in observed_pairs(observation, desired)
         if target.client.name in desired.gateway_users and PASSWORD in host.files
         if host.digest(PASSWORD) != text_digest(passwords.get(target.client.name, ""))
     ]
     problem = (
         f"These hosts have a different password than etcd, and cannot log in: {', '.join(names)}"
     )
-    return [problem_with_fix(problem, [way(UP)])] if names else []
+    return [problem_with_fix(problem, [fix_option(UP)])] if names else []

@@ -15,35 +15,41 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Entry, Observation
 
 
-def describe_leaving(seen: Observation, desired: Desired, joining: Collection[str]) -> list[str]:
+def describe_leaving(
+    observation: Observation, desired: Desired, joining: Collection[str]
+) -> list[str]:
     """Describe the endpoint changes that `leave` makes for existing members in `joining`."""
     texts = []
-    for entry in _leaving_entries(seen, desired, joining):
-        urls = endpoints_of(entry, seen, desired)
-        users = [host.name for host in seen.client_hosts if urls.intersection(host.endpoints)]
+    for entry in _leaving_entries(observation, desired, joining):
+        urls = endpoints_of(entry, observation, desired)
+        users = [
+            host.name for host in observation.client_hosts if urls.intersection(host.endpoints)
+        ]
         if users:
             texts.append(f"remove {entry.name} from the endpoints of {comma_list(users)}")
     return texts
 
 
 def with_steps_after_leaving(
-    planned: Plan, seen: Observation, desired: Desired, joining: Collection[str]
+    planned: Plan, observation: Observation, desired: Desired, joining: Collection[str]
 ) -> Plan | Refusal:
     """Add client steps to the plan, assuming that `leave` removed these members' endpoints."""
-    leaving = _leaving_entries(seen, desired, joining)
+    leaving = _leaving_entries(observation, desired, joining)
     for entry in leaving:
         removal = RemoveMember(members=(entry.name,), peer_url=entry.peer_url)
-        if isinstance(refusal := with_endpoint_steps((removal,), seen, desired), Refusal):
+        if isinstance(refusal := with_endpoint_steps((removal,), observation, desired), Refusal):
             return refusal
-    gone = {url for entry in leaving for url in endpoints_of(entry, seen, desired)}
+    gone = {url for entry in leaving for url in endpoints_of(entry, observation, desired)}
     hosts = []
-    for host in seen.client_hosts:
+    for host in observation.client_hosts:
         endpoints = tuple(url for url in host.endpoints if url not in gone)
         hosts.append(copy_with(host, endpoints=endpoints))
-    expected = copy_with(seen, client_hosts=tuple(hosts))
+    expected = copy_with(observation, client_hosts=tuple(hosts))
     return with_client_steps(planned, expected, desired)
 
 
-def _leaving_entries(seen: Observation, desired: Desired, joining: Collection[str]) -> list[Entry]:
-    entries = [entry for entry in seen.member_list if entry.name in joining]
-    return [entry for entry in entries if is_serving(entry, seen, desired)]
+def _leaving_entries(
+    observation: Observation, desired: Desired, joining: Collection[str]
+) -> list[Entry]:
+    entries = [entry for entry in observation.member_list if entry.name in joining]
+    return [entry for entry in entries if is_serving(entry, observation, desired)]

@@ -21,12 +21,12 @@ from etcd_cluster.operations.state.fixes import (
     UP,
     ByHand,
     Fix,
+    FixOption,
     RemoveKey,
     RepairClient,
     RevertKeys,
     SetKey,
-    Way,
-    way,
+    fix_option,
 )
 
 EMPTY_ETCD = "Restore them first: with an empty etcd, Kubernetes stops all its pods."
@@ -56,9 +56,9 @@ class ClientProblem(Record):
         return problem_with_fix(f"{self.name}: {self.words}", self.fix)
 
 
-def remove_host_way(target: ClientTarget, when: str = "the host is gone for good") -> Way:
+def remove_host_option(target: ClientTarget, when: str = "the host is gone for good") -> FixOption:
     """Return the fix option that removes this client host from the configuration."""
-    return way(RemoveKey(key=target.key), UP, when=when)
+    return fix_option(RemoveKey(key=target.key), UP, when=when)
 
 
 def repair_action(target: ClientTarget, part: Literal["host", "client", "kubelet"]) -> RepairClient:
@@ -71,7 +71,7 @@ def unreachable_client(target: ClientTarget, reason: str) -> ClientProblem:
     return ClientProblem(
         name=target.name,
         words=f"the host is unreachable, so its files and endpoints were not checked: {reason}",
-        fix=(way(repair_action(target, "host"), UP), remove_host_way(target)),
+        fix=(fix_option(repair_action(target, "host"), UP), remove_host_option(target)),
     )
 
 
@@ -82,7 +82,7 @@ def unreadable_client(target: ClientTarget, reason: str) -> ClientProblem:
 
 def _repair_by_hand(target: ClientTarget) -> Fix:
     repair = ByHand(task="repair_node", words=f"repair this on {target.host.name}")
-    return way(repair, UP), remove_host_way(target, "you keep its files current yourself")
+    return fix_option(repair, UP), remove_host_option(target, "you keep its files current yourself")
 
 
 def other_etcd(
@@ -95,13 +95,15 @@ def other_etcd(
     note = EMPTY_ETCD if target.is_kubeadm else ""
     if PASSWORD in target.texts:
         note = NEW_LOGIN
-    ways = [way(SetKey(key=key, value=one), UP, when=when, note=note) for one in cluster_ids]
+    fix_options = [
+        fix_option(SetKey(key=key, value=one), UP, when=when, note=note) for one in cluster_ids
+    ]
     return ClientProblem(
         name=target.name,
         kind="foreign",
         words=f"it uses another etcd{endpoints}, and trusts no CA of this stack. "
         "So it is not changed",
-        fix=(*ways, remove_host_way(target, "it must keep its etcd")),
+        fix=(*fix_options, remove_host_option(target, "it must keep its etcd")),
     )
 
 
@@ -113,7 +115,7 @@ def second_cluster(target: ClientTarget) -> ClientProblem:
         kind="by_hand",
         words=f"it has the flag {kubeadm.OVERRIDES}, so it uses its files for another etcd too. "
         "It is not changed",
-        fix=(way(RemoveKey(key=target.key), UP, note=note),),
+        fix=(fix_option(RemoveKey(key=target.key), UP, note=note),),
     )
 
 
@@ -139,8 +141,8 @@ def not_mounted(target: ClientTarget) -> ClientProblem:
         words=f"the pod of the API server does not mount the files for etcd in {kubeadm.PKI}, "
         "so the API server is not changed",
         fix=(
-            way(mount, UP, note=note),
-            remove_host_way(target, "you keep its files current yourself"),
+            fix_option(mount, UP, note=note),
+            remove_host_option(target, "you keep its files current yourself"),
         ),
     )
 
@@ -151,7 +153,7 @@ def manifest_copies(target: ClientTarget, host: ObservedClientHost) -> ClientPro
     return ClientProblem(
         name=target.name,
         words=f"{_copies_text(host)}, so no run can change its flags or stop it",
-        fix=(way(_move_copies_action(target, host), UP, note=note),),
+        fix=(fix_option(_move_copies_action(target, host), UP, note=note),),
     )
 
 
@@ -160,7 +162,7 @@ def refuse_running_copies(nodes: Collection[tuple[ClientTarget, ObservedClientHo
     lines = "".join(f"{host.name}: {_copies_text(host)}.\n" for _, host in nodes)
     moves = [_move_copies_action(target, host) for target, host in nodes]
     return refusal(
-        f"these API servers cannot be stopped for the restore:\n{lines}", way(*moves, AGAIN)
+        f"these API servers cannot be stopped for the restore:\n{lines}", fix_option(*moves, AGAIN)
     )
 
 
@@ -180,7 +182,7 @@ def no_kubelet(target: ClientTarget) -> ClientProblem:
     return ClientProblem(
         name=target.name,
         words="the unit kubelet does not run, so the API server cannot be restarted",
-        fix=(way(repair_action(target, "kubelet"), UP), remove_host_way(target)),
+        fix=(fix_option(repair_action(target, "kubelet"), UP), remove_host_option(target)),
     )
 
 
@@ -189,7 +191,7 @@ def not_working(target: ClientTarget, reason: str) -> ClientProblem:
     return ClientProblem(
         name=target.name,
         words=reason,
-        fix=(way(repair_action(target, "client"), UP), remove_host_way(target)),
+        fix=(fix_option(repair_action(target, "client"), UP), remove_host_option(target)),
     )
 
 
@@ -215,8 +217,10 @@ def last_ready(
         words="it needs a restart for its CAs or endpoints, "
         "but it is the last API server that is ready",
         fix=(
-            way(*repairs, UP),
-            way(*removals, UP, when="Kubernetes may be without an API server during the restart"),
+            fix_option(*repairs, UP),
+            fix_option(
+                *removals, UP, when="Kubernetes may be without an API server during the restart"
+            ),
         ),
     )
 
@@ -227,7 +231,7 @@ def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal
         f"{comma_list(leaving)} cannot leave: {problem.name} knows no other member, "
         f"and cannot get new endpoints now.\n{problem.headline}",
         *problem.fix,
-        way(RevertKeys(keys=("members",)), UP, when="the change of members can wait"),
+        fix_option(RevertKeys(keys=("members",)), UP, when="the change of members can wait"),
     )
 
 
@@ -238,7 +242,7 @@ def refuse_lost_names(names: Collection[str], problem: ClientProblem) -> Refusal
         f"the certificates cannot lose {comma_list(names)}: {problem.name} has no other endpoint, "
         f"and cannot get new ones now.\n{problem.headline}",
         *problem.fix,
-        way(keep, UP, when="the certificates can keep the names for now"),
+        fix_option(keep, UP, when="the certificates can keep the names for now"),
     )
 
 
@@ -258,5 +262,5 @@ def refuse_password_change(client: str, key: str, problem: ClientProblem) -> Ref
         f"the password of {client} is not changed: {problem.name} would be locked out "
         f"without its new files.\n{problem.headline}",
         *problem.fix,
-        way(revert, UP, when="you have changed this key, and that can wait"),
+        fix_option(revert, UP, when="you have changed this key, and that can wait"),
     )

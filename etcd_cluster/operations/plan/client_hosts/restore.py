@@ -18,50 +18,50 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
 
-def own_api_servers(seen: Observation, desired: Desired) -> dict[str, ApiServer]:
+def own_api_servers(observation: Observation, desired: Desired) -> dict[str, ApiServer]:
     """Return the API servers on reachable hosts that use this cluster, by name."""
     return {
         host.name: host.api_server
-        for _, host in observed_pairs(seen, desired)
+        for _, host in observed_pairs(observation, desired)
         if host.api_server and uses_this_cluster(host, desired)
     }
 
 
-def refuse_manifest_copies(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_manifest_copies(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a manifest copy would keep an API server of this cluster running."""
     nodes = [
         (target, host)
-        for target, host in observed_pairs(seen, desired)
+        for target, host in observed_pairs(observation, desired)
         if host.manifest_copies and uses_this_cluster(host, desired)
     ]
     return refuse_running_copies(nodes) if nodes else None
 
 
 def plan_start(
-    seen: Observation, desired: Desired, endpoints: Sequence[str]
+    observation: Observation, desired: Desired, endpoints: Sequence[str]
 ) -> tuple[StartApiServers, ...]:
     """Plan to start the API servers that a restore stopped, if there are any.
 
     This includes those that switch to this cluster, which a lost stack may have stopped.
     """
     stopped = []
-    for target, host in observed_pairs(seen, desired):
-        is_wanted = uses_this_cluster(host, desired) or may_switch(target, seen)
+    for target, host in observed_pairs(observation, desired):
+        is_wanted = uses_this_cluster(host, desired) or may_switch(target, observation)
         if is_wanted and host.api_server and host.api_server.is_stopped:
             stopped.append(host.name)
     if not stopped:
         return ()
-    return (_start_step(stopped, endpoints, seen, desired),)
+    return (_start_step(stopped, endpoints, observation, desired),)
 
 
 def _start_step(
-    names: Iterable[str], client_urls: Sequence[str], seen: Observation, desired: Desired
+    names: Iterable[str], client_urls: Sequence[str], observation: Observation, desired: Desired
 ) -> StartApiServers:
     members = tuple(names)
-    known = [set(host.endpoints) for host in seen.client_hosts if host.name in members]
+    known = [set(host.endpoints) for host in observation.client_hosts if host.name in members]
     # This step cannot be rolled back, so it gives no host a DNS name that it does not use yet.
     common = set.intersection(*known)
-    endpoints = named_endpoints(client_urls, common, seen, desired, adds_names=False)
+    endpoints = named_endpoints(client_urls, common, observation, desired, adds_names=False)
     changes_endpoints = bool(endpoints) and any(urls != set(endpoints) for urls in known)
     return StartApiServers(
         members=members,
@@ -71,25 +71,25 @@ def _start_step(
 
 
 def with_api_server_steps(
-    planned: Plan | Refusal, seen: Observation, desired: Desired
+    planned: Plan | Refusal, observation: Observation, desired: Desired
 ) -> Plan | Refusal:
     """Add the steps that stop and start API servers to a restore or `restore --abort` plan.
 
     The last step of `planned` must be the one that opens the client ports.
     """
-    servers = own_api_servers(seen, desired)
+    servers = own_api_servers(observation, desired)
     if isinstance(planned, Refusal) or not planned or not servers:
         return planned
     *earlier, last = planned
     if isinstance(last, FinishAbort):
-        return (*earlier, *plan_start(seen, desired, ()), last)
+        return (*earlier, *plan_start(observation, desired, ()), last)
     endpoints = tuple(member.client_url for member in desired.voters)
     if not earlier:
-        return (*plan_start(seen, desired, endpoints), last)
+        return (*plan_start(observation, desired, endpoints), last)
     running = tuple(name for name, one in servers.items() if one.processes or not one.is_stopped)
     if running:
-        if refusal := refuse_manifest_copies(seen, desired):
+        if refusal := refuse_manifest_copies(observation, desired):
             return refusal
         begun = [place for place, step in enumerate(earlier, 1) if isinstance(step, BeginRestore)]
         earlier.insert(max(begun, default=0), StopApiServers(members=running))
-    return (*earlier, _start_step(servers, endpoints, seen, desired), last)
+    return (*earlier, _start_step(servers, endpoints, observation, desired), last)

@@ -17,7 +17,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import (
     changed_texts,
     client_targets,
     has_other_paths,
-    has_wrong_rights,
+    has_wrong_permissions,
     outdated_files,
     text_digest,
     uses_other_etcd,
@@ -38,10 +38,10 @@ class ClientUpdates:
     problems: list[ClientProblem] = field(default_factory=list)
 
 
-def observed_pairs(seen: Observation, desired: Desired) -> list[Pair]:
+def observed_pairs(observation: Observation, desired: Desired) -> list[Pair]:
     """Return (desired state, observed state) for each observed client host."""
     targets = client_targets(desired)
-    return [(targets[host.name], host) for host in seen.client_hosts if host.name in targets]
+    return [(targets[host.name], host) for host in observation.client_hosts if host.name in targets]
 
 
 def configured_urls(desired: Desired) -> list[str]:
@@ -52,15 +52,17 @@ def configured_urls(desired: Desired) -> list[str]:
     return [member.client_url for member in desired.voters]
 
 
-def plan_updates(seen: Observation, desired: Desired, urls: Sequence[str]) -> ClientUpdates:
+def plan_updates(observation: Observation, desired: Desired, urls: Sequence[str]) -> ClientUpdates:
     """Plan the updates that give all client hosts current files and these URLs as endpoints."""
     updates = ClientUpdates()
-    pairs = sorted(observed_pairs(seen, desired), key=lambda pair: _turn(pair[1]))
+    pairs = sorted(observed_pairs(observation, desired), key=lambda pair: _turn(pair[1]))
     for target, host in pairs:
         endpoints = named_endpoints(
-            urls, host.endpoints, seen, desired, adds_names=bool(target.texts)
+            urls, host.endpoints, observation, desired, adds_names=bool(target.texts)
         )
-        planned = _why_left_alone(target, host, seen, desired) or _update(target, host, endpoints)
+        planned = _why_left_alone(target, host, observation, desired) or _update(
+            target, host, endpoints
+        )
         if isinstance(planned, UpdateClient) and planned.reload == "restart":
             obstacle = _restart_obstacle(planned, target, host, pairs, updates.steps)
             if obstacle:
@@ -69,7 +71,7 @@ def plan_updates(seen: Observation, desired: Desired, urls: Sequence[str]) -> Cl
         if isinstance(planned, ClientProblem):
             updates.problems.append(planned)
         elif planned:
-            reason = _reason(planned, host, seen, desired)
+            reason = _reason(planned, host, observation, desired)
             updates.steps.append(copy_with(planned, reason=reason))
     return updates
 
@@ -97,9 +99,9 @@ def renewal_step(
     )
 
 
-def may_switch(target: ClientTarget, seen: Observation) -> bool:
+def may_switch(target: ClientTarget, observation: Observation) -> bool:
     """Return whether `switch_to` allows the client to move from another etcd to this cluster."""
-    return bool(target.texts) and target.client.switch_to in seen.cluster_ids
+    return bool(target.texts) and target.client.switch_to in observation.cluster_ids
 
 
 def _turn(host: ObservedClientHost) -> tuple[bool, bool]:
@@ -109,14 +111,14 @@ def _turn(host: ObservedClientHost) -> tuple[bool, bool]:
 
 
 def _why_left_alone(
-    target: ClientTarget, host: ObservedClientHost, seen: Observation, desired: Desired
+    target: ClientTarget, host: ObservedClientHost, observation: Observation, desired: Desired
 ) -> ClientProblem | None:
     if host.is_unreadable:
         return problems.unreadable_client(target, host.unreachable)
     if host.unreachable:
         return problems.unreachable_client(target, host.unreachable)
-    if uses_other_etcd(host, desired) and not may_switch(target, seen):
-        return problems.other_etcd(target, host, seen.cluster_ids)
+    if uses_other_etcd(host, desired) and not may_switch(target, observation):
+        return problems.other_etcd(target, host, observation.cluster_ids)
     server = host.api_server
     if server and server.problem:
         return problems.unusable_node(target, server.problem)
@@ -167,7 +169,7 @@ def _endpoint_files(
     if not target.is_kubeadm:
         if not target.texts and not host.endpoints:
             return ()  # it has never had this file
-        return (ENDPOINTS,) if differs or has_wrong_rights(host, target, ENDPOINTS) else ()
+        return (ENDPOINTS,) if differs or has_wrong_permissions(host, target, ENDPOINTS) else ()
     server = host.api_server
     if server is None:
         return ()
@@ -239,27 +241,27 @@ def _stays_ready(host: ObservedClientHost) -> bool:
 
 
 def _reason(
-    step: UpdateClient, host: ObservedClientHost, seen: Observation, desired: Desired
+    step: UpdateClient, host: ObservedClientHost, observation: Observation, desired: Desired
 ) -> str:
     parts = [name for name in step.files if name not in {ENDPOINTS, MANIFEST}]
     if set(host.endpoints) == set(step.endpoints) or not host.endpoints:
         parts += [name for name in step.files if name in {ENDPOINTS, MANIFEST}]
     elif not {ENDPOINTS, MANIFEST}.isdisjoint(step.files):
-        parts += endpoint_changes(host.endpoints, step.endpoints, seen, desired)
+        parts += endpoint_changes(host.endpoints, step.endpoints, observation, desired)
     if parts:
         return ", ".join(parts)
     return "an earlier run has not finished" if host.is_unchecked else "its files are current"
 
 
 def endpoint_changes(
-    before: Collection[str], after: Collection[str], seen: Observation, desired: Desired
+    before: Collection[str], after: Collection[str], observation: Observation, desired: Desired
 ) -> list[str]:
     """Describe how the endpoints change, for the reason of a step."""
-    served = {name for host in seen.hosts for name in host.names} - {"localhost"}
+    served = {name for host in observation.hosts for name in host.names} - {"localhost"}
     has_names = any(member.endpoint_name for member in desired.voters)
     if has_names or not served.isdisjoint(map(host_in, before)):
         return [f"endpoints become {' and '.join(map(host_in, after))}"]
-    names = {entry.client_url: entry.name for entry in seen.member_list}
+    names = {entry.client_url: entry.name for entry in observation.member_list}
     names |= {member.client_url: member.name for member in desired.voters}
     added = [f"with {names.get(url, url)}" for url in after if url not in before]
     removed = [f"without {names.get(url, url)}" for url in before if url not in after]

@@ -8,16 +8,16 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
 
-def client_warnings(seen: Observation, desired: Desired) -> list[ClientProblem]:
+def client_warnings(observation: Observation, desired: Desired) -> list[ClientProblem]:
     """Return at most one problem per client host, then the problems with kubeadm's ConfigMap."""
-    problems = client_problems(seen, desired)
-    if not desired.adopt and seen.foreign_hosts(desired.token_prefix, desired.known_cluster):
+    problems = client_problems(observation, desired)
+    if not desired.adopt and observation.foreign_hosts(desired.token_prefix, desired.known_cluster):
         # The stack learns the CAs of the etcd on its hosts only if `adopt` is set.
         problems = [problem for problem in problems if problem.kind != "foreign"]
     named = {problem.name for problem in problems}
     copies = [
         manifest_copies(target, host)
-        for target, host in observed_pairs(seen, desired)
+        for target, host in observed_pairs(observation, desired)
         if host.manifest_copies and host.name not in named
     ]
-    return [*problems, *copies, *config_problems(seen, desired)]
+    return [*problems, *copies, *config_problems(observation, desired)]

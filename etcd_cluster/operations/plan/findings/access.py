@@ -6,10 +6,10 @@ from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.state.accounts import PAGE, ROOT, UNLOCK, denial_text, tools_user
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.finding import ClusterFinding
-from etcd_cluster.operations.state.fixes import ByHand, way
+from etcd_cluster.operations.state.fixes import ByHand, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
-NEW_FILES = way(
+NEW_FILES = fix_option(
     ByHand(task="copy_client_files", words="give it its current files, and restart it"),
     note=f"See {manual_page('certificates')}.",
 )
@@ -19,24 +19,28 @@ UNMANAGED = (
 )
 
 
-def access_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+def access_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
     """Yield findings for rejected clients, denied certificates and unmanaged authentication."""
-    for client in seen.rejected:
+    for client in observation.rejected:
         words = f"this client cannot connect: {client}"
         yield ClusterFinding(kind="rejected_client", words=words, fix=(NEW_FILES,))
     is_managed = desired.authentication is not None  # then the plan has the fix
-    if denied := denied_users(seen, desired):
+    if denied := denied_users(observation, desired):
         fix = () if is_managed else UNLOCK
         yield ClusterFinding(kind="denied", words=denial_text(denied), fix=fix)
-    observed = seen.authentication
+    observed = observation.authentication
     if observed and not is_managed and (observed.is_enabled or observed.is_denied):
         yield ClusterFinding(kind="authentication", words=UNMANAGED)
 
 
-def denied_users(seen: Observation, desired: Desired) -> tuple[str, ...]:
+def denied_users(observation: Observation, desired: Desired) -> tuple[str, ...]:
     """Return the sorted users of the stack's certificates that lack the needed permissions."""
-    users = [tools_user(name) for name, inspection in seen.inspections.items() if inspection.denied]
-    observed = seen.authentication
+    users = [
+        tools_user(name)
+        for name, inspection in observation.inspections.items()
+        if inspection.denied
+    ]
+    observed = observation.authentication
     if observed and observed.accounts and observed.is_enabled:
         users += observed.accounts.without_rights(set(desired.clients) - {ROOT})
     return tuple(sorted(users))

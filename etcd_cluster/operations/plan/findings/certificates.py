@@ -7,30 +7,30 @@ from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.state.client_copies import iso_date
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.finding import ClusterFinding
-from etcd_cluster.operations.state.fixes import UP, RaiseKey, SetKey, way
+from etcd_cluster.operations.state.fixes import UP, RaiseKey, SetKey, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 AUTHORITIES = ("peer-ca", "client-ca")
 LEAVES = ("peer", "server", "tools")
 
 
-def due_certificates(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+def due_certificates(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
     """Yield findings for member certificates and CAs that are due for renewal.
 
     Only CLI commands set the renewal periods. `pulumi up` renews, and warns about CAs, by itself.
     """
-    replace_former = way(SetKey(key="adopted_certificates", value="replace"), UP)
-    if ends := _ends_before(seen, LEAVES, desired.renew_clients.total_seconds()):
+    replace_former = fix_option(SetKey(key="adopted_certificates", value="replace"), UP)
+    if ends := _ends_before(observation, LEAVES, desired.renew_clients.total_seconds()):
         yield ClusterFinding(
             kind="due",
             members=tuple(ends),
             words=f"certificates of {', '.join(ends)} are due for renewal: "
             f"the first one is valid only until {iso_date(min(ends.values()))}",
-            fix=(replace_former if desired.adopt else way(UP),),
+            fix=(replace_former if desired.adopt else fix_option(UP),),
         )
-    ends = _ends_before(seen, AUTHORITIES, desired.renew_authorities.total_seconds())
+    ends = _ends_before(observation, AUTHORITIES, desired.renew_authorities.total_seconds())
     if ends and not desired.renewal:
-        rotate = way(RaiseKey(key="certificates.authority.generation"), UP)
+        rotate = fix_option(RaiseKey(key="certificates.authority.generation"), UP)
         yield ClusterFinding(
             kind="due",
             words=f"a CA is valid only until {iso_date(min(ends.values()))}, "
@@ -39,11 +39,13 @@ def due_certificates(seen: Observation, desired: Desired) -> Iterator[ClusterFin
         )
 
 
-def _ends_before(seen: Observation, names: tuple[str, ...], seconds: float) -> dict[str, datetime]:
+def _ends_before(
+    observation: Observation, names: tuple[str, ...], seconds: float
+) -> dict[str, datetime]:
     """Return each member's earliest expiry among these certificates, if within `seconds`."""
     ends = {}
-    for member, inspection in sorted(seen.inspections.items()):
+    for member, inspection in sorted(observation.inspections.items()):
         own = [end for name, end in inspection.certificates.items() if name in names]
-        if seconds and own and min(own).timestamp() < seen.clock + seconds:
+        if seconds and own and min(own).timestamp() < observation.clock + seconds:
             ends[member] = min(own)
     return ends

@@ -25,25 +25,27 @@ from etcd_cluster.operations.state.past import past_findings
 from etcd_cluster.operations.state.space import space_warnings
 
 
-def findings(seen: Observation, desired: Desired) -> tuple[ClusterFinding, ...]:
+def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding, ...]:
     """Return everything that needs attention, even if the plan has no step or refusal."""
     # Hosts of another stack cause a refusal. Their problems are for that stack to report.
     own_clusters = (desired.known_cluster, desired.restored_cluster)
-    own = seen.without_inspections(seen.foreign_hosts(desired.token_prefix, *own_clusters))
+    own = observation.without_inspections(
+        observation.foreign_hosts(desired.token_prefix, *own_clusters)
+    )
     return (
-        *link_findings(seen),
-        *client_port_findings(seen),
+        *link_findings(observation),
+        *client_port_findings(observation),
         *unchecked_findings(own),
         *changed_files(own),
         *boot_findings(own),
         *past_findings(own),
         *access_findings(own, desired),
-        *gateway_findings(seen.authentication, desired),
-        *_notices("authentication", password_warnings(seen.authentication, desired)),
-        *_notices("kubeadm_reset", reset_warnings(seen)),
-        *_backup_findings(seen, desired),
-        *_notices("space", space_warnings(seen, desired)),
-        *_client_findings(seen, desired),
+        *gateway_findings(observation.authentication, desired),
+        *_notices("authentication", password_warnings(observation.authentication, desired)),
+        *_notices("kubeadm_reset", reset_warnings(observation)),
+        *_backup_findings(observation, desired),
+        *_notices("space", space_warnings(observation, desired)),
+        *_client_findings(observation, desired),
         *due_certificates(own, desired),
         *_notices("risk", desired.risks),
     )
@@ -58,17 +60,17 @@ def _notices(kind: Notice, texts: Iterable[str]) -> Iterator[ClusterFinding]:
     return (ClusterFinding(kind=kind, words=text) for text in texts)
 
 
-def _backup_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:
-    backups = seen.backups
+def _backup_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+    backups = observation.backups
     if backups and backups.warnings:
         heading = f"the backups of {desired.cluster} need attention:"
         lines = [f"  - {warning}" for warning in backups.warnings]
         yield ClusterFinding(kind="backups", words=paragraphs([heading, *lines]))
 
 
-def _client_findings(seen: Observation, desired: Desired) -> Iterator[ClusterFinding]:
-    for expiry in expiry_warnings(desired, seen.clock):
+def _client_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+    for expiry in expiry_warnings(desired, observation.clock):
         yield ClusterFinding(kind="expiring", words=expiry.words, fix=expiry.fix)
-    for problem in client_warnings(seen, desired):
+    for problem in client_warnings(observation, desired):
         words = f"{problem.name}: {problem.words}"
         yield ClusterFinding(kind="client_host", words=words, fix=problem.fix)

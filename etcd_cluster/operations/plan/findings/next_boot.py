@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.state.causes import changed_files_fix, open_files_way
+from etcd_cluster.operations.state.causes import changed_files_fix, open_files_option
 from etcd_cluster.operations.state.finding import ClusterFinding, Trouble, member_finding
-from etcd_cluster.operations.state.fixes import UP, ByHand, OnHost, SetKey, Way, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, FixOption, OnHost, SetKey, fix_option
 from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.inventory import describe_missing
 from etcd_cluster.operations.state.member_list import running_members
@@ -14,10 +14,10 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 FSTAB = "/etc/fstab"
 
 
-def changed_files(seen: Observation) -> Iterator[ClusterFinding]:
+def changed_files(observation: Observation) -> Iterator[ClusterFinding]:
     """Yield a finding for each host with edited files. The plan handles missing files."""
-    for name, inspection in seen.inspections.items():
-        host = seen.reached.get(name)
+    for name, inspection in observation.inspections.items():
+        host = observation.reached.get(name)
         if not host or not inspection.changed or not host.status:  # already in its health issue
             continue
         files_were = "these files were" if len(inspection.changed) > 1 else "this file was"
@@ -26,41 +26,45 @@ def changed_files(seen: Observation) -> Iterator[ClusterFinding]:
         yield member_finding("changed_files", (name,), words, fix)
 
 
-def boot_findings(seen: Observation) -> Iterator[ClusterFinding]:
+def boot_findings(observation: Observation) -> Iterator[ClusterFinding]:
     """Yield findings for running members that would not serve after a reboot."""
-    for host in running_members(seen):
-        if inspection := seen.inspections.get(host.name):
+    for host in running_members(observation):
+        if inspection := observation.inspections.get(host.name):
             for kind, words, fix in _problems(host, inspection):
                 yield member_finding(kind, (host.name,), words, fix)
 
 
 def _problems(
     host: ObservedHost, inspection: Inspection
-) -> Iterator[tuple[Trouble, str, tuple[Way, ...]]]:
+) -> Iterator[tuple[Trouble, str, tuple[FixOption, ...]]]:
     if host.disabled:
         units = ", ".join(host.disabled)
-        yield "disabled", f"the next boot does not start {units}", (way(UP),)
+        yield "disabled", f"the next boot does not start {units}", (fix_option(UP),)
     if files := (host.wrong_owner_of,) if host.has_wrong_owner else inspection.unreadable:
         words = f"etcd cannot start again: the user etcd cannot open {describe_missing(files)}"
-        yield "unreadable_files", words, (_access_way(host, inspection),)
+        yield "unreadable_files", words, (_access_option(host, inspection),)
     if place := inspection.passing_mount:
         words = f"its data is on {place}, which the next boot does not mount"
         add = ByHand(
             task="add_to_fstab", words=f"write this mount into {FSTAB}", members=(host.name,)
         )
-        yield "passing_mount", words, (way(add, note=f"See {manual_page('disk')}."),)
+        yield "passing_mount", words, (fix_option(add, note=f"See {manual_page('disk')}."),)
     if inspection.passing_ports:
         ports = " and ".join(map(str, inspection.passing_ports))
         words = f"firewalld opens port {ports} only until the next boot or reload"
         keep = OnHost(members=(host.name,), command="firewall-cmd --runtime-to-permanent")
-        leave_to_us = way(SetKey(key="open_firewall", value="true"), UP)
-        yield "passing_rule", words, (leave_to_us, way(keep, when="you keep the rules yourself"))
+        leave_to_us = fix_option(SetKey(key="open_firewall", value="true"), UP)
+        yield (
+            "passing_rule",
+            words,
+            (leave_to_us, fix_option(keep, when="you keep the rules yourself")),
+        )
 
 
-def _access_way(host: ObservedHost, inspection: Inspection) -> Way:
+def _access_option(host: ObservedHost, inspection: Inspection) -> FixOption:
     if not host.has_wrong_owner:
-        return open_files_way(host.name, inspection.unreadable)
+        return open_files_option(host.name, inspection.unreadable)
     if not host.runs_as_other:
-        return way(UP)
+        return fix_option(UP)
     stop = OnHost(members=(host.name,), command="systemctl stop etcd")
-    return way(stop, UP, when="all other members are healthy")
+    return fix_option(stop, UP, when="all other members are healthy")

@@ -30,8 +30,8 @@ def is_reported(finding: ClusterFinding, issues: Collection[HealthIssue], fix: F
     return bool(finding.members) and {issue.member for issue in same}.issuperset(finding.members)
 
 
-def refuse_reboots(seen: Observation, names: Collection[str]) -> Refusal | None:
+def refuse_reboots(observation: Observation, names: Collection[str]) -> Refusal | None:
     """Return a refusal if these members would not survive a reboot, or another's port is closed."""
-    found = [one for one in boot_findings(seen) if one.members[0] in names]
-    found += [one for one in client_port_findings(seen) if set(one.members) != set(names)]
+    found = [one for one in boot_findings(observation) if one.members[0] in names]
+    found += [one for one in client_port_findings(observation) if set(one.members) != set(names)]
     return refuse_findings("a reboot would make a member unavailable to its clients.", found)

@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from etcd_cluster.operations.state.finding import ClusterFinding, member_finding
-from etcd_cluster.operations.state.fixes import ByHand, Wait, way
+from etcd_cluster.operations.state.fixes import ByHand, Wait, fix_option
 from etcd_cluster.operations.state.inspection import Probe
 from etcd_cluster.operations.state.observed import Observation
 
@@ -22,30 +22,30 @@ SUBJECTS: dict[Probe, str] = {
     "firewalld": "the permanent rules of firewalld",
     "journal": "crashes, slow disks and elections",
 }
-WAIT = way(Wait(until="the next check"), when="the host was only busy")
+WAIT = fix_option(Wait(until="the next check"), when="the host was only busy")
 
 
-def unchecked_findings(seen: Observation) -> Iterator[ClusterFinding]:
+def unchecked_findings(observation: Observation) -> Iterator[ClusterFinding]:
     """Yield a finding for each failed probe, grouping hosts that have the same reason."""
     names_by_words = defaultdict(list)
-    for name, probe, reason in sorted(_failures(seen)):
-        if name not in seen.why_unreachable:  # then its health issue has the reason
+    for name, probe, reason in sorted(_failures(observation)):
+        if name not in observation.why_unreachable:  # then its health issue has the reason
             names_by_words[f"{SUBJECTS[probe]} were not checked: {reason}"].append(name)
     for words, names in names_by_words.items():
         members = tuple(names)
         repair = ByHand(task="repair_probe", words="repair that on the host", members=members)
-        yield member_finding("not_checked", members, words, (way(repair), WAIT))
+        yield member_finding("not_checked", members, words, (fix_option(repair), WAIT))
 
 
-def _failures(seen: Observation) -> Iterator[tuple[str, Probe, str]]:
-    for probe, reasons in seen.failed_probes.items():
+def _failures(observation: Observation) -> Iterator[tuple[str, Probe, str]]:
+    for probe, reasons in observation.failed_probes.items():
         for name, reason in reasons.items():
             yield name, probe, reason
-    for name, inspection in seen.inspections.items():
+    for name, inspection in observation.inspections.items():
         if inspection.problem:
             yield name, "inspection", inspection.problem
         for probe, reason in inspection.failed_probes.items():
             yield name, probe, reason
-    users = seen.authentication
+    users = observation.authentication
     if users and users.through and users.accounts is None and not users.is_denied:
         yield users.through, "users", users.complaint

@@ -20,7 +20,7 @@ from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.member_list import has_lost_data, listed_entry, without_members
 from etcd_cluster.operations.state.observed import Observation
 
-NOT_WELL = 4  # the exit code
+EXIT_NEEDS_ATTENTION = 4  # the exit code
 RUNS_WITHOUT_DATA = "etcd still runs, but its data is missing on the disk"
 
 
@@ -57,17 +57,17 @@ class Verdict:
     problems: tuple[str, ...]  # short reasons why the cluster needs attention
 
 
-def judge_cluster(seen: Observation, desired: Desired) -> Verdict:
+def judge_cluster(observation: Observation, desired: Desired) -> Verdict:
     """Return the verdict on a cluster whose hosts were inspected."""
-    issues = _issues_by_member(seen, desired)
-    found = findings(seen, desired)
-    planned = preview(seen, desired)
-    problems = [*_member_problems(seen, issues)]
+    issues = _issues_by_member(observation, desired)
+    found = findings(observation, desired)
+    planned = preview(observation, desired)
+    problems = [*_member_problems(observation, issues)]
     problems += [TROUBLES[finding.kind] for finding in found if is_trouble(finding)]
     if not problems and planned.plan != NO_STEPS:
         problems.append("the cluster does not match the configuration")
     return Verdict(
-        state=health_summary(seen, desired),
+        state=health_summary(observation, desired),
         issues=issues,
         findings=found,
         preview=planned,
@@ -92,28 +92,32 @@ def code_after_change(problems: Sequence[str]) -> int:
     Only a closed client port is an error. Other problems may be what the user asked for, such as a
     pause or a skipped member. `problems` must come from a Verdict, not from parsed JSON.
     """
-    return NOT_WELL if any(isinstance(problem, FatalProblem) for problem in problems) else 0
+    return (
+        EXIT_NEEDS_ATTENTION
+        if any(isinstance(problem, FatalProblem) for problem in problems)
+        else 0
+    )
 
 
-def _member_problems(seen: Observation, issues: Mapping[str, HealthIssue]) -> Iterator[str]:
-    if any(map(reported_alarms, seen.statuses.values())):
+def _member_problems(observation: Observation, issues: Mapping[str, HealthIssue]) -> Iterator[str]:
+    if any(map(reported_alarms, observation.statuses.values())):
         yield "etcd reports an alarm"
     if issues:
         verb = "is" if len(issues) == 1 else "are"
         yield f"{', '.join(sorted(issues))} {verb} unhealthy"
 
 
-def _issues_by_member(seen: Observation, desired: Desired) -> dict[str, HealthIssue]:
+def _issues_by_member(observation: Observation, desired: Desired) -> dict[str, HealthIssue]:
     """Return the health issue of each unhealthy member, by name.
 
     Voters are checked separately: while a member joins, the member list is not the desired one.
     """
-    voters = only_voters(seen, desired)
-    others = without_members(seen, desired, frozenset(voters.names))
-    issues = [*health_issues(seen, voters), *health_issues(seen, others)]
+    voters = only_voters(observation, desired)
+    others = without_members(observation, desired, frozenset(voters.names))
+    issues = [*health_issues(observation, voters), *health_issues(observation, others)]
     by_member = {issue.member: issue for issue in issues}
-    for name in seen.reached.keys() & others.names:
-        entry = listed_entry(seen, desired, name)
-        if entry and has_lost_data(seen, seen[name], entry):
+    for name in observation.reached.keys() & others.names:
+        entry = listed_entry(observation, desired, name)
+        if entry and has_lost_data(observation, observation[name], entry):
             by_member.setdefault(name, HealthIssue(member=name, words=RUNS_WITHOUT_DATA))
     return by_member

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.backups.reports import Backup
-from etcd_cluster.operations.state.fixes import Again, ByHand, Command, Way, way
+from etcd_cluster.operations.state.fixes import Again, ByHand, Command, FixOption, fix_option
 
 SHOWN_BACKUPS = 5
 
@@ -16,11 +16,13 @@ def backups_before(backup_id: str, history: Sequence[Backup]) -> tuple[Backup, .
     return tuple(history[ids.index(backup_id) + 1 :]) if backup_id in ids else ()
 
 
-def earlier_way(earlier: Sequence[Backup], choice: Sequence[str], stack: str) -> Way:
+def earlier_option(earlier: Sequence[Backup], choice: Sequence[str], stack: str) -> FixOption:
     """Return the fix option to try an earlier backup. `choice` has the key selection options."""
     when = "the keys were deleted before this source was made"
     if not earlier:
-        return way(ByHand(task="choose_source", words="name an earlier one with --from"), when=when)
+        return fix_option(
+            ByHand(task="choose_source", words="name an earlier one with --from"), when=when
+        )
     lines = ["--from also takes a time, for the last backup before it. The earlier backups are:"]
     lines += [f"  {one.short_id}  {_minute(one.time)}" for one in earlier[:SHOWN_BACKUPS]]
     if len(earlier) > SHOWN_BACKUPS:
@@ -28,7 +30,7 @@ def earlier_way(earlier: Sequence[Backup], choice: Sequence[str], stack: str) ->
             f"  and {len(earlier) - SHOWN_BACKUPS} more, back to {_minute(earlier[-1].time)}"
         )
     listing = Command(arguments=("keys", "--from", earlier[0].short_id, *choice), stack=stack)
-    return way(listing, when=when, note="\n".join(lines))
+    return fix_option(listing, when=when, note="\n".join(lines))
 
 
 def refuse_time(time: datetime, history: Sequence[Backup]) -> Refusal:
@@ -37,7 +39,7 @@ def refuse_time(time: datetime, history: Sequence[Backup]) -> Refusal:
     when = f"you want the oldest one, of {_minute(oldest.time)}"
     return Refusal(
         problem=f"the backup store has no backup from before {_minute(time)}.",
-        fix=(way(Again(add=("--from", oldest.short_id)), when=when),),
+        fix=(fix_option(Again(add=("--from", oldest.short_id)), when=when),),
     )
 
 

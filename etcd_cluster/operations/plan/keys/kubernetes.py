@@ -27,7 +27,7 @@ STATEFUL_SETS = b"statefulsets"
 JOBS = b"jobs"
 CRON_JOBS = b"cronjobs"
 PODS = b"pods"
-MADE_ANEW = (PODS, b"services/endpoints", b"endpointslices")
+RECREATED_KINDS = (PODS, b"services/endpoints", b"endpointslices")
 WORKLOADS = (
     b"deployments",
     b"replicasets",
@@ -177,7 +177,7 @@ def _is_transient(parts: ObjectKey, value: bytes, own: ObjectMetadata) -> bool:
     if parts.kind == PODS:
         return bool(owners)
     return (
-        parts.kind in {*MADE_ANEW, b"leases"}
+        parts.kind in {*RECREATED_KINDS, b"leases"}
         or (parts.kind, parts.name) == ROOT_CERTIFICATE
         or owners == {"Pod"}
     )

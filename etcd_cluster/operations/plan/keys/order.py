@@ -32,7 +32,7 @@ STAGES = (
     (OTHER,),
     (CUSTOM,),
     kubernetes.WORKLOADS,
-    kubernetes.MADE_ANEW,
+    kubernetes.RECREATED_KINDS,
 )
 STAGE_OF = {kind: stage for stage, kinds in enumerate(STAGES) for kind in kinds}
 

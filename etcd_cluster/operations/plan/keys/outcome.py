@@ -9,7 +9,7 @@ from etcd_cluster.operations.plan.keys.differences import Difference, KeyCompari
 from etcd_cluster.operations.plan.keys.kubernetes import StoredObject
 from etcd_cluster.operations.plan.keys.refusals import NEW_CLAIMS_WAY
 from etcd_cluster.operations.sentences import count_text
-from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, Way, way
+from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, FixOption, fix_option
 from etcd_cluster.operations.state.keys import printable_key
 
 Loss = Literal["vanished", "created", "busy", "doomed"]
@@ -17,16 +17,18 @@ STOP_CLIENT = ByHand(task="stop_client", words="stop the client or controller th
 WITH_OWNERS = ByHand(
     task="choose_keys", words="restore them with their owners, or from an earlier source"
 )
-LOSSES: dict[Loss, tuple[str, Way]] = {  # what has happened, and what to do
-    "vanished": ("Deleted again", way(STOP_CLIENT, AGAIN)),
+LOSSES: dict[Loss, tuple[str, FixOption]] = {  # what has happened, and what to do
+    "vanished": ("Deleted again", fix_option(STOP_CLIENT, AGAIN)),
     "created": (
         "Created by another client during this run",
-        way(STOP_CLIENT, Again(add=("--overwrite",)), when="you want the former values"),
+        fix_option(STOP_CLIENT, Again(add=("--overwrite",)), when="you want the former values"),
     ),
-    "busy": ("Changed too often for an overwrite", way(STOP_CLIENT, AGAIN)),
+    "busy": ("Changed too often for an overwrite", fix_option(STOP_CLIENT, AGAIN)),
     "doomed": (
         "Deleted by Kubernetes soon, because owners are missing or the deletion had started",
-        way(WITH_OWNERS, note="If an owner exists with another UID, delete that owner first."),
+        fix_option(
+            WITH_OWNERS, note="If an owner exists with another UID, delete that owner first."
+        ),
     ),
 }
 

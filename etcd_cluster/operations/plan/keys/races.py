@@ -12,7 +12,7 @@ from etcd_cluster.operations.plan.keys.order import (
     writes_of,
 )
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, way
+from etcd_cluster.operations.state.fixes import AGAIN, ByHand, fix_option
 from etcd_cluster.operations.state.keys import KeyValue, printable_key
 
 USUAL_LEASE = 15  # seconds
@@ -112,5 +112,5 @@ def refuse_running_controllers(reason: str) -> Refusal:
     return Refusal(
         problem="kube-controller-manager runs, and can delete or replace objects while they are "
         f"restored:\n  - {reason}\n",
-        fix=(way(stop, AGAIN, note=note),),
+        fix=(fix_option(stop, AGAIN, note=note),),
     )

@@ -17,17 +17,17 @@ from etcd_cluster.operations.state.fixes import (
     Again,
     ByHand,
     Command,
+    FixOption,
     SetKey,
     Wait,
-    Way,
-    way,
+    fix_option,
 )
 from etcd_cluster.operations.state.keys import KeyValue, first_key_text, printable_key
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.units import size_text
 
 WITH_KUBECTL = "on a machine with access to Kubernetes, run"
-NEW_CLAIMS_WAY = way(
+NEW_CLAIMS_WAY = fix_option(
     ByHand(
         task="delete_claims",
         words="use kubectl to delete the new claims and the workloads that mount them",
@@ -50,27 +50,27 @@ class LiveObjects:
     containers: Mapping[bytes, KeyValue]
 
 
-def _status_way(desired: Desired) -> Way:
+def _status_option(desired: Desired) -> FixOption:
     status = Command(arguments=("status",), stack=desired.stack)
-    return way(status, ByHand(task="repair_cluster", words="do what it prints"), AGAIN)
+    return fix_option(status, ByHand(task="repair_cluster", words="do what it prints"), AGAIN)
 
 
-def refuse_without_quorum(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_without_quorum(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if the cluster has no quorum, and so cannot read or write keys."""
-    if seen.has_quorum:
+    if observation.has_quorum:
         return None
     problem = f"{desired.cluster} has no quorum, so its keys cannot be read or written."
-    return Refusal(problem=problem, fix=(_status_way(desired),))
+    return Refusal(problem=problem, fix=(_status_option(desired),))
 
 
 def refuse_full_cluster(
-    writes: Sequence[Difference], seen: Observation, desired: Desired
+    writes: Sequence[Difference], observation: Observation, desired: Desired
 ) -> Refusal | None:
     """Return a refusal if there is an alarm, or exceeding the quota could stop all writes."""
-    if alarms := cluster_alarms(seen):
+    if alarms := cluster_alarms(observation):
         problem = f"{desired.cluster} accepts no writes: {'; '.join(alarms)}."
-        return Refusal(problem=problem, fix=(_status_way(desired),))
-    statuses = seen.statuses.values()
+        return Refusal(problem=problem, fix=(_status_option(desired),))
+    statuses = observation.statuses.values()
     size = max(size_after(writes, file_size=one.db_size, used=one.db_used) for one in statuses)
     quota = desired.preflight.quota
     if not quota or size < quota:
@@ -81,8 +81,10 @@ def refuse_full_cluster(
         problem=f"with these keys, the database can grow to {size_text(size)}, "
         f"but settings.quota is {size_text(quota)}.",
         fix=(
-            way(larger, UP, AGAIN),
-            way(free_space, AGAIN, when="your source is not a revision, which this would compact"),
+            fix_option(larger, UP, AGAIN),
+            fix_option(
+                free_space, AGAIN, when="your source is not a revision, which this would compact"
+            ),
         ),
     )
 
@@ -108,15 +110,15 @@ def refuse_replaced_claims(differences: Sequence[Difference]) -> Refusal | None:
     if not replaced:
         return None
     names = list(map(printable_key, replaced))
-    ways = [NEW_CLAIMS_WAY]
+    fix_options = [NEW_CLAIMS_WAY]
     # --without data-1 would also leave out data-10.
     if not any(key.startswith(tuple(replaced)) for key in objects.keys() - replaced):
         without = Again(add=tuple(f"--without={name}" for name in names))
-        ways.append(way(without, when="you want to keep the new volumes"))
+        fix_options.append(fix_option(without, when="you want to keep the new volumes"))
     lines = "".join(f"  {name}\n" for name in names)
     return Refusal(
         problem=f"these claims exist with another UID, so their volumes can be empty:\n{lines}",
-        fix=tuple(ways),
+        fix=tuple(fix_options),
     )
 
 
@@ -140,8 +142,8 @@ def _namespace_refusals(keys: Collection[bytes], live: LiveObjects) -> Iterator[
             yield Refusal(
                 problem=f"the namespace {name} does not exist, but its objects would be listed.",
                 fix=(
-                    way(Again(add=("--namespace", name))),
-                    way(create, AGAIN, when="you want only these objects"),
+                    fix_option(Again(add=("--namespace", name))),
+                    fix_option(create, AGAIN, when="you want only these objects"),
                 ),
             )
         elif kubernetes.is_terminating(live.containers[key]):
@@ -150,8 +152,10 @@ def _namespace_refusals(keys: Collection[bytes], live: LiveObjects) -> Iterator[
                 problem=f"the namespace {name} is terminating, "
                 "so its objects would be deleted again.",
                 fix=(
-                    way(Wait(until=f"'kubectl get namespace {name}' does not find it"), AGAIN),
-                    way(earlier, when="it is gone already"),
+                    fix_option(
+                        Wait(until=f"'kubectl get namespace {name}' does not find it"), AGAIN
+                    ),
+                    fix_option(earlier, when="it is gone already"),
                 ),
             )
 
@@ -160,9 +164,9 @@ def _first_of(form: StoredForm, writes: Sequence[Difference]) -> str:
     return first_key_text([key for key, one in objects_of(writes).items() if one.form == form])
 
 
-def _without_way(form: StoredForm) -> Way:
+def _without_option(form: StoredForm) -> FixOption:
     option = Again(add=("--without", printable_key(form.resource)))
-    return way(option, when="you want the other keys")
+    return fix_option(option, when="you want the other keys")
 
 
 def _refuse_encryption(
@@ -182,7 +186,7 @@ def _refuse_encryption(
         problem=f"{_first_of(form, writes)}: the value is {stored}, but no live object of this "
         "kind is. If the API servers cannot read it, their list of all these objects fails, "
         "and they do not become ready after a restart.",
-        fix=(way(make_first, AGAIN), _without_way(form)),
+        fix=(fix_option(make_first, AGAIN), _without_option(form)),
     )
 
 
@@ -196,7 +200,7 @@ def _refuse_version(
     if form.definition not in live.containers:
         return Refusal(
             problem=f"{_first_of(form, writes)}: the CustomResourceDefinition {name} is missing.",
-            fix=(way(Again(add=(key,))), _without_way(form)),
+            fix=(fix_option(Again(add=(key,))), _without_option(form)),
         )
     versions = kubernetes.defined_versions(live.containers[form.definition])
     if not form.version or versions is None or form.version in versions:
@@ -205,5 +209,5 @@ def _refuse_version(
     return Refusal(
         problem=f"{_first_of(form, writes)}: the version is {form.version}, which the "
         f"CustomResourceDefinition {name} does not have. The list of these objects would fail.",
-        fix=(way(add_version, AGAIN), _without_way(form)),
+        fix=(fix_option(add_version, AGAIN), _without_option(form)),
     )

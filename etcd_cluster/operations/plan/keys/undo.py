@@ -10,7 +10,7 @@ from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.plan.keys import kubernetes
 from etcd_cluster.operations.plan.keys.refusals import WITH_KUBECTL
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.state.fixes import Again, ByHand, Way, way
+from etcd_cluster.operations.state.fixes import Again, ByHand, FixOption, fix_option
 from etcd_cluster.operations.state.keys import first_key_text, printable_key
 
 NEED_KUBERNETES = (
@@ -46,22 +46,22 @@ def refuse_undo(objects: Sequence[CreatedObject], *, is_chosen: bool) -> Refusal
         problem = f"{first_key_text(changed)}: clients have changed these objects since the run."
     else:
         return None
-    ways = [_kubectl_way(objects)]
+    fix_options = [_kubectl_option(objects)]
     suspects = [one for one in deleted if one.is_encrypted or one.parts.kind == b"secrets"]
     for resource in sorted({printable_key(one.parts.resource) for one in suspects}):
         when = "API servers cannot read the restored objects of this kind"
-        ways.append(way(Again(add=(resource,)), when=when))
+        fix_options.append(fix_option(Again(add=(resource,)), when=when))
     problem += " An undo in etcd deletes only a part of an application."
-    return Refusal(problem=problem, fix=tuple(ways))
+    return Refusal(problem=problem, fix=tuple(fix_options))
 
 
-def _kubectl_way(objects: Sequence[CreatedObject]) -> Way:
+def _kubectl_option(objects: Sequence[CreatedObject]) -> FixOption:
     names = sorted(one.parts.name for one in objects if one.parts.kind == kubernetes.NAMESPACES)
     words = "delete the objects with 'kubectl delete'"
     if names:
         command = f"kubectl delete namespace {printable_key(b' '.join(names))}"
         words = with_commands(WITH_KUBECTL, command)
-    return way(
+    return fix_option(
         ByHand(task="delete_objects", words=words),
         note="With a claim, Kubernetes deletes its volume and the data, unless the reclaim policy "
         "is Retain: see 'kubectl get pv' first.",

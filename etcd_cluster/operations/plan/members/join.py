@@ -5,7 +5,7 @@ from collections.abc import Callable, Collection
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.alarms import refuse_alarms
 from etcd_cluster.operations.plan.installation import refuse_missing_files
-from etcd_cluster.operations.plan.lost_quorum import refuse_replacing_only_voter, restore_ways
+from etcd_cluster.operations.plan.lost_quorum import refuse_replacing_only_voter, restore_options
 from etcd_cluster.operations.plan.members import membership_refusals
 from etcd_cluster.operations.plan.questions import quorum_of, unconfigured_votes, voting_entries
 from etcd_cluster.operations.plan.rollout.downgrade import steps_before_join
@@ -47,7 +47,7 @@ JoinRule = Callable[[Observation, Desired, str], Refusal | None] | None
 
 
 def plan_join(
-    seen: Observation, desired: Desired, name: str, rule: JoinRule = None
+    observation: Observation, desired: Desired, name: str, rule: JoinRule = None
 ) -> Plan | Refusal:
     """Plan the steps that make the member a recorded voter.
 
@@ -55,39 +55,45 @@ def plan_join(
     removed before its replacement is added. Members join one at a time, and each step is planned
     only if the other members keep their quorum.
     """
-    if not seen.identities:
+    if not observation.identities:
         return ()
-    if refusal := refuse_missing_files(seen, [name]):
+    if refusal := refuse_missing_files(observation, [name]):
         return refusal
-    if not seen.has_quorum:
-        return _plan_without_quorum(seen, desired, name)
-    if name not in seen.reached:
-        fix = unreachable_fix(seen, desired, [name])
-        return membership_refusals.unreachable_newcomer(seen.unreachable_host(name), fix)
-    entry = listed_entry(seen, desired, name)
-    if entry and _has_joined(seen[name], entry) and not is_repaired_by_rebuild(seen[name], desired):
+    if not observation.has_quorum:
+        return _plan_without_quorum(observation, desired, name)
+    if name not in observation.reached:
+        fix = unreachable_fix(observation, desired, [name])
+        return membership_refusals.unreachable_newcomer(observation.unreachable_host(name), fix)
+    entry = listed_entry(observation, desired, name)
+    if (
+        entry
+        and _has_joined(observation[name], entry)
+        and not is_repaired_by_rebuild(observation[name], desired)
+    ):
         return ()
     return (
-        refuse_moved(seen, desired)
-        or refuse_renamed(seen, desired)
-        or refuse_replacing_only_voter(seen, desired, name)
-        or _refuse_foreign_data(seen, desired, name)
-        or (rule and rule(seen, desired, name))
-        or _refuse_minor_of_newcomer(seen, desired, name)
-        or refuse_weak_join(seen, desired, name)
+        refuse_moved(observation, desired)
+        or refuse_renamed(observation, desired)
+        or refuse_replacing_only_voter(observation, desired, name)
+        or _refuse_foreign_data(observation, desired, name)
+        or (rule and rule(observation, desired, name))
+        or _refuse_minor_of_newcomer(observation, desired, name)
+        or refuse_weak_join(observation, desired, name)
         or (
-            *steps_before_join(seen),
-            *_removal_steps(seen, desired),
-            *_join_steps(seen, desired, name),
+            *steps_before_join(observation),
+            *_removal_steps(observation, desired),
+            *_join_steps(observation, desired, name),
         )
     )
 
 
-def _plan_without_quorum(seen: Observation, desired: Desired, name: str) -> Plan | Refusal:
-    if name in seen.reached and seen[name].has_member_files:
+def _plan_without_quorum(observation: Observation, desired: Desired, name: str) -> Plan | Refusal:
+    if name in observation.reached and observation[name].has_member_files:
         return ()
-    issues = health_issues(seen, desired)
-    return membership_refusals.joining_without_quorum(name, issues, restore_ways(seen, desired))
+    issues = health_issues(observation, desired)
+    return membership_refusals.joining_without_quorum(
+        name, issues, restore_options(observation, desired)
+    )
 
 
 def _has_joined(host: ObservedHost, entry: Entry) -> bool:
@@ -105,54 +111,62 @@ def _is_initial_member(host: ObservedHost) -> bool:
     return host.data and host.identity is None and is_from_bootstrap
 
 
-def refuse_moved(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_moved(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a member's peer URL differs between etcd and the configuration.
 
     If it were treated as a new member, it would lose data that the cluster needs.
     """
-    listed_urls = other_peer_urls(seen, desired)
+    listed_urls = other_peer_urls(observation, desired)
     for name, url in listed_urls.items():
-        original = find_entry(seen.member_list, url)
+        original = find_entry(observation.member_list, url)
         if original and original.name != name and original.name in desired.names:
             return refusals.copy_of_member(name, original.name)
     return refusals.moved_members(listed_urls) if listed_urls else None
 
 
-def refuse_renamed(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_renamed(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a peer URL has a different member name in the configuration.
 
     etcd identifies members by their peer URL.
     """
     configured_names = {member.peer_url: member.name for member in desired.voters}
     pairs = []
-    for entry in seen.member_list:
+    for entry in observation.member_list:
         name = configured_names.get(entry.peer_url, entry.name)
         if not is_entry_of(entry, name):
             pairs.append(f"{entry.name} is {name} in the configuration")
     return refusals.renamed_members(pairs) if pairs else None
 
 
-def _refuse_foreign_data(seen: Observation, desired: Desired, name: str) -> Refusal | None:
+def _refuse_foreign_data(observation: Observation, desired: Desired, name: str) -> Refusal | None:
     """Return a refusal if the host has data that this program did not create for this cluster."""
-    host = seen[name]
+    host = observation[name]
     if host.token is None:
         # Data on a data volume is the member's own, from before its machine was recreated.
         is_foreign = host.data and not desired.target(name).data_volume
     else:
-        tokens = {identity.token for other, identity in seen.identities.items() if other != name}
+        tokens = {
+            identity.token for other, identity in observation.identities.items() if other != name
+        }
         is_foreign = host.has_member_files and bool(tokens) and host.token not in tokens
     return refusals.other_bootstrap([name]) if is_foreign else None
 
 
-def _refuse_minor_of_newcomer(seen: Observation, desired: Desired, name: str) -> Refusal | None:
-    entry = listed_entry(seen, desired, name)
-    if entry and not entry.learner and not _why_join_begins_again(seen, desired, seen[name], entry):
+def _refuse_minor_of_newcomer(
+    observation: Observation, desired: Desired, name: str
+) -> Refusal | None:
+    entry = listed_entry(observation, desired, name)
+    if (
+        entry
+        and not entry.learner
+        and not _why_join_begins_again(observation, desired, observation[name], entry)
+    ):
         return None  # this voter has joined already, and only its record is missing
-    return refuse_other_minor(seen, desired, name)
+    return refuse_other_minor(observation, desired, name)
 
 
 def refuse_weak_join(
-    seen: Observation, desired: Desired, name: str, returning: Collection[str] = ()
+    observation: Observation, desired: Desired, name: str, returning: Collection[str] = ()
 ) -> Refusal | None:
     """Return a refusal if the cluster could lose its quorum when the member joins.
 
@@ -160,33 +174,37 @@ def refuse_weak_join(
     cluster. If every unhealthy member blocked a join, several lost members would wait for each
     other. etcd has the same rule. The `returning` members count as healthy.
     """
-    others = with_other_members(seen, desired, name)
-    if listed_entry(seen, desired, name) in voting_entries(seen.member_list):
+    others = with_other_members(observation, desired, name)
+    if listed_entry(observation, desired, name) in voting_entries(observation.member_list):
         # This voter leaves first. A learner can wait for that, and has no vote to lose.
-        others = without_members(seen, others, _learners(seen, desired))
-    issues = [issue for issue in health_issues(seen, others) if issue.member not in returning]
-    voter_urls = {entry.peer_url for entry in voting_entries(seen.member_list)}
-    healthy = len(others.members) - len(issues) + unconfigured_votes(seen, desired)
+        others = without_members(observation, others, _learners(observation, desired))
+    issues = [
+        issue for issue in health_issues(observation, others) if issue.member not in returning
+    ]
+    voter_urls = {entry.peer_url for entry in voting_entries(observation.member_list)}
+    healthy = len(others.members) - len(issues) + unconfigured_votes(observation, desired)
     new_size = len(voter_urls | {desired.member(name).peer_url})
     if not issues or healthy >= quorum_of(new_size):
         return None
-    return refuse_alarms(seen, desired) or membership_refusals.joining_a_weak_cluster(name, issues)
+    return refuse_alarms(observation, desired) or membership_refusals.joining_a_weak_cluster(
+        name, issues
+    )
 
 
-def _learners(seen: Observation, desired: Desired) -> frozenset[str]:
-    urls = {entry.peer_url for entry in seen.member_list if entry.learner}
+def _learners(observation: Observation, desired: Desired) -> frozenset[str]:
+    urls = {entry.peer_url for entry in observation.member_list if entry.learner}
     return frozenset(member.name for member in desired.voters if member.peer_url in urls)
 
 
-def _removal_steps(seen: Observation, desired: Desired) -> Plan:
+def _removal_steps(observation: Observation, desired: Desired) -> Plan:
     """Plan the removal of failed members and of learners that are no longer configured.
 
     etcd allows one learner at a time, so such a learner blocks the next one.
     """
-    urls = leaving_urls(seen, desired)
+    urls = leaving_urls(observation, desired)
     steps: list[Step] = []
-    for entry in seen.member_list:
-        has_failed = entry.peer_url in seen.failed
+    for entry in observation.member_list:
+        has_failed = entry.peer_url in observation.failed
         if entry.learner and (has_failed or entry.peer_url in urls):
             reason = "it never became a voter"
         elif has_failed:
@@ -198,17 +216,17 @@ def _removal_steps(seen: Observation, desired: Desired) -> Plan:
     return tuple(steps)
 
 
-def _join_steps(seen: Observation, desired: Desired, name: str) -> Plan:
+def _join_steps(observation: Observation, desired: Desired, name: str) -> Plan:
     """Plan the remaining steps of this member's join."""
-    host = seen[name]
+    host = observation[name]
     members = (name,)
-    entry = listed_entry(seen, desired, name)
+    entry = listed_entry(observation, desired, name)
     if entry is None:
         return _newcomer_steps(host)
-    if reason := _why_join_begins_again(seen, desired, host, entry):
+    if reason := _why_join_begins_again(observation, desired, host, entry):
         return rejoin_steps(host, entry, reason)
     has_desired_file_set = host.current == desired.target(name).revision.id
-    is_starting = has_desired_file_set and has_started_to_join(seen, host)
+    is_starting = has_desired_file_set and has_started_to_join(observation, host)
     steps: list[Step] = []
     if not host.data and not is_starting:
         steps.append(StartLearner(members=members))
@@ -222,9 +240,9 @@ def _join_steps(seen: Observation, desired: Desired, name: str) -> Plan:
 
 
 def _why_join_begins_again(
-    seen: Observation, desired: Desired, host: ObservedHost, entry: Entry
+    observation: Observation, desired: Desired, host: ObservedHost, entry: Entry
 ) -> str:
-    if has_lost_data(seen, host, entry):
+    if has_lost_data(observation, host, entry):
         return "its data is missing"
     return REBUILT if is_repaired_by_rebuild(host, desired) else ""
 

@@ -21,124 +21,132 @@ from etcd_cluster.operations.state.member_list import (
 )
 from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Entry, Observation
-from etcd_cluster.operations.state.unreachable import bring_back_way
+from etcd_cluster.operations.state.unreachable import bring_back_option
 
 
 def plan_leave(
-    seen: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
+    observation: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
 ) -> Plan | Refusal:
     """Plan to remove the member and archive its data, provided that the others keep quorum."""
-    if refusal := _refuse_unseen_cluster(seen, desired, name):
+    if refusal := _refuse_unseen_cluster(observation, desired, name):
         return refusal
-    if why_nothing_to_leave(seen, desired, name):
+    if why_nothing_to_leave(observation, desired, name):
         return ()
-    if not seen.has_quorum:
-        others = _other_recorded_members(seen, name)
+    if not observation.has_quorum:
+        others = _other_recorded_members(observation, name)
         return membership_refusals.leaving_without_quorum(
-            desired.target(name), others, health_issues(seen, desired), desired.stack
+            desired.target(name), others, health_issues(observation, desired), desired.stack
         )
     archive = ArchiveData(members=(name,), reason="this member was removed")
-    entry = listed_entry(seen, desired, name)
+    entry = listed_entry(observation, desired, name)
     if entry is None:
         return (archive,)
-    if refusal := _refuse_removal(seen, desired, name, entry, notes):
+    if refusal := _refuse_removal(observation, desired, name, entry, notes):
         return refusal
     reason = "its host is removed or replaced"
     remove = RemoveMember(members=(name,), peer_url=entry.peer_url, reason=reason)
-    return (remove, archive) if name in seen.reached else (remove,)
+    return (remove, archive) if name in observation.reached else (remove,)
 
 
-def is_left_to_plan(
-    seen: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
+def can_skip_leave(
+    observation: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
 ) -> bool:
     """Return whether `leave` can be skipped because Pulumi deletes no data of this member.
 
     The join of its successor then removes it. Without quorum, the stack must not forget an
     unreachable host, which may come back with its data.
     """
-    if name in seen.reached:
-        return not seen[name].has_member_files
+    if name in observation.reached:
+        return not observation[name].has_member_files
     if desired.target(name).data_volume:
         return notes.vm_deleted
     is_kept_by_pulumi = name in desired.preflight.existing
-    return seen.has_other_host_key(name) or (is_kept_by_pulumi and seen.has_quorum)
+    return observation.has_other_host_key(name) or (is_kept_by_pulumi and observation.has_quorum)
 
 
-def why_nothing_to_leave(seen: Observation, desired: Desired, name: str) -> str:
+def why_nothing_to_leave(observation: Observation, desired: Desired, name: str) -> str:
     """Return why the member has no cluster to leave, or "" if it must leave."""
-    if name in seen.foreign_hosts(desired.token_prefix, desired.known_cluster):
+    if name in observation.foreign_hosts(desired.token_prefix, desired.known_cluster):
         return f"{name} {FOREIGN}"
-    if not _is_cluster_seen(seen, name):
-        reasons = f" ({seen.unreachable_text})" if seen.unreachable_text else ""
+    if not _is_cluster_seen(observation, name):
+        reasons = f" ({observation.unreachable_text})" if observation.unreachable_text else ""
         return f"no reachable host reports a cluster that {name} could leave{reasons}"
-    entry = listed_entry(seen, desired, name)
+    entry = listed_entry(observation, desired, name)
     if entry and not is_entry_of(entry, name):
         return (
             f"{name} is not a member of the cluster: the member at {entry.peer_url} is {entry.name}"
         )
-    if not seen.has_quorum or entry or _was_removed(seen, name):
+    if not observation.has_quorum or entry or _was_removed(observation, name):
         return ""
     return f"{name} is not a member of the cluster"
 
 
-def _other_recorded_members(seen: Observation, name: str) -> set[str]:
-    return seen.identities.keys() - {name}
+def _other_recorded_members(observation: Observation, name: str) -> set[str]:
+    return observation.identities.keys() - {name}
 
 
-def _is_cluster_seen(seen: Observation, name: str) -> bool:
+def _is_cluster_seen(observation: Observation, name: str) -> bool:
     """Return whether a host has quorum, or another host has the identity of a member."""
-    return seen.has_quorum or bool(_other_recorded_members(seen, name))
+    return observation.has_quorum or bool(_other_recorded_members(observation, name))
 
 
-def _was_removed(seen: Observation, name: str) -> bool:
+def _was_removed(observation: Observation, name: str) -> bool:
     """Return whether the host of an unlisted member still has this cluster's token."""
-    host = seen.reached.get(name)
+    host = observation.reached.get(name)
     if host is None or host.token is None:
         return False
-    return any(other.token == host.token for other in seen.hosts_with_quorum if other.name != name)
+    return any(
+        other.token == host.token for other in observation.hosts_with_quorum if other.name != name
+    )
 
 
-def _refuse_unseen_cluster(seen: Observation, desired: Desired, name: str) -> Refusal | None:
+def _refuse_unseen_cluster(observation: Observation, desired: Desired, name: str) -> Refusal | None:
     """Return a refusal if no cluster is visible, but unreachable hosts may be running one."""
-    unreachable = {other: reason for other, reason in seen.why_unreachable.items() if other != name}
-    if not unreachable or _is_cluster_seen(seen, name):
+    unreachable = {
+        other: reason for other, reason in observation.why_unreachable.items() if other != name
+    }
+    if not unreachable or _is_cluster_seen(observation, name):
         return None
-    bring_back = bring_back_way(seen, desired, unreachable)
+    bring_back = bring_back_option(observation, desired, unreachable)
     return membership_refusals.leaving_unseen_cluster(name, unreachable, bring_back, desired.stack)
 
 
 def _refuse_removal(
-    seen: Observation, desired: Desired, name: str, entry: Entry, notes: MemberNotes
+    observation: Observation, desired: Desired, name: str, entry: Entry, notes: MemberNotes
 ) -> Refusal | None:
     # Without a preview, only this check prevents the removal of a member that could not rejoin with
     # its new release.
     if notes.returning:
-        refusal = refuse_other_minor(seen, desired, name, notes.returning)
+        refusal = refuse_other_minor(observation, desired, name, notes.returning)
         if refusal:
             return refusal
     if entry.learner:
         return None
-    return _refuse_weak_leave(seen, desired, name, notes)
+    return _refuse_weak_leave(observation, desired, name, notes)
 
 
 def _refuse_weak_leave(
-    seen: Observation, desired: Desired, name: str, notes: MemberNotes
+    observation: Observation, desired: Desired, name: str, notes: MemberNotes
 ) -> Refusal | None:
     """Return a refusal if the cluster could lose its quorum without this voter.
 
     A voter that is down may leave if the healthy members are a majority of the rest:
     the cluster is safer without it.
     """
-    others = [host for host in seen.hosts_with_quorum if host.name != name]
+    others = [host for host in observation.hosts_with_quorum if host.name != name]
     healthy = [host for host in others if host.status and not host.status.learner]
     if not healthy:
         return membership_refusals.leaving_last(desired.target(name))
-    size = len(voting_entries(seen.member_list))
-    is_answering = name in seen.statuses
-    if not is_answering and len(healthy) + unconfigured_votes(seen, desired) >= quorum_of(size - 1):
+    size = len(voting_entries(observation.member_list))
+    is_answering = name in observation.statuses
+    if not is_answering and len(healthy) + unconfigured_votes(observation, desired) >= quorum_of(
+        size - 1
+    ):
         return None
-    unlisted = unlisted_members(seen, desired, desired.names)
-    issues = _issues_before_leave(seen, without_members(seen, desired, unlisted), name)
+    unlisted = unlisted_members(observation, desired, desired.names)
+    issues = _issues_before_leave(
+        observation, without_members(observation, desired, unlisted), name
+    )
     later = unlisted.intersection((*notes.newcomers, *desired.unconfigured))
     missing = unlisted - later if size < len(desired.names) - len(later) else ()
     if missing or issues:
@@ -146,15 +154,19 @@ def _refuse_weak_leave(
     return None
 
 
-def _issues_before_leave(seen: Observation, desired: Desired, name: str) -> list[HealthIssue]:
+def _issues_before_leave(
+    observation: Observation, desired: Desired, name: str
+) -> list[HealthIssue]:
     """Return the health issues of all other members, and of this one if it may still vote."""
-    may_vote = name not in seen.reached
-    if not may_vote and is_down(seen[name]):
+    may_vote = name not in observation.reached
+    if not may_vote and is_down(observation[name]):
         # Members with a full database still vote, and get a larger quota only after this repair.
         desired = without_quota(desired)
-    issues = [issue for issue in health_issues(seen, desired) if issue.member != name or may_vote]
-    for peer_url in seen.failed:
-        entry = find_entry(seen.member_list, peer_url)
+    issues = [
+        issue for issue in health_issues(observation, desired) if issue.member != name or may_vote
+    ]
+    for peer_url in observation.failed:
+        entry = find_entry(observation.member_list, peer_url)
         member = entry.name if entry and entry.name else peer_url
         issues.append(HealthIssue(member=member, words="etcd does not answer"))
     return issues

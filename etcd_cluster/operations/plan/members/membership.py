@@ -1,6 +1,6 @@
 """Plans the steps that make a running cluster's member list match the configuration. Pure."""
 
-from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.lost_quorum import restore_options
 from etcd_cluster.operations.plan.members import membership_refusals
 from etcd_cluster.operations.plan.members.join import JoinRule, plan_join
 from etcd_cluster.operations.plan.questions import members_in_firewalls, names_of
@@ -11,14 +11,16 @@ from etcd_cluster.operations.state.member_list import leaving_urls, listed_entry
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
-def plan_membership(seen: Observation, desired: Desired, rule: JoinRule = None) -> Plan | Refusal:
+def plan_membership(
+    observation: Observation, desired: Desired, rule: JoinRule = None
+) -> Plan | Refusal:
     """Plan to replace lost members, add new ones and remove unconfigured ones, in this order."""
-    if not seen.has_quorum:
-        return _refuse_lost_data(seen, desired) or ()
-    joins = plan_joins(seen, desired, *seen.reached, rule=rule)
+    if not observation.has_quorum:
+        return _refuse_lost_data(observation, desired) or ()
+    joins = plan_joins(observation, desired, *observation.reached, rule=rule)
     if isinstance(joins, Refusal):
         return joins
-    removals = _plan_removals(seen, desired)
+    removals = _plan_removals(observation, desired)
     if not joins:
         return removals
     if isinstance(removals, Refusal):
@@ -28,13 +30,13 @@ def plan_membership(seen: Observation, desired: Desired, rule: JoinRule = None) 
 
 
 def plan_joins(
-    seen: Observation, desired: Desired, *names: str, rule: JoinRule = None
+    observation: Observation, desired: Desired, *names: str, rule: JoinRule = None
 ) -> Plan | Refusal:
     """Plan the joins of these members, one at a time."""
     steps: list[Step] = []
     first_refusal: Refusal | None = None
-    for name in _join_order(seen, desired, names):
-        join = plan_join(seen, desired, name, rule)
+    for name in _join_order(observation, desired, names):
+        join = plan_join(observation, desired, name, rule)
         if isinstance(join, Refusal):
             first_refusal = first_refusal or join
         else:
@@ -45,28 +47,30 @@ def plan_joins(
     return first_refusal
 
 
-def _join_order(seen: Observation, desired: Desired, names: tuple[str, ...]) -> list[str]:
+def _join_order(observation: Observation, desired: Desired, names: tuple[str, ...]) -> list[str]:
     """Return the members in join order: first those already added, even if not in `names`."""
-    entries = {name: listed_entry(seen, desired, name) for name in seen.reached}
+    entries = {name: listed_entry(observation, desired, name) for name in observation.reached}
     # etcd allows one learner at a time.
     ranked = sorted((not entry.learner, name) for name, entry in entries.items() if entry)
     added = [name for _, name in ranked]
     # Pulumi may still be installing on the host of another member.
     # That member joins with its own command.
-    ready = [name for name in added if name in names or not seen[name].missing]
+    ready = [name for name in added if name in names or not observation[name].missing]
     return [*ready, *sorted(set(names) - set(ready))]
 
 
-def _plan_removals(seen: Observation, desired: Desired) -> tuple[RemoveMember, ...] | Refusal:
+def _plan_removals(
+    observation: Observation, desired: Desired
+) -> tuple[RemoveMember, ...] | Refusal:
     """Plan to remove unconfigured members. Refuse unless all remaining members are healthy."""
-    urls = leaving_urls(seen, desired)
-    leaving = [entry for entry in seen.member_list if entry.peer_url in urls]
+    urls = leaving_urls(observation, desired)
+    leaving = [entry for entry in observation.member_list if entry.peer_url in urls]
     if not leaving:
         return ()
     # Failed members leave first: until then, the cluster needs those that work.
-    leaving.sort(key=lambda entry: entry.peer_url not in seen.failed)
+    leaving.sort(key=lambda entry: entry.peer_url not in observation.failed)
     names = [entry.name or entry.peer_url for entry in leaving]
-    if issues := health_issues(seen, with_other_members(seen, desired, "")):
+    if issues := health_issues(observation, with_other_members(observation, desired, "")):
         return membership_refusals.removing_from_a_weak_cluster(names, issues)
     reason = "it is not in the configuration"
     return tuple(
@@ -75,29 +79,33 @@ def _plan_removals(seen: Observation, desired: Desired) -> tuple[RemoveMember, .
     )
 
 
-def _refuse_lost_data(seen: Observation, desired: Desired) -> Refusal | None:
+def _refuse_lost_data(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a host has no data, since a cluster without quorum cannot replace it."""
-    lost = names_of(host for host in seen.hosts if not host.data)
+    lost = names_of(host for host in observation.hosts if not host.data)
     if not lost:
         return None
-    issues = health_issues(seen, desired)
-    return membership_refusals.lost_without_quorum(lost, issues, restore_ways(seen, desired))
+    issues = health_issues(observation, desired)
+    return membership_refusals.lost_without_quorum(
+        lost, issues, restore_options(observation, desired)
+    )
 
 
-def refuse_minority(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_minority(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if the cluster needs unconfigured members to regain quorum.
 
     Without quorum, only the firewalls show who the members are. They can be outdated, so other
     causes are checked first.
     """
-    if seen.has_quorum or any(map(is_down, seen.hosts)):
+    if observation.has_quorum or any(map(is_down, observation.hosts)):
         return None
-    learners = [host.name for host in seen.hosts if _may_be_learner(host)]
-    voters = members_in_firewalls(seen).difference(learners)
+    learners = [host.name for host in observation.hosts if _may_be_learner(host)]
+    voters = members_in_firewalls(observation).difference(learners)
     removed = voters.difference(desired.names)
     if not removed or 2 * len(removed) < len(voters):
         return None
-    return membership_refusals.only_a_minority_configured(removed, restore_ways(seen, desired))
+    return membership_refusals.only_a_minority_configured(
+        removed, restore_options(observation, desired)
+    )
 
 
 def _may_be_learner(host: ObservedHost) -> bool:

@@ -21,20 +21,20 @@ from etcd_cluster.operations.state.fixes import (
     ChangeRelease,
     Command,
     Fix,
+    FixOption,
     Pulumi,
     RemoveMembers,
     RevertKeys,
     Wait,
-    Way,
+    fix_option,
     set_back_action,
-    way,
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
 from etcd_cluster.operations.state.observed import Unreachable
 
 # Machines are replaced before the plan starts, so other members can be repaired only by a run
 # without this change.
-REPAIR_FIRST = way(
+REPAIR_FIRST = fix_option(
     RevertKeys(),
     UP,
     note="That run repairs the cluster, or shows how to. Make the change again after it.",
@@ -47,14 +47,14 @@ def unreachable_newcomer(host: Unreachable, fix: Fix) -> Refusal:
 
 
 def joining_unseen_cluster(
-    name: str, unreachable_text: str, bring_back: Way, stack: str
+    name: str, unreachable_text: str, bring_back: FixOption, stack: str
 ) -> Refusal:
     """Refuse a join because no reachable host belongs to the stack's cluster."""
     return refusal(
         f"{name} cannot join yet: no reachable host belongs to this stack's cluster, "
         f"and these hosts are unreachable: {unreachable_text}.",
         bring_back,
-        _status_way(stack),
+        _status_option(stack),
         retryable=True,
     )
 
@@ -75,7 +75,7 @@ def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
     )
     issues = _without_journals(issues)
     note = f"That run repairs the other members, or shows how to. Add {name} again after it."
-    postpone = way(RemoveMembers(members=(name,)), UP, note=note)
+    postpone = fix_option(RemoveMembers(members=(name,)), UP, note=note)
     if any(issue.fix for issue in issues):
         return after_repair(problem, issues)
     return refusal(problem, postpone, issues=issues)
@@ -93,8 +93,8 @@ def joining_with_another_minor(name: str, wanted: Version, running: Collection[V
         f"{name} cannot join with etcd {wanted}, "
         f"because the other members run {' and '.join(minors)}. "
         "The release and the members change in separate runs.",
-        way(change, UP, note=f"Change to {wanted} after {name} has joined."),
-        way(PREVIOUS_MEMBERS, UP, when=f"{name} can wait until all members run {wanted}"),
+        fix_option(change, UP, note=f"Change to {wanted} after {name} has joined."),
+        fix_option(PREVIOUS_MEMBERS, UP, when=f"{name} can wait until all members run {wanted}"),
     )
 
 
@@ -109,7 +109,7 @@ def lost_without_quorum(
         "Starting etcd without its data could lose acknowledged writes."
     )
     mount = ByHand(task="find_data", words="mount it at /opt/etcd/data", members=members)
-    find_data = way(mount, AGAIN, when="the data is on a volume that is not mounted")
+    find_data = fix_option(mount, AGAIN, when="the data is on a volume that is not mounted")
     return _without_quorum(problem, issues, find_data, *restore)
 
 
@@ -133,7 +133,7 @@ def removing_from_a_weak_cluster(names: Iterable[str], issues: Iterable[HealthIs
 
 
 def leaving_unseen_cluster(
-    name: str, unreachable: Mapping[str, str], bring_back: Way, stack: str
+    name: str, unreachable: Mapping[str, str], bring_back: FixOption, stack: str
 ) -> Refusal:
     """Refuse a leave because unreachable hosts may run a cluster that needs the member."""
     reasons = "; ".join(f"{other}: {reason}" for other, reason in sorted(unreachable.items()))
@@ -141,8 +141,8 @@ def leaving_unseen_cluster(
         f"{name} cannot leave yet: no reachable host reports a cluster, "
         f"and these hosts are unreachable: {reasons}. Their cluster may need {name}.",
         bring_back,
-        _status_way(stack),
-        way(DESTROY, when="you want to delete the cluster", loses_data=True),
+        _status_option(stack),
+        fix_option(DESTROY, when="you want to delete the cluster", loses_data=True),
         retryable=True,  # hosts that boot answer later
     )
 
@@ -154,8 +154,8 @@ def leaving_without_quorum(
     return refusal(
         f"{member.name} cannot leave: the cluster of {comma_list(others)} has no quorum, "
         "and without quorum it cannot remove a member.",
-        _postpone_way(member),
-        _status_way(stack),
+        _postpone_option(member),
+        _status_option(stack),
         issues=_without_journals(filter(_can_bring_vote, issues)),
     )
 
@@ -174,7 +174,7 @@ def leaving_a_weak_cluster(
     ]
     # Pulumi starts all replacements of a run at once, so the absent members may join shortly.
     issues = _without_journals([*missing, *issues])
-    return refusal(problem, _postpone_way(member), issues=issues, retryable=bool(absent))
+    return refusal(problem, _postpone_option(member), issues=issues, retryable=bool(absent))
 
 
 def leaving_last(member: DesiredMember) -> Refusal:
@@ -184,8 +184,8 @@ def leaving_last(member: DesiredMember) -> Refusal:
     return refusal(
         f"{name} cannot leave: no other voting member answers, "
         f"and without {name} the cluster and its data are lost.",
-        way(set_back_action(member), UP),
-        way(snapshot, DESTROY, when="you want to delete the cluster", loses_data=True),
+        fix_option(set_back_action(member), UP),
+        fix_option(snapshot, DESTROY, when="you want to delete the cluster", loses_data=True),
     )
 
 
@@ -198,9 +198,9 @@ def stopping_needed_member(
         f"but a cluster of {size} needs {quorum_of(size)} for quorum."
     )
     if issues := _without_journals(issues):
-        repair = way(repair_action(issues), AGAIN, when="no repair needs 'pulumi up'")
+        repair = fix_option(repair_action(issues), AGAIN, when="no repair needs 'pulumi up'")
         return refusal(problem, REPAIR_FIRST, repair, issues=issues)
-    wait = way(Wait(until="the other members are healthy voters"), AGAIN)
+    wait = fix_option(Wait(until="the other members are healthy voters"), AGAIN)
     return refusal(problem, wait, REPAIR_FIRST)
 
 
@@ -211,16 +211,18 @@ def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: 
         f"no reachable host reports a cluster, but a cluster may need {name}.",
         issues,
         copy_with(REPAIR_FIRST, when="the configuration has changed"),
-        way(Pulumi(arguments=("refresh",)), AGAIN, when="VMs were deleted"),
-        _status_way(stack),
+        fix_option(Pulumi(arguments=("refresh",)), AGAIN, when="VMs were deleted"),
+        _status_option(stack),
     )
 
 
-def _without_quorum(problem: str, issues: Iterable[HealthIssue], *ways: Way) -> Refusal:
+def _without_quorum(
+    problem: str, issues: Iterable[HealthIssue], *fix_options: FixOption
+) -> Refusal:
     """Build a refusal with these fix options, preceded by member repairs if they can help."""
     if repairable := _without_journals(filter(_can_bring_vote, issues)):
-        return after_repair(problem, repairable, *ways)
-    return refusal(problem, *ways)
+        return after_repair(problem, repairable, *fix_options)
+    return refusal(problem, *fix_options)
 
 
 def _can_bring_vote(issue: HealthIssue) -> bool:
@@ -237,22 +239,22 @@ def _without_journals(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
     return tuple(dict.fromkeys(issue.without_journal() for issue in issues))
 
 
-def _status_way(stack: str) -> Way:
+def _status_option(stack: str) -> FixOption:
     """Return the fix option to run `status`, which shows how to restore the cluster.
 
     The commands that remove or stop a member lack the full configuration, so they cannot show that.
     """
-    return way(
+    return fix_option(
         Command(arguments=("status",), stack=stack),
         when="a majority of the members is lost for good",
         note="It shows how the cluster can continue.",
     )
 
 
-def _postpone_way(member: DesiredMember) -> Way:
+def _postpone_option(member: DesiredMember) -> FixOption:
     """Return the fix option that reverts this member's change, to repair the others first.
 
     A member leaves its machine before the plan starts, so the repair needs a separate run.
     """
     note = f"That run repairs the cluster, or shows how to. Change {member.name} again after it."
-    return way(set_back_action(member), UP, note=note)
+    return fix_option(set_back_action(member), UP, note=note)

@@ -8,29 +8,31 @@ from etcd_cluster.operations.plan.members.join import REBUILT, rejoin_steps
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, SetKey, way
+from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
 from etcd_cluster.operations.state.member_list import listed_entry
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.rebuilds import is_rebuild_due, last_rebuild
 
 
-def plan_rebuilds(seen: Observation, desired: Desired) -> Plan:
+def plan_rebuilds(observation: Observation, desired: Desired) -> Plan:
     """Plan the due rebuilds, one member at a time. Earlier steps make all members healthy."""
     steps: list[Step] = []
-    for host in seen.hosts_with_quorum:
-        entry = listed_entry(seen, desired, host.name)
+    for host in observation.hosts_with_quorum:
+        entry = listed_entry(observation, desired, host.name)
         if entry and is_rebuild_due(host, desired):
             steps += rejoin_steps(host, entry, REBUILT)
     return tuple(steps)
 
 
-def refuse_rebuild_of_only_member(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_rebuild_of_only_member(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if the only member is to be rebuilt, which would lose all data."""
     [name, *others] = desired.names
-    if others or name not in seen.reached or not is_rebuild_due(seen[name], desired):
+    if others or name not in observation.reached or not is_rebuild_due(observation[name], desired):
         return None
-    set_back = SetKey(key=f"members.{name}.rebuild", value=str(last_rebuild(seen[name], desired)))
+    set_back = SetKey(
+        key=f"members.{name}.rebuild", value=str(last_rebuild(observation[name], desired))
+    )
     return refusal(
         f"{name} cannot be rebuilt: it is the only member, so no other one has its data.",
-        way(set_back, UP),
+        fix_option(set_back, UP),
     )

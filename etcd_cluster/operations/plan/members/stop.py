@@ -21,7 +21,7 @@ SMALL_CLUSTER = 2  # up to this many voters, stopping any one of them loses quor
 
 def refuse_stop(
     name: str,
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
     healthy_urls: Collection[str],
     notes: MemberNotes = NO_NOTES,
@@ -31,22 +31,22 @@ def refuse_stop(
     A cluster of one or two members is exempt.
     """
     own_url = desired.member(name).client_url
-    if not (desired.known_cluster or seen.identities or seen.statuses):
+    if not (desired.known_cluster or observation.identities or observation.statuses):
         return None  # no cluster was ever in use
-    if _is_seen_down(seen, name):
+    if _is_seen_down(observation, name):
         return None  # this etcd does not vote
-    if not seen.has_quorum:
-        return _refuse_stop_unseen(name, seen, desired)
-    voter_urls = _voter_urls(seen.member_list)
+    if not observation.has_quorum:
+        return _refuse_stop_unseen(name, observation, desired)
+    voter_urls = _voter_urls(observation.member_list)
     size = len(voter_urls)
     if own_url not in voter_urls or _is_small(size, desired, notes):
         return None
     # If no member is healthy, the health request itself failed, and this member may be alive.
-    is_dead = name not in seen.reached and bool(healthy_urls) and own_url not in healthy_urls
+    is_dead = name not in observation.reached and bool(healthy_urls) and own_url not in healthy_urls
     healthy_others = len(voter_urls.intersection(healthy_urls) - {own_url})
     if is_dead or healthy_others >= quorum_of(size):
-        return refuse_interruption(name, seen) if own_url in healthy_urls else None
-    issues = _issues_of_others(name, seen, desired)
+        return refuse_interruption(name, observation) if own_url in healthy_urls else None
+    issues = _issues_of_others(name, observation, desired)
     refusal = membership_refusals.stopping_needed_member(name, size, healthy_others, issues)
     return copy_with(refusal, retryable=_is_join_expected(desired, voter_urls))
 
@@ -60,12 +60,14 @@ def can_stop(entry: Entry, entries: Collection[Entry], healthy_urls: Collection[
     return len(healthy_voters) - 1 >= quorum_of(len(voter_urls))
 
 
-def healthy_client_urls(seen: Observation, desired: Desired) -> frozenset[str]:
+def healthy_client_urls(observation: Observation, desired: Desired) -> frozenset[str]:
     """Return the client URLs of voters with quorum, and of leaving members that still respond."""
-    voters = [host for host in seen.hosts_with_quorum if host.status and not host.status.learner]
+    voters = [
+        host for host in observation.hosts_with_quorum if host.status and not host.status.learner
+    ]
     urls = {desired.member(host.name).client_url for host in voters}
-    leaving = set(leaving_urls(seen, desired)) - set(seen.failed)
-    urls |= {entry.client_url for entry in seen.member_list if entry.peer_url in leaving}
+    leaving = set(leaving_urls(observation, desired)) - set(observation.failed)
+    urls |= {entry.client_url for entry in observation.member_list if entry.peer_url in leaving}
     return frozenset(urls)
 
 
@@ -73,8 +75,8 @@ def _voter_urls(entries: Iterable[Entry]) -> set[str]:
     return {entry.client_url for entry in voting_entries(entries)}
 
 
-def _is_seen_down(seen: Observation, name: str) -> bool:
-    return name in seen.reached and is_down(seen[name])
+def _is_seen_down(observation: Observation, name: str) -> bool:
+    return name in observation.reached and is_down(observation[name])
 
 
 def _is_small(voters: int, desired: Desired, notes: MemberNotes) -> bool:
@@ -94,20 +96,20 @@ def _is_join_expected(desired: Desired, voter_urls: Collection[str]) -> bool:
     return any(desired.member(name).client_url not in voter_urls for name in existing)
 
 
-def _issues_of_others(name: str, seen: Observation, desired: Desired) -> list[HealthIssue]:
+def _issues_of_others(name: str, observation: Observation, desired: Desired) -> list[HealthIssue]:
     """Return the fixable health issues of the other members whose hosts were checked."""
     return [
         issue
-        for issue in health_issues(seen, desired)
-        if issue.fix and issue.member != name and is_checked(seen, issue.member)
+        for issue in health_issues(observation, desired)
+        if issue.fix and issue.member != name and is_checked(observation, issue.member)
     ]
 
 
-def _refuse_stop_unseen(name: str, seen: Observation, desired: Desired) -> Refusal | None:
+def _refuse_stop_unseen(name: str, observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a quorum may exist although no reachable host reports one."""
     size = len(desired.members)
-    may_vote = [other for other in desired.names if not _is_seen_down(seen, other)]
+    may_vote = [other for other in desired.names if not _is_seen_down(observation, other)]
     if size <= SMALL_CLUSTER or len(may_vote) < quorum_of(size):
         return None
-    issues = _issues_of_others(name, seen, desired)
+    issues = _issues_of_others(name, observation, desired)
     return membership_refusals.stopping_in_unseen_cluster(name, issues, desired.stack)

@@ -25,81 +25,87 @@ from etcd_cluster.operations.state.observed import Entry, Observation
 
 
 def refuse_replacements(
-    seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
+    observation: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Refusal | None:
     """Return the first refusal for recreating the `recreated` machines and adding `joining`."""
     return (
-        refuse_renamed(seen, desired)
-        or _refuse_new_address(seen, desired, {*recreated} - {*joining})
-        or _refuse_other_minors(seen, desired, joining)
-        or _refuse_stops(seen, desired, recreated, joining)
-        or _refuse_first_leave(seen, desired, joining)
-        or _refuse_first_join(seen, desired, recreated, joining)
+        refuse_renamed(observation, desired)
+        or _refuse_new_address(observation, desired, {*recreated} - {*joining})
+        or _refuse_other_minors(observation, desired, joining)
+        or _refuse_stops(observation, desired, recreated, joining)
+        or _refuse_first_leave(observation, desired, joining)
+        or _refuse_first_join(observation, desired, recreated, joining)
     )
 
 
-def may_prepare_restore(seen: Observation, desired: Desired, recreated: Collection[str]) -> bool:
+def may_prepare_restore(
+    observation: Observation, desired: Desired, recreated: Collection[str]
+) -> bool:
     """Return whether `pulumi up --skip-preview` must install its files although it is refused.
 
     A restore gets its hosts, SSH credentials and files only from such a run. That run must not
     replace a reachable machine, or write to the host of another member or stack.
     """
-    has_existed = desired.known_cluster or seen.identities
-    needs_restore = restoring_members(seen) or (has_existed and not seen.has_quorum)
-    has_wrong_host = seen.mixed_up or refuse_foreign(seen, desired)
-    return bool(needs_restore) and not has_wrong_host and seen.reached.keys().isdisjoint(recreated)
+    has_existed = desired.known_cluster or observation.identities
+    needs_restore = restoring_members(observation) or (has_existed and not observation.has_quorum)
+    has_wrong_host = observation.mixed_up or refuse_foreign(observation, desired)
+    return (
+        bool(needs_restore)
+        and not has_wrong_host
+        and observation.reached.keys().isdisjoint(recreated)
+    )
 
 
 def _refuse_new_address(
-    seen: Observation, desired: Desired, staying: Collection[str]
+    observation: Observation, desired: Desired, staying: Collection[str]
 ) -> Refusal | None:
     """Return a refusal if a recreated machine would change the address of its existing member."""
     listed_urls = {
         entry.name: entry.peer_url
-        for entry in seen.member_list
+        for entry in observation.member_list
         if entry.name in staying and entry.peer_url != desired.member(entry.name).peer_url
     }
     return refusals.moved_members(listed_urls) if listed_urls else None
 
 
 def _refuse_other_minors(
-    seen: Observation, desired: Desired, joining: Collection[str]
+    observation: Observation, desired: Desired, joining: Collection[str]
 ) -> Refusal | None:
     """Return a refusal if a joining member has a different minor version than the cluster.
 
     If it left first, it could not join again.
     """
     for name in sorted(joining):
-        if refusal := refuse_other_minor(seen, desired, name):
+        if refusal := refuse_other_minor(observation, desired, name):
             return refusal
     return None
 
 
 def _refuse_stops(
-    seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
+    observation: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Refusal | None:
     """Return a refusal if the cluster cannot spare a member whose machine is replaced.
 
     Machines are replaced one at a time.
     """
-    healthy_urls = healthy_client_urls(seen, desired)
+    healthy_urls = healthy_client_urls(observation, desired)
     for name in sorted({*recreated, *joining}):
         # Only `pulumi up` finds out whether the machine of such a member was deleted.
-        is_unknown = not seen.has_quorum and name not in seen.reached
+        is_unknown = not observation.has_quorum and name not in observation.reached
         if name not in joining and not is_unknown:
-            refusal = refuse_stop(name, seen, desired, healthy_urls)
+            refusal = refuse_stop(name, observation, desired, healthy_urls)
             if refusal and not refusal.retryable:
                 return refusal
         # `pulumi up` waits for a member that an interrupted run removed,
         # before it replaces the next machine. It does not wait for a new member.
         member = desired.member(name)
-        if is_checked(seen, name) and not listed_entry(seen, desired, name):
-            seen = _with_voter(seen, member)
+        if is_checked(observation, name) and not listed_entry(observation, desired, name):
+            observation = _with_voter(observation, member)
         healthy_urls |= {member.client_url}
     return None
 
 
-def _with_voter(seen: Observation, member: Member) -> Observation:
+def _with_voter(observation: Observation, member: Member) -> Observation:
     """Return a copy of the observation with this member listed as a voter."""
     entry = Entry(
         id="",
@@ -110,36 +116,36 @@ def _with_voter(seen: Observation, member: Member) -> Observation:
     )
     hosts = [
         copy_with(host, entries=(*host.entries, entry))
-        for host in seen.hosts
+        for host in observation.hosts
         if host.entries is not None
     ]
-    return seen.with_hosts(*hosts)
+    return observation.with_hosts(*hosts)
 
 
 def _refuse_first_leave(
-    seen: Observation, desired: Desired, joining: Collection[str]
+    observation: Observation, desired: Desired, joining: Collection[str]
 ) -> Refusal | None:
     """Return a refusal if the first of the members that must leave and rejoin may not leave.
 
     The others leave after it is back.
     """
-    newcomers = unlisted_members(seen, desired, desired.names)
+    newcomers = unlisted_members(observation, desired, desired.names)
     rejoining = sorted(set(joining) - newcomers)
     if not rejoining:
         return None
     # A responsive member cannot leave before an unresponsive one.
-    first = min(rejoining, key=lambda name: name in seen.statuses)
-    planned = plan_early_leave(seen, without_members(seen, desired, newcomers), first)
+    first = min(rejoining, key=lambda name: name in observation.statuses)
+    planned = plan_early_leave(observation, without_members(observation, desired, newcomers), first)
     return planned if isinstance(planned, Refusal) else None
 
 
 def _refuse_first_join(
-    seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
+    observation: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Refusal | None:
     """Return a refusal if a new member may not join before the plan repairs unhealthy members."""
-    newcomers = unlisted_members(seen, desired, joining)
-    if not newcomers or not seen.has_quorum:
+    newcomers = unlisted_members(observation, desired, joining)
+    if not newcomers or not observation.has_quorum:
         return None
-    if plan_early_joins(seen, desired) or plan_starts(seen, desired):
+    if plan_early_joins(observation, desired) or plan_starts(observation, desired):
         return None  # these steps come before the join, and may make the cluster healthy
-    return refuse_weak_join(seen, desired, min(newcomers), {*recreated, *joining})
+    return refuse_weak_join(observation, desired, min(newcomers), {*recreated, *joining})

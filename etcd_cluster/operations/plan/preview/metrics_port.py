@@ -3,23 +3,25 @@
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, ByHand, way
+from etcd_cluster.operations.state.fixes import UP, ByHand, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 
-def refuse_taken_port(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_taken_port(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if another process uses the new metrics port on any host.
 
     The member would fail to start. Without a preview, it is rolled back instead.
     """
     holders = [
         f"{inspection.metrics_holder} on {name}"
-        for name, inspection in seen.inspections.items()
+        for name, inspection in observation.inspections.items()
         if inspection.metrics_holder
     ]
     if not holders:
         return None
     return refusal(
         f"ports.metrics is {desired.metrics_port}, but this port is used by {comma_list(holders)}.",
-        way(ByHand(task="choose_metrics_port", words="write a free port into ports.metrics"), UP),
+        fix_option(
+            ByHand(task="choose_metrics_port", words="write a free port into ports.metrics"), UP
+        ),
     )

@@ -19,8 +19,8 @@ from etcd_cluster.operations.plan.preview.plan_text import PlanText, with_first_
 from etcd_cluster.operations.plan.preview.summary import (
     describe_cluster,
     describe_steps,
+    options_to_unpause,
     stops_service,
-    ways_to_unpause,
 )
 from etcd_cluster.operations.plan.questions import with_only
 from etcd_cluster.operations.plan.refusals import IssueRefusal, comma_list, mixed_up_hosts
@@ -35,21 +35,21 @@ from etcd_cluster.operations.plan.steps import (
     Step,
 )
 from etcd_cluster.operations.plan.unreachable import (
-    can_leave_out,
+    can_skip_unreachable,
     issues_blocking_quorum,
-    ways_while_unreachable,
+    options_while_unreachable,
 )
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.adoption.stages import former_etcds, members_to_take_over
 from etcd_cluster.operations.state.causes import known_cause
 from etcd_cluster.operations.state.client_hosts.hosts import without_client_hosts
 from etcd_cluster.operations.state.desired import Desired, Record
-from etcd_cluster.operations.state.fixes import UP, Fix, way
+from etcd_cluster.operations.state.fixes import UP, Fix, fix_option
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair_action
 from etcd_cluster.operations.state.links import repair_links_action
 from etcd_cluster.operations.state.member_list import listed_entry, matches_entry
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import bring_back_way, replace_lost_fix
+from etcd_cluster.operations.state.unreachable import bring_back_option, replace_lost_fix
 
 Explain = Callable[[Step], Step]
 
@@ -77,7 +77,7 @@ class Preview(Record):
 
 
 def preview(
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
     recreated: Collection[str] = (),
     joining: Collection[str] = (),
@@ -89,41 +89,45 @@ def preview(
     `joining` members join, and leave first if they are already members. `explain` adds the reason
     to a step.
     """
-    if members_to_take_over(seen, desired) and not seen.mixed_up:
-        return _preview_adoption(seen, desired)
-    state = describe_cluster(seen, desired)
-    if refusal := mixed_up_hosts(seen.mixed_up) or refuse_departed(seen, desired):
+    if members_to_take_over(observation, desired) and not observation.mixed_up:
+        return _preview_adoption(observation, desired)
+    state = describe_cluster(observation, desired)
+    if refusal := mixed_up_hosts(observation.mixed_up) or refuse_departed(observation, desired):
         return _preview_refusal(state, refusal)
-    if unreachable := sorted(set(desired.names) - {*seen.reached, *recreated}):
-        return _preview_unreachable(seen, desired, state, unreachable, explain)
-    if recreated and not seen.has_member_files:
+    if unreachable := sorted(set(desired.names) - {*observation.reached, *recreated}):
+        return _preview_unreachable(observation, desired, state, unreachable, explain)
+    if recreated and not observation.has_member_files:
         if desired.known_cluster:
-            blind = seen.unreachable_text or "their machines are recreated"
+            blind = observation.unreachable_text or "their machines are recreated"
             return Preview(state=state, blind=blind)
         text = f"bootstrap the cluster when the machines of {comma_list(recreated)} are created"
         clients = [client.name for client in desired.declared]
         return Preview(state=state, plan=with_first_files((text,), clients))
 
     planned = (
-        refuse_foreign(seen, desired)
-        or refuse_replacements(seen, desired, recreated, joining)
-        or refuse_taken_port(seen, desired)
-        or _plan_with_clients(seen, desired, recreated, joining)
+        refuse_foreign(observation, desired)
+        or refuse_replacements(observation, desired, recreated, joining)
+        or refuse_taken_port(observation, desired)
+        or _plan_with_clients(observation, desired, recreated, joining)
     )
     if isinstance(planned, Refusal):
         return _preview_refusal(state, planned)
-    steps = _without_steps_of_pulumi(planned, seen, desired, recreated, joining)
-    replacements = _describe_replacements(seen, desired, recreated, joining)
+    steps = _without_steps_of_pulumi(planned, observation, desired, recreated, joining)
+    replacements = _describe_replacements(observation, desired, recreated, joining)
     explained = tuple(map(explain, (*replacements, *steps)))
     size = len(desired.members)
-    described = describe_steps(explained, size).after(describe_leaving(seen, desired, joining))
+    described = describe_steps(explained, size).after(
+        describe_leaving(observation, desired, joining)
+    )
     result = Preview(state=state, plan=described, stops_service=stops_service(steps, size))
-    if issues := _issues_for_a_person(seen, desired, {*recreated, *joining}):
+    if issues := _issues_for_a_person(observation, desired, {*recreated, *joining}):
         advice = _describe_fixes(issues).rstrip()
-        return copy_with(result, advice=advice, fix=(way(repair_action(issues)),))
-    fix = _ways_to_continue(steps, seen, desired) or _way_for_clients(seen, desired)
-    if not fix and seen.broken_links:  # a separate warning prints the text
-        fix = (way(repair_links_action(seen.broken_links)),)
+        return copy_with(result, advice=advice, fix=(fix_option(repair_action(issues)),))
+    fix = _options_to_continue(steps, observation, desired) or _option_for_clients(
+        observation, desired
+    )
+    if not fix and observation.broken_links:  # a separate warning prints the text
+        fix = (fix_option(repair_links_action(observation.broken_links)),)
     return copy_with(result, fix=fix)
 
 
@@ -137,71 +141,78 @@ def _preview_refusal(state: str, refusal: Refusal) -> Preview:
     )
 
 
-def _way_for_clients(seen: Observation, desired: Desired) -> Fix:
+def _option_for_clients(observation: Observation, desired: Desired) -> Fix:
     """Return the fix for the first client problem. A separate warning prints its text."""
-    return next((problem.fix for problem in client_warnings(seen, desired)), ())
+    return next((problem.fix for problem in client_warnings(observation, desired)), ())
 
 
-def _preview_adoption(seen: Observation, desired: Desired) -> Preview:
-    state = describe_cluster(seen, desired)
-    planned = plan(seen, desired)
+def _preview_adoption(observation: Observation, desired: Desired) -> Preview:
+    state = describe_cluster(observation, desired)
+    planned = plan(observation, desired)
     if isinstance(planned, Refusal):
         return _preview_refusal(state, planned)
-    formers = former_etcds(seen)
+    formers = former_etcds(observation)
     steps = describe_steps(planned, len(desired.members))
     advice = f"{describe_formers(formers)}\n{describe_takeovers(formers)}" if formers else ""
-    return Preview(state=state, plan=steps, advice=advice, fix=(way(UP),))
+    return Preview(state=state, plan=steps, advice=advice, fix=(fix_option(UP),))
 
 
 def _preview_unreachable(
-    seen: Observation, desired: Desired, state: str, unreachable: Sequence[str], explain: Explain
+    observation: Observation,
+    desired: Desired,
+    state: str,
+    unreachable: Sequence[str],
+    explain: Explain,
 ) -> Preview:
-    issues = issues_blocking_quorum(seen, desired)
-    if refusal := refuse_during_restore(seen, desired):
+    issues = issues_blocking_quorum(observation, desired)
+    if refusal := refuse_during_restore(observation, desired):
         fix = refusal.fix  # `pulumi up` replaces no host before the restore has ended
-    elif seen.has_member_files or desired.known_cluster:
-        fix = ways_while_unreachable(seen, desired, unreachable, issues)
+    elif observation.has_member_files or desired.known_cluster:
+        fix = options_while_unreachable(observation, desired, unreachable, issues)
     else:
-        fix = (bring_back_way(seen, desired, unreachable), *replace_lost_fix(desired, unreachable))
-    reasons = [f"{name}: {seen.unreachable_host(name).reason}" for name in unreachable]
+        fix = (
+            bring_back_option(observation, desired, unreachable),
+            *replace_lost_fix(desired, unreachable),
+        )
+    reasons = [f"{name}: {observation.unreachable_host(name).reason}" for name in unreachable]
     advice = problem_with_fix(_describe_fixes(issues), fix)
-    planned = plan(seen, desired)
+    planned = plan(observation, desired)
     steps = None
-    if not isinstance(planned, Refusal) and can_leave_out(seen, desired):
+    if not isinstance(planned, Refusal) and can_skip_unreachable(observation, desired):
         steps = describe_steps(tuple(map(explain, planned)), len(desired.members))
     return Preview(
         state=state,
         plan=steps,
         blind="; ".join(reasons),
-        blind_problem=seen.unreachable_problem,
+        blind_problem=observation.unreachable_problem,
         advice=advice,
         fix=fix,
     )
 
 
 def _plan_with_clients(
-    seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
+    observation: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Plan | Refusal:
     """Plan the rollout, assuming that `leave` removed replaced members from client endpoints."""
     if not recreated and not joining:
-        return _plan_after_replacements(seen, desired, joining)
-    planned = _plan_after_replacements(seen, without_client_hosts(desired), joining)
+        return _plan_after_replacements(observation, desired, joining)
+    planned = _plan_after_replacements(observation, without_client_hosts(desired), joining)
     if isinstance(planned, Refusal):
         return planned
-    planned = _without_steps_of_pulumi(planned, seen, desired, recreated, joining)
-    return with_steps_after_leaving(planned, seen, desired, joining)
+    planned = _without_steps_of_pulumi(planned, observation, desired, recreated, joining)
+    return with_steps_after_leaving(planned, observation, desired, joining)
 
 
 def _plan_after_replacements(
-    seen: Observation, desired: Desired, joining: Collection[str]
+    observation: Observation, desired: Desired, joining: Collection[str]
 ) -> Plan | Refusal:
     """Plan for the reachable members, assuming that Pulumi has done its replacements."""
-    reached = with_only(desired, seen.reached)
+    reached = with_only(desired, observation.reached)
     # A member that joins again gets new data first, so its previous errors do not count.
-    rejoining = [copy_with(host, journal="") for host in seen.hosts if host.name in joining]
-    expected = copy_with(seen.with_hosts(*rejoining), unreachable=())
+    rejoining = [copy_with(host, journal="") for host in observation.hosts if host.name in joining]
+    expected = copy_with(observation.with_hosts(*rejoining), unreachable=())
     planned = plan(expected, reached)
-    if not isinstance(planned, Refusal) or not seen.has_quorum:
+    if not isinstance(planned, Refusal) or not observation.has_quorum:
         return planned
     # A rejoining member that is down causes no refusal, because Pulumi replaces it first.
     down = [host for host in rejoining if host.data and host.status is None]
@@ -213,14 +224,14 @@ def _plan_after_replacements(
 
 def _without_steps_of_pulumi(
     steps: Plan,
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
     recreated: Collection[str],
     joining: Collection[str],
 ) -> Plan:
     """Remove the steps that Pulumi makes unnecessary by replacing a member's machine."""
     replaced_urls = {desired.member(name).peer_url for name in recreated}
-    replaced_urls.update(_moving_members(seen, desired, joining))
+    replaced_urls.update(_moving_members(observation, desired, joining))
 
     def is_done_by_pulumi(step: Step) -> bool:
         if isinstance(step, RemoveMember):
@@ -231,42 +242,50 @@ def _without_steps_of_pulumi(
 
 
 def _describe_replacements(
-    seen: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
+    observation: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> list[Step]:
     """Return steps that describe what Pulumi does to each member before the plan starts."""
-    moving = sorted(_moving_members(seen, desired, joining).values())
+    moving = sorted(_moving_members(observation, desired, joining).values())
     changes = [(name, "leaves its previous host") for name in moving]
     for name in sorted({*recreated, *joining}):
-        entry = listed_entry(seen, desired, name)
+        entry = listed_entry(observation, desired, name)
         if name not in joining:
             changes.append((name, "stops, and starts again when its machine is created"))
         elif name in recreated and entry:
             changes.append((name, "is replaced when its machine is created"))
         elif name in recreated:
             changes.append((name, "joins when its machine is created"))
-        elif entry and name in seen.reached and matches_entry(seen[name], entry):
+        elif entry and name in observation.reached and matches_entry(observation[name], entry):
             changes.append((name, "leaves, and joins again without data"))
     return [ReplaceMember(members=(name,), words=words) for name, words in changes]
 
 
 def _moving_members(
-    seen: Observation, desired: Desired, joining: Collection[str]
+    observation: Observation, desired: Desired, joining: Collection[str]
 ) -> dict[str, str]:
     """Return the names of the members that move to another host, by their previous peer URL."""
     return {
         entry.peer_url: entry.name
-        for entry in seen.member_list
+        for entry in observation.member_list
         if entry.name in joining and entry.peer_url != desired.member(entry.name).peer_url
     }
 
 
 def _issues_for_a_person(
-    seen: Observation, desired: Desired, replaced: Collection[str]
+    observation: Observation, desired: Desired, replaced: Collection[str]
 ) -> list[HealthIssue]:
     """Return the health issues that no step fixes: known host faults and repeated crashes."""
-    faulty = {host.name for host in seen.hosts if known_cause(host, seen) or host.unit.has_failed}
+    faulty = {
+        host.name
+        for host in observation.hosts
+        if known_cause(host, observation) or host.unit.has_failed
+    }
     faulty.difference_update(replaced)
-    return [issue for issue in health_issues(seen, desired) if issue.member in faulty and issue.fix]
+    return [
+        issue
+        for issue in health_issues(observation, desired)
+        if issue.member in faulty and issue.fix
+    ]
 
 
 def _describe_fixes(issues: Iterable[HealthIssue]) -> str:
@@ -274,13 +293,15 @@ def _describe_fixes(issues: Iterable[HealthIssue]) -> str:
     return "".join(f"{issue.member}: {way_out}\n" for issue in issues for way_out in issue.fix)
 
 
-def _ways_to_continue(steps: Plan, seen: Observation, desired: Desired) -> Fix:
-    if not steps and seen.awaits_restore:  # the backup warning prints the text
+def _options_to_continue(steps: Plan, observation: Observation, desired: Desired) -> Fix:
+    if not steps and observation.awaits_restore:  # the backup warning prints the text
         restore = restore_command(desired, "--from", "latest")
         # Clients may have written since the hosts last tried a backup.
-        return (way(restore, when="you need the data of the previous cluster", loses_data=True),)
+        return (
+            fix_option(restore, when="you need the data of the previous cluster", loses_data=True),
+        )
     if not steps:
         return ()
     if isinstance(steps[0], Pause):
-        return ways_to_unpause(desired)
-    return (way(UP),)
+        return options_to_unpause(desired)
+    return (fix_option(UP),)

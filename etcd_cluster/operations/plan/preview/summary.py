@@ -9,7 +9,7 @@ from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import Roll, Step
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, Fix, RemoveKey, RevertKeys, way
+from etcd_cluster.operations.state.fixes import UP, Fix, RemoveKey, RevertKeys, fix_option
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.links import broken_pairs
 from etcd_cluster.operations.state.member_list import (
@@ -22,71 +22,79 @@ from etcd_cluster.operations.state.observed import Observation
 GONE = "etcd does not answer, and the member is not in the configuration"
 
 
-def describe_cluster(seen: Observation, desired: Desired) -> str:
+def describe_cluster(observation: Observation, desired: Desired) -> str:
     """Return one line with the cluster's name, its state and its members' health issues."""
-    parts = [f"{desired.cluster}: {health_summary(seen, desired)}"]
-    if seen.has_member_files:
-        parts += _voter_problems(seen, desired)
-    learners = _listed_members(seen, desired, learner=True)
-    parts += [issue.headline for issue in health_issues(seen, desired) if issue.member in learners]
+    parts = [f"{desired.cluster}: {health_summary(observation, desired)}"]
+    if observation.has_member_files:
+        parts += _voter_problems(observation, desired)
+    learners = _listed_members(observation, desired, learner=True)
+    parts += [
+        issue.headline for issue in health_issues(observation, desired) if issue.member in learners
+    ]
     return "; ".join(parts)
 
 
-def health_summary(seen: Observation, desired: Desired) -> str:
+def health_summary(observation: Observation, desired: Desired) -> str:
     """Return one line with the number of healthy members, the leader and the etcd version."""
-    if any(host.has_other_etcd and not host.status for host in seen.hosts) and not seen.identities:
+    if (
+        any(host.has_other_etcd and not host.status for host in observation.hosts)
+        and not observation.identities
+    ):
         return "the hosts have an etcd that this stack does not run"
-    if not seen.has_member_files and not seen.has_quorum:
-        if seen.unreachable:
+    if not observation.has_member_files and not observation.has_quorum:
+        if observation.unreachable:
             return "no cluster was found, but not every host was read"
         if desired.known_cluster:
             return "no host has data of the cluster"
         return "no cluster yet"
-    size = len(_voters(seen, desired)) + len(voting_entries(unconfigured_entries(seen, desired)))
-    healthy = size - len(_voter_problems(seen, desired))
-    learners = _listed_members(seen, desired, learner=True)
+    size = len(_voters(observation, desired)) + len(
+        voting_entries(unconfigured_entries(observation, desired))
+    )
+    healthy = size - len(_voter_problems(observation, desired))
+    learners = _listed_members(observation, desired, learner=True)
     noun = "voters" if learners else "members"
     parts = [f"{healthy} of {size} {noun} healthy"]
     parts += [
-        f"broken link between {one} and {other}" for one, other in broken_pairs(seen.broken_links)
+        f"broken link between {one} and {other}"
+        for one, other in broken_pairs(observation.broken_links)
     ]
     parts += [f"learner {name}" for name in sorted(learners)]
-    leaders = names_of(host for host in seen.hosts_with_quorum if host.is_leader)
+    leaders = names_of(host for host in observation.hosts_with_quorum if host.is_leader)
     parts.append(f"leader {leaders[0]}" if leaders else "no leader")
-    if versions := {status.version for status in seen.statuses.values()}:
+    if versions := {status.version for status in observation.statuses.values()}:
         parts.append(f"etcd {' and '.join(sorted(versions))}")
     return ", ".join(parts)
 
 
-def only_voters(seen: Observation, desired: Desired) -> Desired:
+def only_voters(observation: Observation, desired: Desired) -> Desired:
     """Return the desired state without learners and members that have not joined yet."""
-    if not seen.member_list:
+    if not observation.member_list:
         return desired
-    learners = _listed_members(seen, desired, learner=True)
-    return without_members(seen, with_joined_members(seen, desired, ""), learners)
+    learners = _listed_members(observation, desired, learner=True)
+    return without_members(observation, with_joined_members(observation, desired, ""), learners)
 
 
-def _listed_members(seen: Observation, desired: Desired, *, learner: bool) -> frozenset[str]:
+def _listed_members(observation: Observation, desired: Desired, *, learner: bool) -> frozenset[str]:
     """Return the configured members that etcd lists as learners, or else those listed as voters."""
-    urls = {entry.peer_url for entry in seen.member_list if entry.learner == learner}
+    urls = {entry.peer_url for entry in observation.member_list if entry.learner == learner}
     return frozenset(member.name for member in desired.voters if member.peer_url in urls)
 
 
-def _voters(seen: Observation, desired: Desired) -> frozenset[str]:
+def _voters(observation: Observation, desired: Desired) -> frozenset[str]:
     """Return the configured members that currently vote, or all of them without quorum."""
-    if not seen.has_quorum:
+    if not observation.has_quorum:
         return frozenset(desired.names)
-    return _listed_members(seen, desired, learner=False)
+    return _listed_members(observation, desired, learner=False)
 
 
-def _voter_problems(seen: Observation, desired: Desired) -> list[str]:
+def _voter_problems(observation: Observation, desired: Desired) -> list[str]:
     """Return a line for each unhealthy voter."""
-    joined = only_voters(seen, desired)
-    lost = _voters(seen, desired).difference(names_of(joined.members))
+    joined = only_voters(observation, desired)
+    lost = _voters(observation, desired).difference(names_of(joined.members))
     problems = [f"{name}: the data is missing" for name in sorted(lost)]
-    problems += [issue.headline for issue in health_issues(seen, joined)]
-    others = voting_entries(unconfigured_entries(seen, desired))
-    problems += [f"{one.name}: {GONE}" for one in others if one.peer_url in seen.failed]
+    problems += [issue.headline for issue in health_issues(observation, joined)]
+    others = voting_entries(unconfigured_entries(observation, desired))
+    problems += [f"{one.name}: {GONE}" for one in others if one.peer_url in observation.failed]
     return problems
 
 
@@ -123,13 +131,13 @@ def pause_message(desired: Desired, names: Sequence[str]) -> str:
         f"{desired.cluster} is paused: {comma_list(names)} wait. "
         "Check the members that were changed."
     )
-    return problem_with_fix(problem, ways_to_unpause(desired))
+    return problem_with_fix(problem, options_to_unpause(desired))
 
 
-def ways_to_unpause(desired: Desired) -> Fix:
+def options_to_unpause(desired: Desired) -> Fix:
     """Return the fix options that continue or undo a paused change."""
     note = f"A value above {desired.pause_after} continues too, and pauses again."
     return (
-        way(RemoveKey(key="pause_after"), UP, when="you want to continue", note=note),
-        way(RevertKeys(), UP, when="you want to undo the change"),
+        fix_option(RemoveKey(key="pause_after"), UP, when="you want to continue", note=note),
+        fix_option(RevertKeys(), UP, when="you want to undo the change"),
     )

@@ -16,50 +16,52 @@ from etcd_cluster.operations.plan.restore.steps import BeginAbort, FinishAbort, 
 from etcd_cluster.operations.plan.restore.unfinished import (
     abort_obstacle,
     begun_restore,
-    members_with_part,
     original_members,
     restore_command,
+    restore_participants,
     undo_state,
 )
 from etcd_cluster.operations.plan.steps import Plan, Refusal, Step
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import way
+from etcd_cluster.operations.state.fixes import fix_option
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
-from etcd_cluster.operations.state.unreachable import bring_back_way
+from etcd_cluster.operations.state.unreachable import bring_back_option
 
 
 def abort_participants(
-    seen: Observation, desired: Desired, lost: Collection[str]
+    observation: Observation, desired: Desired, lost: Collection[str]
 ) -> Desired | Refusal:
     """Return the desired state limited to the members that take part in the abort, or refuse."""
-    begun = begun_restore(seen)
+    begun = begun_restore(observation)
     if begun is None:
-        return _refuse_without_restore(seen, desired)
+        return _refuse_without_restore(observation, desired)
     original = original_members(begun)
-    usable = members_with_part(seen, begun.token)
-    if wrong_lost := refuse_wrong_lost(seen, desired, lost, expected=original, usable=usable):
+    usable = restore_participants(observation, begun.token)
+    if wrong_lost := refuse_wrong_lost(
+        observation, desired, lost, expected=original, usable=usable
+    ):
         return wrong_lost
     return with_only(desired, usable)
 
 
-def plan_abort(seen: Observation, desired: Desired) -> Plan | Refusal:
+def plan_abort(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan the abort of an unfinished restore; no steps if there is none.
 
     `desired` must contain only the participants.
     """
-    if seen.unreachable:
-        return refuse_unreachable_hosts(seen, desired)
-    if obstacle := abort_obstacle(seen):
+    if observation.unreachable:
+        return refuse_unreachable_hosts(observation, desired)
+    if obstacle := abort_obstacle(observation):
         return refusal(
             f"the restore of {desired.cluster} cannot be aborted: {obstacle}.",
-            way(restore_command(desired), note="This finishes the restore."),
+            fix_option(restore_command(desired), note="This finishes the restore."),
         )
-    begun = restoring_members(seen)
+    begun = restoring_members(observation)
     if not begun:
         return ()
-    waiting = tuple(name for name in begun if undo_state(seen[name]) != "returned")
+    waiting = tuple(name for name in begun if undo_state(observation[name]) != "returned")
     steps: list[Step] = []
-    if running := tuple(name for name in waiting if not _is_stopped_for_abort(seen[name])):
+    if running := tuple(name for name in waiting if not _is_stopped_for_abort(observation[name])):
         steps.append(BeginAbort(members=running))
     if waiting:
         steps.append(ReturnPreviousData(members=waiting))
@@ -70,11 +72,11 @@ def _is_stopped_for_abort(host: ObservedHost) -> bool:
     return undo_state(host) == "begun" and not host.unit.is_started
 
 
-def _refuse_without_restore(seen: Observation, desired: Desired) -> Refusal:
+def _refuse_without_restore(observation: Observation, desired: Desired) -> Refusal:
     problem = f"{desired.cluster} has no unfinished restore, so there is nothing to abort."
-    if not seen.unreachable:
+    if not observation.unreachable:
         return refusal(problem)
     return refusal(
-        f"{problem} These hosts are unreachable: {seen.unreachable_text}.",
-        bring_back_way(seen, desired),
+        f"{problem} These hosts are unreachable: {observation.unreachable_text}.",
+        bring_back_option(observation, desired),
     )

@@ -9,15 +9,17 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
 
 
-def endpoint_reminders(done: Iterable[Step], seen: Observation, desired: Desired) -> list[str]:
+def endpoint_reminders(
+    done: Iterable[Step], observation: Observation, desired: Desired
+) -> list[str]:
     """Return a reminder to update endpoints if these steps replaced the last lost member."""
     if any(client.kind == "kubeadm" for client in desired.declared):
         return []  # the plan gives them the endpoints
     joined = {name for step in done if isinstance(step, RecordNewMember) for name in step.members}
-    voters = {entry.name for entry in voting_entries(seen.member_list)}
+    voters = {entry.name for entry in voting_entries(observation.member_list)}
     if not joined or not voters.issuperset(desired.names):
         return []
-    lost = {name for origin in seen.origins for name in origin.lost}
+    lost = {name for origin in observation.origins for name in origin.lost}
     has_returned = bool(joined & lost)
     has_other_name = bool(lost - voters)
     if not has_returned and not has_other_name:

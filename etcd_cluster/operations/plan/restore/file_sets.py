@@ -19,12 +19,15 @@ from etcd_cluster.operations.state.restores import LastGood
 
 
 def with_healthy_file_sets(
-    seen: Observation, desired: Desired, last_good: Mapping[str, LastGood], snapshot_minor: str
+    observation: Observation,
+    desired: Desired,
+    last_good: Mapping[str, LastGood],
+    snapshot_minor: str,
 ) -> Desired:
     """Return the desired state with each member's last good file set, where it still works."""
     members = []
     for target in desired.members:
-        host = seen[target.name]
+        host = observation[target.name]
         previous = last_good.get(target.name)
         if (
             previous

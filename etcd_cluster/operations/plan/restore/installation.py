@@ -10,9 +10,9 @@ from etcd_cluster.operations.state.fixes import (
     AGAIN,
     UP_WITHOUT_PREVIEW,
     Action,
-    Way,
+    FixOption,
     add_again_action,
-    way,
+    fix_option,
 )
 from etcd_cluster.operations.state.inventory import (
     SET_PROBE,
@@ -21,32 +21,32 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def refuse_restore_without_files(
-    seen: Observation, desired: Desired, names: Iterable[str]
+    observation: Observation, desired: Desired, names: Iterable[str]
 ) -> Refusal | None:
     """Return a refusal if one of these hosts lacks files to start its member after a restore."""
     names = list(names)
-    if on_new_hosts := refuse_restore_on_new_hosts(seen, desired, names):
+    if on_new_hosts := refuse_restore_on_new_hosts(observation, desired, names):
         return on_new_hosts
-    lacking = [name for name in names if seen[name].missing]
-    if seen.has_quorum:
-        return refuse_missing_files(seen, lacking)
+    lacking = [name for name in names if observation[name].missing]
+    if observation.has_quorum:
+        return refuse_missing_files(observation, lacking)
     actions: list[Action] = []
     if unconfigured := set(lacking).intersection(desired.unconfigured):
         actions.append(add_again_action(unconfigured, desired))
     fix = (
-        way(
+        fix_option(
             SET_PROBE,
             *actions,
             UP_WITHOUT_PREVIEW,
             AGAIN,
             when="the configuration has `probe: false`",
         ),
-        upload_way(*actions, when="it does not"),
+        upload_option(*actions, when="it does not"),
     )
-    return refuse_missing_files(seen, lacking, fix)
+    return refuse_missing_files(observation, lacking, fix)
 
 
-def upload_way(*changes: Action, when: str = "") -> Way:
+def upload_option(*changes: Action, when: str = "") -> FixOption:
     """Return the fix option that makes `changes`, uploads the configured files and retries."""
     note = "Without quorum, Pulumi uploads the files and then refuses to continue."
-    return way(*changes, UP_WITHOUT_PREVIEW, AGAIN, when=when, note=note)
+    return fix_option(*changes, UP_WITHOUT_PREVIEW, AGAIN, when=when, note=note)

@@ -6,27 +6,27 @@ A restore stops all members, and readmits clients only when every member is heal
 from collections.abc import Mapping
 
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
-from etcd_cluster.operations.plan.restore.installation import upload_way
+from etcd_cluster.operations.plan.restore.installation import upload_option
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, OnHost, way
+from etcd_cluster.operations.state.fixes import AGAIN, OnHost, fix_option
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import LastGood
 
 
-def refuse_masked_units(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_masked_units(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if etcd.service is masked on a host: it may still run, but cannot start."""
-    names = tuple(name for name in desired.names if seen[name].unit.load == "masked")
+    names = tuple(name for name in desired.names if observation[name].unit.load == "masked")
     if not names:
         return None
     return refusal(
         f"etcd.service is masked on {comma_list(names)}, so the restore cannot start etcd there.",
-        way(OnHost(members=names, command="systemctl unmask etcd.service"), AGAIN),
+        fix_option(OnHost(members=names, command="systemctl unmask etcd.service"), AGAIN),
     )
 
 
 def refuse_expired_certificates(
-    seen: Observation, restored: Desired, last_good: Mapping[str, LastGood]
+    observation: Observation, restored: Desired, last_good: Mapping[str, LastGood]
 ) -> Refusal | None:
     """Return a refusal if a member would start with expired certificates.
 
@@ -36,12 +36,12 @@ def refuse_expired_certificates(
         name
         for name, previous in last_good.items()
         if previous.file_set.credentials == restored.target(name).revision.credentials
-        and previous.expires <= seen[name].clock
+        and previous.expires <= observation[name].clock
     ]
     if not names:
         return None
     return refusal(
         f"the certificates of {comma_list(names)} have expired, "
         "so no client can connect after the restore.",
-        upload_way(),
+        upload_option(),
     )

@@ -13,7 +13,7 @@ from etcd_cluster.etcd.text_layout import numbered_steps, with_commands
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, way
+from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, fix_option
 
 SKIP_CHECK = "--skip-patroni-check"
 # These keys decide which host may become the primary. Patroni recreates them.
@@ -54,15 +54,15 @@ def refuse_running_patroni(signs: PatroniSigns, *, is_serving: bool) -> Refusal 
         f"rows, or leave PostgreSQL without a primary. {manual_page('patroni')} has all steps."
     )
     stops = "This also stops PostgreSQL, unless Patroni is paused."
-    ways = [way(STOP, AGAIN, note=stops)]
+    fix_options = [fix_option(STOP, AGAIN, note=stops)]
     if is_serving:
-        ways = [
-            way(PAUSE, STOP, AGAIN, note="PostgreSQL keeps running."),
-            way(STOP, AGAIN, when="the pause fails", note=stops),
+        fix_options = [
+            fix_option(PAUSE, STOP, AGAIN, note="PostgreSQL keeps running."),
+            fix_option(STOP, AGAIN, when="the pause fails", note=stops),
         ]
     when = "you have made sure that Patroni is stopped on every host, and stays so"
-    skip = way(Again(add=(SKIP_CHECK,)), when=when, loses_data=True)
-    return refusal("\n".join([problem, *signs.lines()]), *ways, skip)
+    skip = fix_option(Again(add=(SKIP_CHECK,)), when=when, loses_data=True)
+    return refusal("\n".join([problem, *signs.lines()]), *fix_options, skip)
 
 
 def start_lines(scopes: Sequence[str], *, is_restored: bool) -> Iterator[str]:

@@ -48,40 +48,46 @@ LEAST_BUMP = 10**9  # revisions that etcd skips: more than a cluster writes in a
 
 
 def plan_restore(
-    seen: Observation, desired: Desired, snapshot: Snapshot | None = None
+    observation: Observation, desired: Desired, snapshot: Snapshot | None = None
 ) -> Plan | Refusal:
     """Plan a restore. `desired` must contain only the participants.
 
     If a restore is unfinished, return its remaining steps and ignore `snapshot`. Otherwise, the
     plan is empty without a snapshot.
     """
-    if seen.unreachable:
-        return refuse_unreachable_hosts(seen, desired)
-    if aborting := refuse_during_abort(seen, desired):
+    if observation.unreachable:
+        return refuse_unreachable_hosts(observation, desired)
+    if aborting := refuse_during_abort(observation, desired):
         return aborting
-    begun = begun_restore(seen)
-    if begun and (is_finished_somewhere(seen, begun.token) or _is_damaged_after_check(seen)):
+    begun = begun_restore(observation)
+    if begun and (
+        is_finished_somewhere(observation, begun.token) or _is_damaged_after_check(observation)
+    ):
         # Clients may already be writing. A member that has lost its data since then rejoins without
         # data, like any other.
-        return (FinishRestore(members=restoring_members(seen)),)
+        return (FinishRestore(members=restoring_members(observation)),)
     if begun:
         snapshot = _recorded_snapshot(begun)
-    elif snapshot is None or (not snapshot.again and is_restored(seen, snapshot.origin.sha256)):
+    elif snapshot is None or (
+        not snapshot.again and is_restored(observation, snapshot.origin.sha256)
+    ):
         return ()
-    replaced = {host.name for host in seen.hosts if _is_replaced(host, snapshot.token)}
-    waiting = tuple(sorted(seen.reached.keys() - replaced))
+    replaced = {host.name for host in observation.hosts if _is_replaced(host, snapshot.token)}
+    waiting = tuple(sorted(observation.reached.keys() - replaced))
     if not waiting and not begun:
         return ()
     steps = (
-        *_replace_steps(seen, desired, waiting, snapshot),
-        *_start_steps(seen, desired, replaced),
+        *_replace_steps(observation, desired, waiting, snapshot),
+        *_start_steps(observation, desired, replaced),
     )
-    return _with_last_steps(steps, seen, desired)
+    return _with_last_steps(steps, observation, desired)
 
 
-def plan_preparation(seen: Observation, desired: Desired, snapshot: Snapshot) -> Plan | Refusal:
+def plan_preparation(
+    observation: Observation, desired: Desired, snapshot: Snapshot
+) -> Plan | Refusal:
     """Plan only the preparation step of a restore, which does not affect the running cluster."""
-    planned = plan_restore(seen, desired, snapshot)
+    planned = plan_restore(observation, desired, snapshot)
     if isinstance(planned, Refusal):
         return planned
     if planned and isinstance(planned[0], PrepareRestore):
@@ -89,14 +95,16 @@ def plan_preparation(seen: Observation, desired: Desired, snapshot: Snapshot) ->
     return ()
 
 
-def is_restored(seen: Observation, sha256: str) -> bool:
+def is_restored(observation: Observation, sha256: str) -> bool:
     """Return whether the cluster was already restored from this snapshot.
 
     Another restore would lose what was written since then.
     """
-    if not newest_member(seen):  # no host has data that etcd can read
+    if not newest_member(observation):  # no host has data that etcd can read
         return False
-    return all(host.data and host.origin and host.origin.sha256 == sha256 for host in seen.hosts)
+    return all(
+        host.data and host.origin and host.origin.sha256 == sha256 for host in observation.hosts
+    )
 
 
 def skipped_revisions(newest: int, revision: int, clusters: int = 1) -> int:
@@ -110,23 +118,25 @@ def skipped_revisions(newest: int, revision: int, clusters: int = 1) -> int:
 
 
 def _replace_steps(
-    seen: Observation, desired: Desired, waiting: tuple[str, ...], snapshot: Snapshot
+    observation: Observation, desired: Desired, waiting: tuple[str, ...], snapshot: Snapshot
 ) -> Plan:
     """Plan the steps that give the `waiting` members the restored data."""
     if not waiting:
         return ()
     steps: list[Step] = []
-    unprepared = tuple(name for name in waiting if not _is_prepared(seen[name], snapshot.token))
+    unprepared = tuple(
+        name for name in waiting if not _is_prepared(observation[name], snapshot.token)
+    )
     if unprepared:
         steps.append(PrepareRestore(members=unprepared, snapshot=snapshot))
     closed_digest = restore_firewall(desired, closed=True).digest
-    serving = tuple(name for name in waiting if not _is_closed(seen[name], closed_digest))
+    serving = tuple(name for name in waiting if not _is_closed(observation[name], closed_digest))
     if serving:
         steps.append(BeginRestore(members=serving))
     return (*steps, ReplaceData(members=waiting))
 
 
-def _start_steps(seen: Observation, desired: Desired, replaced: Collection[str]) -> Plan:
+def _start_steps(observation: Observation, desired: Desired, replaced: Collection[str]) -> Plan:
     """Plan to start and check all members. The `replaced` ones already have the restored data."""
     names = desired.names
     outdated = []
@@ -134,17 +144,17 @@ def _start_steps(seen: Observation, desired: Desired, replaced: Collection[str])
     for name in names:
         if name not in replaced:
             stopped.append(name)
-        elif is_outdated(seen[name], desired.target(name)):
+        elif is_outdated(observation[name], desired.target(name)):
             outdated.append(name)
             stopped.append(name)
-        elif _needs_start(seen[name]):
+        elif _needs_start(observation[name]):
             stopped.append(name)
     steps: list[Step] = []
     if outdated:
         steps.append(SwitchRestored(members=tuple(outdated)))
     if stopped:
         steps.append(StartRestored(members=tuple(stopped)))
-    if stopped or not _has_passed_check(seen, desired):
+    if stopped or not _has_passed_check(observation, desired):
         steps.append(CheckRestored(members=names))
     return tuple(steps)
 
@@ -158,28 +168,32 @@ def _needs_start(host: ObservedHost) -> bool:
     return not host.unit.is_started or can_get_its_files
 
 
-def _with_last_steps(steps: Plan, seen: Observation, desired: Desired) -> Plan | Refusal:
+def _with_last_steps(steps: Plan, observation: Observation, desired: Desired) -> Plan | Refusal:
     """Append the steps that set up the configured users and only then open the client ports."""
     finish = FinishRestore(members=desired.names)
     if steps:  # so the observation does not have the users of the snapshot
         return (*steps, CompareAccounts(), finish) if desired.authentication else (*steps, finish)
-    accounts = plan_restored_accounts(seen, desired)
+    accounts = plan_restored_accounts(observation, desired)
     return accounts if isinstance(accounts, Refusal) else (*accounts, finish)
 
 
-def _has_passed_check(seen: Observation, desired: Desired) -> bool:
+def _has_passed_check(observation: Observation, desired: Desired) -> bool:
     """Return whether the CheckRestored step has nothing left to do."""
-    is_recorded = all(host.last_good == host.current for host in seen.hosts)
-    return is_recorded and not cluster_alarms(seen) and not health_issues(seen, desired)
+    is_recorded = all(host.last_good == host.current for host in observation.hosts)
+    return (
+        is_recorded and not cluster_alarms(observation) and not health_issues(observation, desired)
+    )
 
 
-def _is_damaged_after_check(seen: Observation) -> bool:
+def _is_damaged_after_check(observation: Observation) -> bool:
     """Return whether a member's data was damaged after the restore passed its health check.
 
     The restore can no longer be aborted. Such a member never passes another check, and can be
     rebuilt only after the restore.
     """
-    return is_committed(seen) and any(damage_cause(host, seen) for host in seen.hosts)
+    return is_committed(observation) and any(
+        damage_cause(host, observation) for host in observation.hosts
+    )
 
 
 def _recorded_snapshot(record: RestoreRecord) -> Snapshot:

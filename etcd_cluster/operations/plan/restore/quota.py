@@ -10,7 +10,15 @@ from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.alarms import cluster_alarms
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, Again, RemoveKey, SetKey, way
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP,
+    Action,
+    Again,
+    RemoveKey,
+    SetKey,
+    fix_option,
+)
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import LastGood
 from etcd_cluster.operations.state.space import NEAR_QUOTA
@@ -32,20 +40,22 @@ def starting_quota(restored: Desired, last_good: Mapping[str, LastGood]) -> int:
 
 
 def refuse_full_database(
-    size: int, quota: int, seen: Observation, desired: Desired
+    size: int, quota: int, observation: Observation, desired: Desired
 ) -> Refusal | None:
     """Return a refusal if the cluster accepts writes now, but would be full after the restore.
 
     Any other cluster gets only the warning: without quorum, no run can change its quota.
     """
-    if not _is_full(size, quota) or not seen.has_quorum or cluster_alarms(seen):
+    if not _is_full(size, quota) or not observation.has_quorum or cluster_alarms(observation):
         return None
     problem = _comparison(size, quota)
-    ways = [way(*larger_quota_actions(size, desired), AGAIN)]
+    fix_options = [fix_option(*larger_quota_actions(size, desired), AGAIN)]
     if not _is_full(size, desired.preflight.quota):
         as_configured = Again(add=("--as-configured",))
-        ways.append(way(as_configured, when="'pulumi up' cannot restart the members now"))
-    return refusal(problem, *ways)
+        fix_options.append(
+            fix_option(as_configured, when="'pulumi up' cannot restart the members now")
+        )
+    return refusal(problem, *fix_options)
 
 
 def quota_warning(size: int, quota: int, desired: Desired) -> str:
@@ -53,7 +63,7 @@ def quota_warning(size: int, quota: int, desired: Desired) -> str:
     if not quota or size < NEAR_QUOTA * quota:
         return ""
     note = "Do this after the restore."
-    later = way(*larger_quota_actions(size, desired), when="you continue", note=note)
+    later = fix_option(*larger_quota_actions(size, desired), when="you continue", note=note)
     return problem_with_fix(f"Warning: {_comparison(size, quota)}", (later,))
 
 

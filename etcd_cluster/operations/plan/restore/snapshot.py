@@ -3,10 +3,10 @@
 from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.restore.file_sets import can_read
-from etcd_cluster.operations.plan.restore.installation import upload_way
+from etcd_cluster.operations.plan.restore.installation import upload_option
 from etcd_cluster.operations.plan.restore.planner import plan_restore
 from etcd_cluster.operations.plan.restore.steps import CheckRestored
-from etcd_cluster.operations.plan.restore.unfinished import ways_to_end_restore
+from etcd_cluster.operations.plan.restore.unfinished import options_to_end_restore
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.accounts import Accounts, locked_out_users
 from etcd_cluster.operations.state.desired import Desired
@@ -17,7 +17,7 @@ from etcd_cluster.operations.state.fixes import (
     ByHand,
     ChangeRelease,
     RevertKeys,
-    way,
+    fix_option,
 )
 from etcd_cluster.operations.state.observed import Observation
 
@@ -35,22 +35,24 @@ def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool
     return refusal(
         f"the snapshot has data of etcd {snapshot_minor}, "
         f"and this cluster runs etcd {comma_list(versions)}, which cannot read it.",
-        way(change, UP, AGAIN) if has_quorum else upload_way(change),
-        way(
+        fix_option(change, UP, AGAIN) if has_quorum else upload_option(change),
+        fix_option(
             ByHand(task="choose_backup", words="name an earlier backup with --from"),
             when="the release has to stay",
         ),
     )
 
 
-def refuse_unreadable_rest(seen: Observation, restored: Desired, minor: str) -> Refusal | None:
+def refuse_unreadable_rest(
+    observation: Observation, restored: Desired, minor: str
+) -> Refusal | None:
     """Return a refusal if the release, edited since the restore started, cannot read its data."""
-    planned = plan_restore(seen, restored)
+    planned = plan_restore(observation, restored)
     starts_members = not isinstance(planned, Refusal) and CheckRestored in map(type, planned)
     too_old = refuse_later_data(minor, restored, has_quorum=False)
     if not too_old or not starts_members:
         return None
-    _, *abort = ways_to_end_restore(seen, restored)
+    _, *abort = options_to_end_restore(observation, restored)
     return refusal(too_old.problem, too_old.fix[0], *abort)
 
 
@@ -66,7 +68,7 @@ def refuse_distant_minors(desired: Desired) -> Refusal | None:
     return refusal(
         f"the members would start with etcd {comma_list(versions)}, "
         "which cannot be in one cluster.",
-        upload_way(RevertKeys(keys=("release",))),
+        upload_option(RevertKeys(keys=("release",))),
     )
 
 
@@ -79,7 +81,7 @@ def refuse_authentication(accounts: Accounts | None, desired: Desired) -> Refusa
         "the snapshot is of an etcd with authentication, "
         f"and its users do not fit the certificates of {desired.cluster}: "
         f"{comma_list(names)} would get 'permission denied'.",
-        way(
+        fix_option(
             Again(add=("--disable-auth",)),
             when="authentication may be turned off",
             note="Then every client with a certificate of this cluster "
@@ -95,5 +97,5 @@ def refuse_disabling(desired: Desired) -> Refusal | None:
     return refusal(
         "--disable-auth contradicts `authentication: true`. The restore does not need it: "
         "it gives any snapshot the users of the configuration.",
-        way(Again(remove=("--disable-auth",))),
+        fix_option(Again(remove=("--disable-auth",))),
     )

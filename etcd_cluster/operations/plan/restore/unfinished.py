@@ -6,45 +6,45 @@ from etcd_cluster.operations.plan.questions import names_of, quorum_of, restorin
 from etcd_cluster.operations.plan.refusals import comma_list, refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.fixes import Command, Fix, way
+from etcd_cluster.operations.state.fixes import Command, Fix, fix_option
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.restores import RestoreRecord, Undo
 
 
-def refuse_during_restore(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_during_restore(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a restore or its abort is unfinished."""
-    if aborting := refuse_during_abort(seen, desired):
+    if aborting := refuse_during_abort(observation, desired):
         return aborting
-    begun = restoring_members(seen)
+    begun = restoring_members(observation)
     if not begun:
         return None
     return refusal(
         f"the restore of {desired.cluster} is not finished on {comma_list(begun)}, "
         "so nothing else is changed.",
-        *ways_to_end_restore(seen, desired),
+        *options_to_end_restore(observation, desired),
     )
 
 
-def refuse_during_abort(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_during_abort(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if `restore --abort` has started and is unfinished."""
-    if not _is_aborting(seen):
+    if not _is_aborting(observation):
         return None
     return refusal(
         f"the restore of {desired.cluster} is being aborted, and this is not finished on "
-        f"{comma_list(restoring_members(seen))}, so nothing else is changed.",
-        way(restore_command(desired, "--abort")),
+        f"{comma_list(restoring_members(observation))}, so nothing else is changed.",
+        fix_option(restore_command(desired, "--abort")),
     )
 
 
-def ways_to_end_restore(seen: Observation, desired: Desired) -> Fix:
+def options_to_end_restore(observation: Observation, desired: Desired) -> Fix:
     """Return the fix options that finish or, if possible, abort an unfinished restore."""
     finish = restore_command(desired)
-    if abort_obstacle(seen):
-        return (way(finish, note="This finishes it."),)
+    if abort_obstacle(observation):
+        return (fix_option(finish, note="This finishes it."),)
     abort = restore_command(desired, "--abort")
     return (
-        way(finish, when="you want to finish it"),
-        way(abort, when="you want to abort it and get the previous data back"),
+        fix_option(finish, when="you want to finish it"),
+        fix_option(abort, when="you want to abort it and get the previous data back"),
     )
 
 
@@ -53,41 +53,43 @@ def restore_command(desired: Desired, *options: str) -> Command:
     return Command(arguments=("restore", *options), stack=desired.stack)
 
 
-def abort_obstacle(seen: Observation) -> str:
+def abort_obstacle(observation: Observation) -> str:
     """Return why the restore cannot be aborted, or "" if it can."""
-    begun = begun_restore(seen)
+    begun = begun_restore(observation)
     if begun is None:
         return ""
-    if is_committed(seen):
+    if is_committed(observation):
         return (
             "it has started to open the client ports, "
             "so clients may have written to the restored data"
         )
-    if not all(undo_state(seen[name]) for name in restoring_members(seen)):
+    if not all(undo_state(observation[name]) for name in restoring_members(observation)):
         return (
             "an earlier version of this program started it, "
             "and did not keep the previous identities of the members"
         )
-    lost = names_of(host for host in seen.hosts if host.restore and host.restore.former_data_lost)
+    lost = names_of(
+        host for host in observation.hosts if host.restore and host.restore.former_data_lost
+    )
     # If the restore cannot be finished either, only the other hosts' previous data is left.
-    if lost and not _is_aborting(seen) and has_restored_majority(seen, begun):
+    if lost and not _is_aborting(observation) and has_restored_majority(observation, begun):
         return f"the previous data of {comma_list(lost)} does not exist any more"
     return ""
 
 
-def begun_restore(seen: Observation) -> RestoreRecord | None:
+def begun_restore(observation: Observation) -> RestoreRecord | None:
     """Return the record of the unfinished restore, or None if there is none."""
-    return next((host.restore for host in seen.hosts if host.has_begun_restore), None)
+    return next((host.restore for host in observation.hosts if host.has_begun_restore), None)
 
 
 def members_still_restoring(
-    seen: Observation, removed: Iterable[DesiredMember]
+    observation: Observation, removed: Iterable[DesiredMember]
 ) -> tuple[DesiredMember, ...]:
     """Return the `removed` members that take part in an unfinished restore.
 
     They cannot leave until it ends.
     """
-    begun = begun_restore(seen)
+    begun = begun_restore(observation)
     if begun is None:
         return ()
     return tuple(target for target in removed if target.name in original_members(begun))
@@ -98,27 +100,29 @@ def original_members(begun: RestoreRecord) -> set[str]:
     return {member.partition("=")[0] for member in begun.members.split(",")}
 
 
-def members_with_part(seen: Observation, token: str) -> set[str]:
+def restore_participants(observation: Observation, token: str) -> set[str]:
     """Return the members whose hosts have this restore's record or a restored identity."""
-    return {host.name for host in seen.hosts if _has_part(host, token)}
+    return {host.name for host in observation.hosts if _has_part(host, token)}
 
 
-def has_restored_majority(seen: Observation, begun: RestoreRecord) -> bool:
+def has_restored_majority(observation: Observation, begun: RestoreRecord) -> bool:
     """Return whether a majority of the original members still takes part in the restore."""
     original = original_members(begun)
-    return len(original & members_with_part(seen, begun.token)) >= quorum_of(len(original))
+    return len(original & restore_participants(observation, begun.token)) >= quorum_of(
+        len(original)
+    )
 
 
-def is_finished_somewhere(seen: Observation, token: str) -> bool:
+def is_finished_somewhere(observation: Observation, token: str) -> bool:
     """Return whether the restore has finished on some host, so that its client port is open."""
-    return any(host.restore is None and _has_part(host, token) for host in seen.hosts)
+    return any(host.restore is None and _has_part(host, token) for host in observation.hosts)
 
 
-def is_committed(seen: Observation) -> bool:
+def is_committed(observation: Observation) -> bool:
     """Return whether the restore has passed its check and started to open client ports."""
-    begun = begun_restore(seen)
-    is_finished = begun is not None and is_finished_somewhere(seen, begun.token)
-    return is_finished or "impossible" in map(undo_state, seen.hosts)
+    begun = begun_restore(observation)
+    is_finished = begun is not None and is_finished_somewhere(observation, begun.token)
+    return is_finished or "impossible" in map(undo_state, observation.hosts)
 
 
 def undo_state(host: ObservedHost) -> Undo:
@@ -126,8 +130,8 @@ def undo_state(host: ObservedHost) -> Undo:
     return host.restore.undo if host.restore else ""
 
 
-def _is_aborting(seen: Observation) -> bool:
-    return any(undo_state(host) in {"begun", "returned"} for host in seen.hosts)
+def _is_aborting(observation: Observation) -> bool:
+    return any(undo_state(host) in {"begun", "returned"} for host in observation.hosts)
 
 
 def _has_part(host: ObservedHost, token: str) -> bool:

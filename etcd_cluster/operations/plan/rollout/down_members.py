@@ -17,33 +17,33 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
 
 
-def can_start(seen: Observation, desired: Desired, target: DesiredMember) -> bool:
+def can_start(observation: Observation, desired: Desired, target: DesiredMember) -> bool:
     """Return whether the member is stopped, and has its data and the desired file set."""
-    host = seen[target.name]
+    host = observation[target.name]
     if host.unit.is_started or host.read_only or is_outdated(host, target):
         return False
-    return _has_member_data(seen, desired, target.name)
+    return _has_member_data(observation, desired, target.name)
 
 
-def plan_starts(seen: Observation, desired: Desired) -> Plan:
+def plan_starts(observation: Observation, desired: Desired) -> Plan:
     """Plan the starts and repairs that need no new files, so they can precede a join."""
-    reached = reached_members(seen, desired)
-    if stopped := names_of(target for target in reached if can_start(seen, desired, target)):
+    reached = reached_members(observation, desired)
+    if stopped := names_of(target for target in reached if can_start(observation, desired, target)):
         return (Start(members=stopped, reason="not running"),)
-    return plan_frozen_restart(seen, desired) or plan_owner_repair(seen, desired)
+    return plan_frozen_restart(observation, desired) or plan_owner_repair(observation, desired)
 
 
-def down_and_outdated(seen: Observation, desired: Desired) -> list[str]:
+def down_and_outdated(observation: Observation, desired: Desired) -> list[str]:
     """Return the members that are down, have their data and are not on the desired file set."""
     return [
         name
-        for name in outdated_members(seen, desired)
-        if seen[name].status is None and not seen[name].read_only
-        if _has_member_data(seen, desired, name)
+        for name in outdated_members(observation, desired)
+        if observation[name].status is None and not observation[name].read_only
+        if _has_member_data(observation, desired, name)
     ]
 
 
-def plan_start_outdated(seen: Observation, down: Collection[str]) -> Plan:
+def plan_start_outdated(observation: Observation, down: Collection[str]) -> Plan:
     """Plan to start these members without a health check.
 
     They cannot become healthy before the others are back.
@@ -52,28 +52,30 @@ def plan_start_outdated(seen: Observation, down: Collection[str]) -> Plan:
     the member is down, so it switches to the desired file set. A stopped member starts with the
     file set that it has, but only if the cluster has quorum: without quorum nothing is changed.
     """
-    if untested := tuple(name for name in down if _has_untested_file_set(seen[name])):
+    if untested := tuple(name for name in down if _has_untested_file_set(observation[name])):
         return (SwitchFileSet(members=untested, reason="down since an interrupted change"),)
-    stopped = tuple(name for name in down if not seen[name].unit.is_started)
-    if stopped and seen.has_quorum:
+    stopped = tuple(name for name in down if not observation[name].unit.is_started)
+    if stopped and observation.has_quorum:
         return (Start(members=stopped, reason="not running"),)
     return ()
 
 
-def plan_frozen_restart(seen: Observation, desired: Desired) -> Plan:
+def plan_frozen_restart(observation: Observation, desired: Desired) -> Plan:
     """Plan to restart frozen members with their current file set, as after a crash.
 
     They do not vote, so the restart needs no quorum and may restore it.
     """
     frozen = tuple(
         name
-        for name in names_of(reached_members(seen, desired))
-        if seen[name].frozen and seen[name].current and _has_member_data(seen, desired, name)
+        for name in names_of(reached_members(observation, desired))
+        if observation[name].frozen
+        and observation[name].current
+        and _has_member_data(observation, desired, name)
     )
     return (RestartFrozen(members=frozen, reason="etcd is frozen"),) if frozen else ()
 
 
-def plan_owner_repair(seen: Observation, desired: Desired) -> Plan:
+def plan_owner_repair(observation: Observation, desired: Desired) -> Plan:
     """Plan to start members that fail because their files have the wrong owner.
 
     This program repairs the owner when it starts a member, but systemd does not. The step comes
@@ -81,15 +83,15 @@ def plan_owner_repair(seen: Observation, desired: Desired) -> Plan:
     """
     failed = tuple(
         name
-        for name in names_of(reached_members(seen, desired))
-        if seen[name].fails_for_its_owner and _has_member_data(seen, desired, name)
+        for name in names_of(reached_members(observation, desired))
+        if observation[name].fails_for_its_owner and _has_member_data(observation, desired, name)
     )
     if not failed:
         return ()
     return (Start(members=failed, reason="the user etcd gets its files back"),)
 
 
-def members_to_renew(seen: Observation, desired: Desired) -> tuple[str, ...]:
+def members_to_renew(observation: Observation, desired: Desired) -> tuple[str, ...]:
     """Return the running but unresponsive members that need only new certificates.
 
     Members with expired certificates still vote over open connections, which a restart would close.
@@ -97,21 +99,23 @@ def members_to_renew(seen: Observation, desired: Desired) -> tuple[str, ...]:
     quorum, the expired ones cannot be told from the others, so all running members with outdated
     certificates are returned. If too few members are left for a quorum, renewal does not help.
     """
-    outdated = outdated_members(seen, desired)
-    renewable = tuple(name for name in outdated if _can_renew(seen[name], desired.target(name)))
-    if not seen.has_quorum and not has_healthy_majority(seen, desired):
-        return renewable if can_repairs_bring_quorum(seen, desired) else ()
-    return tuple(name for name in renewable if _is_rejected_by_clients(seen[name]))
+    outdated = outdated_members(observation, desired)
+    renewable = tuple(
+        name for name in outdated if _can_renew(observation[name], desired.target(name))
+    )
+    if not observation.has_quorum and not has_healthy_majority(observation, desired):
+        return renewable if can_repairs_bring_quorum(observation, desired) else ()
+    return tuple(name for name in renewable if _is_rejected_by_clients(observation[name]))
 
 
-def _has_member_data(seen: Observation, desired: Desired, name: str) -> bool:
+def _has_member_data(observation: Observation, desired: Desired, name: str) -> bool:
     """Return whether the host has the data of the member that is in etcd's member list."""
-    host = seen[name]
+    host = observation[name]
     if not host.data:
         return False
-    if not seen.has_quorum:
+    if not observation.has_quorum:
         return True  # the member list cannot be read
-    entry = listed_entry(seen, desired, name)
+    entry = listed_entry(observation, desired, name)
     if entry is None or is_repaired_by_rebuild(host, desired):
         return False
     return host.identity is None or matches_entry(host, entry)

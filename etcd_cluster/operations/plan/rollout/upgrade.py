@@ -21,7 +21,7 @@ from etcd_cluster.operations.state.fixes import (
     FreeSpace,
     RevertKeys,
     SetKey,
-    way,
+    fix_option,
 )
 from etcd_cluster.operations.state.member_list import leaving_urls
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
@@ -29,24 +29,24 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 SNAPSHOTS = f"{paths.ROOT}/snapshots"
 
 
-def refuse_release(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_release(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if the cluster cannot change from the running release to the desired one."""
-    running = _running_versions(seen)
+    running = _running_versions(observation)
     # Members that leave may be unhealthy: they are removed first.
-    tolerant = copy_with(desired, leaving_urls=leaving_urls(seen, desired))
-    unhealthy = unhealthy_members(seen, tolerant)
-    enabled_downgrade = downgrade_target(seen)
+    tolerant = copy_with(desired, leaving_urls=leaving_urls(observation, desired))
+    unhealthy = unhealthy_members(observation, tolerant)
+    enabled_downgrade = downgrade_target(observation)
     for wanted in set(filter(None, map(_desired_version, desired.members))):
         obstacle = upgrade_obstacle(
             running, wanted, unhealthy=unhealthy, asked=desired.downgrade, ordered=enabled_downgrade
         )
         if obstacle:
-            fix = _ways_around(obstacle, wanted, running.values())
+            fix = _options_around(obstacle, wanted, running.values())
             return refusals.release_change(str(wanted), obstacle.words, *fix)
-    return _refuse_full_disk(seen, desired, running.values())
+    return _refuse_full_disk(observation, desired, running.values())
 
 
-def _ways_around(obstacle: Obstacle, wanted: Version, running: Collection[Version]) -> Fix:
+def _options_around(obstacle: Obstacle, wanted: Version, running: Collection[Version]) -> Fix:
     previous = max(set(running) - {wanted}, default=wanted)
     revert = RevertKeys(
         keys=("release",), values=(SetKey(key="release.version", value=str(previous)),)
@@ -54,28 +54,30 @@ def _ways_around(obstacle: Obstacle, wanted: Version, running: Collection[Versio
     afterwards = f"Change to {wanted} after that."
     if obstacle.first:
         return (
-            way(ChangeRelease(minor=obstacle.first), UP, note=afterwards),
-            way(revert, UP, when="you want no change"),
+            fix_option(ChangeRelease(minor=obstacle.first), UP, note=afterwards),
+            fix_option(revert, UP, when="you want no change"),
         )
     if obstacle.downgrade:
         allow = SetKey(key="release.downgrade", value=wanted.minor)
         return (
-            way(allow, UP, when="you want etcd to downgrade the data"),
-            way(revert, UP, when="you do not"),
+            fix_option(allow, UP, when="you want etcd to downgrade the data"),
+            fix_option(revert, UP, when="you do not"),
         )
-    return (way(revert, UP, note=f"This repairs the members, or shows how to. {afterwards}"),)
+    return (
+        fix_option(revert, UP, note=f"This repairs the members, or shows how to. {afterwards}"),
+    )
 
 
 def _refuse_full_disk(
-    seen: Observation, desired: Desired, running: Collection[Version]
+    observation: Observation, desired: Desired, running: Collection[Version]
 ) -> Refusal | None:
     """Return a refusal if the leader lacks space for the snapshot before a minor version change."""
     wanted = _desired_version(desired.members[0])
-    if wanted is None or downgrade_target(seen) == wanted.minor:
+    if wanted is None or downgrade_target(observation) == wanted.minor:
         return None
     if any(version.minor == wanted.minor for version in running):
         return None  # the minor version stays, or its change has begun
-    leader = next((host for host in seen.hosts if host.is_leader), None)
+    leader = next((host for host in observation.hosts if host.is_leader), None)
     if leader is None or leader.status is None or leader.snapshot_room is None:
         return None
     needed = leader.status.db_size * 9 // 8  # as in snapshot.sh
@@ -87,50 +89,52 @@ def _refuse_full_disk(
         f"the snapshot before this change needs {needed >> 20} MiB in {SNAPSHOTS} "
         f"on the host of the leader, {leader.name}, "
         f"but only {leader.snapshot_room >> 20} MiB are free.",
-        way(free_space, AGAIN, note="Old snapshots can be deleted."),
+        fix_option(free_space, AGAIN, note="Old snapshots can be deleted."),
     )
 
 
 def refuse_other_minor(
-    seen: Observation, desired: Desired, name: str, release: str = ""
+    observation: Observation, desired: Desired, name: str, release: str = ""
 ) -> Refusal | None:
     """Return a refusal if a new member has a different minor version than the cluster.
 
     The cluster rejects an earlier version, and a later one needs the upgrade checks first.
     `release` defaults to the release of the member's file set.
     """
-    running = [version for other, version in _running_versions(seen).items() if other != name]
+    running = [
+        version for other, version in _running_versions(observation).items() if other != name
+    ]
     wanted = _parse_version(release or desired.target(name).revision.version)
     if wanted and running and all(version.minor != wanted.minor for version in running):
         return membership_refusals.joining_with_another_minor(name, wanted, running)
     return None
 
 
-def refuse_minor_during_bootstrap(seen: Observation, desired: Desired) -> Refusal | None:
+def refuse_minor_during_bootstrap(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if the data of an unfinished bootstrap is from another minor version.
 
     Such a bootstrap switches all members at once, without the checks of an upgrade or a downgrade.
     """
-    holders = members_with_data(seen)
+    holders = members_with_data(observation)
     for name in holders:
-        begun = _running_version(seen[name])
+        begun = _running_version(observation[name])
         wanted = _desired_version(desired.target(name))
         if begun and wanted and begun.minor != wanted.minor:
             return refusals.release_changed_during_bootstrap(holders, str(begun), str(wanted))
     return None
 
 
-def first_of_minor(seen: Observation, target: DesiredMember) -> str:
+def first_of_minor(observation: Observation, target: DesiredMember) -> str:
     """Return the new minor version if this member is the first to run it, else ""."""
     wanted = _desired_version(target)
     if wanted is None:
         return ""
-    if all(_is_later_minor(wanted, _running_version(host)) for host in _member_hosts(seen)):
+    if all(_is_later_minor(wanted, _running_version(host)) for host in _member_hosts(observation)):
         return wanted.minor
     return ""
 
 
-def rollback_obstacle(seen: Observation, name: str, previous: str | None) -> str:
+def rollback_obstacle(observation: Observation, name: str, previous: str | None) -> str:
     """Return why a member cannot roll back to the `previous` release, or "" if it can.
 
     Seconds after the last member runs another minor version, etcd changes the cluster and all data
@@ -140,10 +144,10 @@ def rollback_obstacle(seen: Observation, name: str, previous: str | None) -> str
     before = _release_version(previous)
     if before is None:
         return ""
-    hosts = _member_hosts(seen)
+    hosts = _member_hosts(observation)
     data_versions = [_parse_version(host.status.storage) for host in hosts if host.status]
     has_later_data = any(_is_later_minor(version, before) for version in data_versions)
-    is_active = name in seen.reached and seen[name].unit.active == "active"
+    is_active = name in observation.reached and observation[name].unit.active == "active"
     all_run_later = all(_is_later_minor(_running_version(host), before) for host in hosts)
     if has_later_data or (is_active and all_run_later):
         return (
@@ -166,20 +170,20 @@ def _is_later_minor(version: Version | None, other: Version | None) -> bool:
     return version.minor_number > other.minor_number
 
 
-def _member_hosts(seen: Observation) -> list[ObservedHost]:
+def _member_hosts(observation: Observation) -> list[ObservedHost]:
     """Return the hosts of recorded members, except those whose member was removed."""
-    listed_ids = {entry.id for entry in seen.member_list}
+    listed_ids = {entry.id for entry in observation.member_list}
     return [
-        seen[name]
-        for name, identity in seen.identities.items()
-        if not seen.has_quorum or identity.member_id in listed_ids
+        observation[name]
+        for name, identity in observation.identities.items()
+        if not observation.has_quorum or identity.member_id in listed_ids
     ]
 
 
-def _running_versions(seen: Observation) -> dict[str, Version]:
+def _running_versions(observation: Observation) -> dict[str, Version]:
     """Return the running version of each member for which it is known."""
     versions = {}
-    for host in _member_hosts(seen):
+    for host in _member_hosts(observation):
         if version := _running_version(host):
             versions[host.name] = version
     return versions

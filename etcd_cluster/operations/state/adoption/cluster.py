@@ -20,6 +20,6 @@ class FormerBackups:
 class FormerCluster:
     """A cluster whose adoption is not finished."""
 
-    seen: Observation
+    observation: Observation
     formers: Mapping[str, FormerEtcd]  # includes members that were already taken over
     backups: FormerBackups | None = None

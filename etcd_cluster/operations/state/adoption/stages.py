@@ -5,9 +5,9 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
-def former_etcds(seen: Observation) -> dict[str, FormerEtcd]:
+def former_etcds(observation: Observation) -> dict[str, FormerEtcd]:
     """Return the etcd instances that this stack did not start, by member name."""
-    return {host.name: host.former for host in seen.hosts if host.former}
+    return {host.name: host.former for host in observation.hosts if host.former}
 
 
 def own_takeover(host: ObservedHost, desired: Desired) -> Takeover | None:
@@ -40,18 +40,18 @@ def may_adopt_from_stack(host: ObservedHost, desired: Desired) -> bool:
     return is_of_other_stack and bool(desired.adopt) and not desired.known_cluster
 
 
-def members_to_take_over(seen: Observation, desired: Desired) -> tuple[str, ...]:
+def members_to_take_over(observation: Observation, desired: Desired) -> tuple[str, ...]:
     """Return the members that this stack still has to take over."""
     if not desired.adopt:
         return ()
-    restores = filter(None, (host.restore_token for host in seen.hosts))
+    restores = filter(None, (host.restore_token for host in observation.hosts))
     if any(token.startswith(desired.token_prefix) for token in restores):
         return ()  # it began after the takeover
-    return tuple(name for name in desired.names if _needs_takeover(seen, desired, name))
+    return tuple(name for name in desired.names if _needs_takeover(observation, desired, name))
 
 
-def _needs_takeover(seen: Observation, desired: Desired, name: str) -> bool:
-    host = seen.reached.get(name)
+def _needs_takeover(observation: Observation, desired: Desired, name: str) -> bool:
+    host = observation.reached.get(name)
     if host and (host.has_other_etcd or unfinished_takeover(host, desired)):
         return True
     if desired.known_cluster:

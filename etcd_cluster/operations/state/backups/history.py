@@ -41,10 +41,10 @@ class BackupHistories:
         return [history[0] for history in others if history[0].rank >= others[0][-1].rank]
 
 
-def recorded_cluster_ids(seen: Observation, desired: Desired) -> tuple[str, ...]:
+def recorded_cluster_ids(observation: Observation, desired: Desired) -> tuple[str, ...]:
     """Return the ID of this cluster, and those that it had before earlier restores."""
     cluster_ids = {desired.known_cluster}
-    for identity in seen.identities.values():
+    for identity in observation.identities.values():
         cluster_ids.add(identity.cluster_id)
         if identity.origin:
             cluster_ids.update(identity.origin.former)
@@ -52,11 +52,15 @@ def recorded_cluster_ids(seen: Observation, desired: Desired) -> tuple[str, ...]
 
 
 def split_backups(
-    backups: Sequence[Backup], seen: Observation, desired: Desired
+    backups: Sequence[Backup], observation: Observation, desired: Desired
 ) -> BackupHistories:
     """Group the backups into those of this cluster and those of each other cluster."""
     # After a manual restore, the new ID may not be recorded on any host yet.
-    own_ids = {*recorded_cluster_ids(seen, desired), *seen.cluster_ids, desired.restored_cluster}
+    own_ids = {
+        *recorded_cluster_ids(observation, desired),
+        *observation.cluster_ids,
+        desired.restored_cluster,
+    }
     own = []
     others: dict[str, list[Backup]] = {}
     for backup in backups:

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.text_layout import sentence, with_commands
-from etcd_cluster.operations.state.fixes import UP, Action, ByHand, Fix, Wait, Way, way
+from etcd_cluster.operations.state.fixes import UP, Action, ByHand, Fix, FixOption, Wait, fix_option
 
 BIN = paths.ROOT / "backup/bin"
 
@@ -30,7 +30,7 @@ class StoreCause:
         return " ".join(map(_one_line, self.fix)).removesuffix(".")
 
 
-def _one_line(option: Way) -> str:
+def _one_line(option: FixOption) -> str:
     """Return an option as in bin/causes. Hosts store this text, so it must not change."""
     *first, last = (ON_ONE_LINE.get(action, str(action)) for action in option.actions)
     steps = f"{', '.join(first)}, then {last}" if first else last
@@ -38,16 +38,16 @@ def _one_line(option: Way) -> str:
     return f"{text} {option.note}" if option.note else text
 
 
-def _by_hand(task: str, words: str, when: str = "", note: str = "") -> Way:
-    return way(ByHand(task=task, words=words), when=when, note=note)
+def _by_hand(task: str, words: str, when: str = "", note: str = "") -> FixOption:
+    return fix_option(ByHand(task=task, words=words), when=when, note=note)
 
 
-def _set_key(key: str, value: str, when: str = "", note: str = "") -> Way:
+def _set_key(key: str, value: str, when: str = "", note: str = "") -> FixOption:
     correct = ByHand(task=f"correct_backup_{key}", words=f"set backup.{key} to {value}")
-    return way(correct, UP, when=when, note=note)
+    return fix_option(correct, UP, when=when, note=note)
 
 
-def _correct_clock(when: str = "") -> Way:
+def _correct_clock(when: str = "") -> FixOption:
     return _by_hand("correct_clock", "correct the clock of the host, or that of the store", when)
 
 
@@ -69,7 +69,7 @@ ON_ONE_LINE: dict[Action, str] = {
     REPAIR.actions[0]: f"run '{BIN}/repair' on the host of a member",
 }
 # `config` and keys/ are the oldest files, so such a rule deletes them first.
-EXPIRED = way(
+EXPIRED = fix_option(
     ByHand(task="remove_expiry_rule", words="remove that rule"),
     *NO_COPY.actions,
     when="a rule of the store deletes old files (lifecycle, expiry)",
@@ -342,7 +342,7 @@ CAUSES = (
         "locked",
         "already locked",
         "another restic has locked the backup store",
-        (way(Wait(until="that restic ends")), UNLOCK),
+        (fix_option(Wait(until="that restic ends")), UNLOCK),
     ),
 )
 

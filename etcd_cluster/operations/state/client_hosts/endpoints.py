@@ -25,20 +25,20 @@ def has_name(names: Collection[str], name: str) -> bool:
 def named_endpoints(
     urls: Iterable[str],
     known: Collection[str],
-    seen: Observation,
+    observation: Observation,
     desired: Desired,
     *,
     adds_names: bool = True,
 ) -> tuple[str, ...]:
     """Return `urls` with DNS names where they work. `known` is the client's current endpoints."""
     # DNS may still lead to the member that leaves.
-    listed = {entry.name for entry in seen.member_list}
+    listed = {entry.name for entry in observation.member_list}
     taken = {target.endpoint_name for target in desired.departed if target.name in listed}
     named = {}
     for member in desired.voters:
         if not member.endpoint_name or member.endpoint_name in taken:
             continue
-        served = _served_names(member.name, seen)
+        served = _served_names(member.name, observation)
         works = has_name(served, member.endpoint_name)
         stays = member.endpoint in known and (works or not served)
         if stays or (works and adds_names):
@@ -46,46 +46,58 @@ def named_endpoints(
     return tuple(named.get(one, one) for one in urls)
 
 
-def endpoints_of(entry: Entry, seen: Observation, desired: Desired) -> set[str]:
+def endpoints_of(entry: Entry, observation: Observation, desired: Desired) -> set[str]:
     """Return the endpoints with which a client can reach this member."""
     roster = (*desired.members, *desired.departed)
-    names = set(_served_names(entry.name, seen)) - {target.endpoint_name for target in roster}
+    names = set(_served_names(entry.name, observation)) - {
+        target.endpoint_name for target in roster
+    }
     names |= {target.endpoint_name for target in roster if target.name == entry.name}
     urls = (url("https", name, desired.client_port) for name in names - {"", "localhost"})
     return {entry.client_url, *urls}
 
 
-def ending_endpoints(known: Collection[str], seen: Observation, desired: Desired) -> list[str]:
+def ending_endpoints(
+    known: Collection[str], observation: Observation, desired: Desired
+) -> list[str]:
     """Return the `known` endpoints whose names the members' next certificates no longer include."""
-    staying = named_endpoints([one.client_url for one in desired.voters], known, seen, desired)
+    staying = named_endpoints(
+        [one.client_url for one in desired.voters], known, observation, desired
+    )
     others = [endpoint for endpoint in known if endpoint not in staying]
-    return [endpoint for endpoint in others if _is_ending(host_in(endpoint), seen, desired)]
+    return [endpoint for endpoint in others if _is_ending(host_in(endpoint), observation, desired)]
 
 
-def has_ending_names(seen: Observation, desired: Desired) -> bool:
+def has_ending_names(observation: Observation, desired: Desired) -> bool:
     """Return whether the next certificate of a member lacks a name of its current one."""
-    return any(_is_ending(name, seen, desired) for host in seen.hosts for name in host.names)
+    return any(
+        _is_ending(name, observation, desired) for host in observation.hosts for name in host.names
+    )
 
 
-def _is_ending(name: str, seen: Observation, desired: Desired) -> bool:
-    serving = [one for one in desired.members if has_name(_served_names(one.name, seen), name)]
-    return not all(has_name(_next_names(target, seen), name) for target in serving)
+def _is_ending(name: str, observation: Observation, desired: Desired) -> bool:
+    serving = [
+        one for one in desired.members if has_name(_served_names(one.name, observation), name)
+    ]
+    return not all(has_name(_next_names(target, observation), name) for target in serving)
 
 
-def with_next_names(seen: Observation, desired: Desired, members: Collection[str]) -> Observation:
+def with_next_names(
+    observation: Observation, desired: Desired, members: Collection[str]
+) -> Observation:
     """Return the observation as it will be once `members` have their desired certificates."""
     named = {one.name for one in desired.members if one.endpoint_name and one.name in members}
     if not named:
-        return seen
+        return observation
     hosts = [
-        copy_with(host, names=_next_names(desired.target(host.name), seen))
-        for host in seen.hosts
+        copy_with(host, names=_next_names(desired.target(host.name), observation))
+        for host in observation.hosts
         if host.name in named
     ]
-    return seen.with_hosts(*hosts)
+    return observation.with_hosts(*hosts)
 
 
-def missing_name_warnings(seen: Observation, desired: Desired) -> list[str]:
+def missing_name_warnings(observation: Observation, desired: Desired) -> list[str]:
     """Return a warning about endpoints whose names are not in the members' certificates yet.
 
     The stack outputs list a new name immediately, even during a pause or an adoption.
@@ -93,7 +105,7 @@ def missing_name_warnings(seen: Observation, desired: Desired) -> list[str]:
     missing = [
         member.endpoint
         for member in desired.voters
-        if member.endpoint_name and (served := _served_names(member.name, seen))
+        if member.endpoint_name and (served := _served_names(member.name, observation))
         if not has_name(served, member.endpoint_name)
     ]
     change = "the adoption" if desired.adopt else "the paused change"
@@ -104,12 +116,12 @@ def missing_name_warnings(seen: Observation, desired: Desired) -> list[str]:
     return [warning] if missing else []
 
 
-def _served_names(member: str, seen: Observation) -> tuple[str, ...]:
+def _served_names(member: str, observation: Observation) -> tuple[str, ...]:
     """Return the DNS names in the member's certificate, or () if they could not be read."""
-    return seen[member].names if member in seen.reached else ()
+    return observation[member].names if member in observation.reached else ()
 
 
-def _next_names(target: DesiredMember, seen: Observation) -> tuple[str, ...]:
+def _next_names(target: DesiredMember, observation: Observation) -> tuple[str, ...]:
     if target.revision.credentials.endswith(WITH_FORMER):
-        return _served_names(target.name, seen)
+        return _served_names(target.name, observation)
     return ("localhost", target.name.lower(), *target.names)

@@ -229,7 +229,9 @@ def outdated_files(host: ObservedClientHost, target: ClientTarget) -> tuple[str,
     """Return the files that differ, have the wrong owner or mode, or must be removed."""
     changed = changed_texts(host, target)
     wrong = [
-        name for name in target.texts if name in changed or has_wrong_rights(host, target, name)
+        name
+        for name in target.texts
+        if name in changed or has_wrong_permissions(host, target, name)
     ]
     return (*wrong, *dropped_files(host, target))
 
@@ -245,7 +247,7 @@ def has_other_password(host: ObservedClientHost, target: ClientTarget) -> bool:
     return PASSWORD in host.files and PASSWORD in changed_texts(host, target)
 
 
-def has_wrong_rights(host: ObservedClientHost, target: ClientTarget, name: str) -> bool:
+def has_wrong_permissions(host: ObservedClientHost, target: ClientTarget, name: str) -> bool:
     """Return whether the file exists with the wrong owner or mode."""
     file = host.files.get(name)
     if file is None:

@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from etcd_cluster.components.hosts.libvirt.volumes import close_volumes, private_mode_xml
+from etcd_cluster.components.hosts.libvirt.volumes import make_volumes_private, private_mode_xml
 
 
 @pytest.fixture
@@ -49,13 +49,13 @@ def test_a_new_volume_is_created_closed_if_xsltproc_is_installed(disks) -> None:
 
 
 def test_an_open_volume_on_this_machine_is_closed(disks, capsys) -> None:
-    asyncio.run(close_volumes("qemu:///system", [str(path) for path in disks]))
+    asyncio.run(make_volumes_private("qemu:///system", [str(path) for path in disks]))
     assert modes(disks) == [0o600, 0o600]
     assert capsys.readouterr().err == ""
 
 
 def test_if_the_login_to_the_hypervisor_fails_the_warning_has_the_command(disks, capsys) -> None:
-    asyncio.run(close_volumes("qemu+ssh://root@hv1.example/system", [str(path) for path in disks]))
+    asyncio.run(make_volumes_private("qemu+ssh://root@hv1.example/system", [str(path) for path in disks]))
     assert modes(disks) == [0o644, 0o600]
     assert "root@hv1.example" in (disks[0].parent / "asked").read_text()
     assert f"Run on the hypervisor, as root:\n  chmod 600 {disks[0]}" in capsys.readouterr().err

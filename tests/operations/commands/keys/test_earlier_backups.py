@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 import pytest
 
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
-from etcd_cluster.operations.plan.keys.earlier import backups_before, earlier_way
+from etcd_cluster.operations.plan.keys.earlier import backups_before, earlier_option
 from etcd_cluster.operations.state.backups.reports import Backup
 
 
@@ -30,6 +30,6 @@ def test_a_day_that_does_not_exist_is_invalid() -> None:
 def test_the_advice_names_earlier_backups_and_a_command_for_the_same_keys() -> None:
     history = [Backup(id=str(hour) * 64, time=datetime(2026, 12, 23, hour, tzinfo=UTC)) for hour in range(9, 0, -1)]
     _, options = parse_arguments(["keys", "--stack", "s", "/a b/", "--namespace", "shop"])
-    text = str(earlier_way(backups_before("8" * 64, history), options.choice, "s"))
+    text = str(earlier_option(backups_before("8" * 64, history), options.choice, "s"))
     assert "keys --from 77777777 '/a b/' --namespace shop --stack s\n" in text
     assert text.endswith("33333333  2026-12-23 03:00 UTC\n  and 2 more, back to 2026-12-23 01:00 UTC")

@@ -105,7 +105,7 @@ def test_latest_does_not_guess_between_clusters(store: list[Backup], clusters: s
     store[:] = made_by(clusters)
     with pytest.raises(RefusalError, match="backups of 2 clusters") as error:
         chosen("latest", **facts)
-    advised = [chosen(way.actions[0].add[1], **facts).backup for way in error.value.fix]
+    advised = [chosen(fix_option.actions[0].add[1], **facts).backup for fix_option in error.value.fix]
     assert advised == [store[0].id, store[1].id]
 
 

@@ -245,7 +245,7 @@ def test_the_only_member_is_not_removed_but_restored_from_its_process() -> None:
     seen, wanted = confirmed(1)
     preview = build_status(changed(seen, "m1", data=False), wanted).preview
     assert not preview.steps
-    assert [way.actions[0].arguments[-1] for way in preview.fix] == ["m1", "FILE"]
+    assert [fix_option.actions[0].arguments[-1] for fix_option in preview.fix] == ["m1", "FILE"]
 
 
 def test_the_first_line_names_a_row_that_it_does_not_count() -> None:

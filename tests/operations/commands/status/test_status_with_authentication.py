@@ -7,7 +7,7 @@ from etcd_cluster.operations.commands.status.model import build_status
 from etcd_cluster.operations.commands.status.table import wide_table
 from etcd_cluster.operations.observe import inspection
 from etcd_cluster.operations.state.accounts import UNLOCK, Accounts
-from etcd_cluster.operations.state.fixes import UP, way
+from etcd_cluster.operations.state.fixes import UP, fix_option
 from tests.operations.targets import file_set
 from tests.operations.users import ROLES, USERS, situation
 
@@ -49,7 +49,7 @@ def test_without_the_key_authentication_with_rights_for_every_client_is_only_rep
 )
 def test_authentication_that_was_switched_by_hand_is_repaired_by_up(*, is_enabled: bool, words: str) -> None:
     status = status_of(*situation(is_enabled=is_enabled, authentication=not is_enabled))
-    assert (status.as_desired, status.preview.fix) == (False, (way(UP),))
+    assert (status.as_desired, status.preview.fix) == (False, (fix_option(UP),))
     assert f"authentication is {words}" in wide_table(status)
 
 

@@ -71,7 +71,7 @@ def with_dns_names(*further: str) -> Observation:
 
 
 def judged(seen: Observation, **keys: Any) -> str:
-    cluster = FormerCluster(seen=seen, formers=former_etcds(seen))
+    cluster = FormerCluster(observation=seen, formers=former_etcds(seen))
     return "\n".join(map(str, judge_adoption(cluster, WANTED, configured(**keys))))
 
 
@@ -204,7 +204,7 @@ def test_independent_obstacles_are_named_together() -> None:
 
 def test_a_takeover_that_has_recorded_no_names_keeps_those_that_the_members_serve() -> None:
     seen = changed(taken(SEEN, *WANTED.names), "m2", names=("localhost", "m2", "db2.test"))
-    cluster = FormerCluster(seen=seen, formers=former_etcds(SEEN))
+    cluster = FormerCluster(observation=seen, formers=former_etcds(SEEN))
     assert "add it to members.m2.names" in str(refuse_lost_names(configured(), cluster))
     members = MEMBERS | {"m2": MEMBERS["m2"] | {"names": ["db2.test"]}}
     assert refuse_lost_names(configured(members=members), cluster) is None

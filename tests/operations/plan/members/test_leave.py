@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.members.leave import leave_cluster
-from etcd_cluster.operations.plan.members.leave import is_left_to_plan, plan_leave, why_nothing_to_leave
+from etcd_cluster.operations.plan.members.leave import can_skip_leave, plan_leave, why_nothing_to_leave
 from etcd_cluster.operations.plan.steps import ArchiveData, Refusal, RemoveMember
 from etcd_cluster.operations.state.member_list import find_entry
 from etcd_cluster.operations.state.observed import Observation, Unreachable
@@ -183,5 +183,5 @@ def test_without_quorum_the_key_of_a_reinstalled_host_is_no_repair() -> None:
     seen = Observation(
         hosts=seen.hosts[1:], unreachable=(Unreachable(name="m1", reason="another key", has_other_host_key=True),)
     )
-    assert is_left_to_plan(seen, wanted, "m1")
+    assert can_skip_leave(seen, wanted, "m1")
     assert [issue.member for issue in plan_leave(seen, wanted, "m1").issues] == ["m3"]

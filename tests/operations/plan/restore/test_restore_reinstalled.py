@@ -9,7 +9,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.restore.result import restore_result
 from etcd_cluster.operations.commands.restore.script_errors import with_fix
 from etcd_cluster.operations.errors import ScriptError
-from etcd_cluster.operations.plan.lost_quorum import restore_ways
+from etcd_cluster.operations.plan.lost_quorum import restore_options
 from etcd_cluster.operations.plan.planner import refuse_foreign
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.restore.participants import participants
@@ -17,7 +17,17 @@ from etcd_cluster.operations.plan.steps import RecordNewMember, Refusal
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.desired import Desired, DesiredUser
 from etcd_cluster.operations.state.faults import Fault
-from etcd_cluster.operations.state.fixes import AGAIN, UP, Again, Command, CopyFile, FreeSpace, Mount, Pulumi, way
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    UP,
+    Again,
+    Command,
+    CopyFile,
+    FreeSpace,
+    Mount,
+    Pulumi,
+    fix_option,
+)
 from etcd_cluster.operations.state.observed import Observation, Unit, Unreachable
 from etcd_cluster.operations.state.restores import Origin
 from tests.operations.drawn import confirmed
@@ -56,7 +66,7 @@ def members(chosen: Desired | Refusal) -> list[str]:
 @pytest.mark.parametrize("lost", [(), ("m2",), ("m2", "m3")])
 def test_reinstalled_hosts_are_left_out_whether_they_are_called_lost_or_not(lost: tuple[str, ...]) -> None:
     seen, desired = reinstalled("m2", "m3")
-    assert restore_ways(seen, desired)[0].actions == (restore("--from", "m1"),)
+    assert restore_options(seen, desired)[0].actions == (restore("--from", "m1"),)
     assert members(participants(seen, desired, lost)) == ["m1"]
 
 
@@ -80,18 +90,18 @@ def test_if_all_hosts_are_reinstalled_etcd_is_installed_first() -> None:
     seen, desired = reinstalled("m1", "m2", "m3")
     refused = participants(seen, desired, ())
     assert isinstance(refused, Refusal)
-    assert refused.fix[0].actions == restore_ways(seen, desired)[0].actions == (INSTALL,)
+    assert refused.fix[0].actions == restore_options(seen, desired)[0].actions == (INSTALL,)
 
 
 def test_the_advised_member_has_data_that_etcd_can_read_and_every_host_gets_a_disk() -> None:
     seen, desired = without_quorum(m1=DAMAGED, m2=STOPPED | {"unmounted": "/d"}, m3=STOPPED)
-    [only] = restore_ways(seen, desired)
+    [only] = restore_options(seen, desired)
     assert only.actions == (Mount(member="m2", path="/d", empty=True), restore("--from", "m3"))
 
 
 def test_the_database_of_a_member_with_a_damaged_log_is_the_last_way() -> None:
     copy = CopyFile(member="m1", path="/opt/etcd/data/member/snap/db", to="./etcd.db")
-    last = restore_ways(*without_quorum(m1=DAMAGED, m2=EMPTY, m3=EMPTY))[-1]
+    last = restore_options(*without_quorum(m1=DAMAGED, m2=EMPTY, m3=EMPTY))[-1]
     assert last.actions == (copy, restore("--from", "./etcd.db", "--no-checksum"))
 
 
@@ -166,7 +176,7 @@ def test_other_members_join_without_the_reminder() -> None:
 )
 def test_the_advice_of_a_script_becomes_a_fix(script: str, fault: Fault, actions: tuple[object, ...]) -> None:
     assert f"fault 66 {fault.kind} " in Script(script).text
-    error = with_fix(ScriptError("m1", script, 66, str(fault), fault), (way(UP),))
+    error = with_fix(ScriptError("m1", script, 66, str(fault), fault), (fix_option(UP),))
     assert [one.actions for one in error.fix] == [actions]
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import unquote, urlsplit
 
-from etcd_cluster.config.files import CHECKSUMS, LocalFiles, checksum_beside
+from etcd_cluster.config.files import CHECKSUMS, LocalFiles, published_checksum_of
 from etcd_cluster.config.types import SHA256_DIGITS, WEB_URL
 from etcd_cluster.etcd.text_layout import paragraphs, sentence
 from etcd_cluster.operations.commands.init import software
@@ -58,7 +58,7 @@ def pin_image(typed: str | None) -> PinnedImage:
 def _pin_file(file: Path) -> PinnedImage:
     sha256 = software.file_digest(file)
     _require_qcow2(file, str(file))
-    published = checksum_beside(str(file), LocalFiles())
+    published = published_checksum_of(str(file), LocalFiles())
     if published not in (None, sha256):
         raise RefusalError(
             f"{file} does not match the checksum in the same directory.\n"
