@@ -17,22 +17,10 @@ import pytest
 from etcd_cluster.components.artifacts.artifacts import file_sha256
 from tests import mirror
 from tests.engine.conftest import VERSION
+from tests.engine.small_vms import LAST_WORDS, ONE_VM, make_small, write_image
 from tests.engine.stack import PROJECT, SECONDS, Stack
 from tests.engine.workstations import DESTROY, LOCAL, UP, LabHypervisor, Workstation, installed, logged_in, started
 from tests.released import SIXTH, VERSIONS, checkout
-
-LAST_WORDS = "This disk has no system"
-ONE_VM = f"etcd-cluster init {LOCAL} --members 1"
-FINDING = "warning: hypervisor "  # a finding that is an error makes the command fail
-
-
-def write_image(folder: Path) -> Path:
-    """Its boot sector writes a line to the serial port, and halts."""
-    port, halt = b"\xba\xf8\x03", b"\xfa\xf4"  # mov dx, 0x3f8; and cli, hlt
-    writes = b"".join(bytes([0xB0, letter, 0xEE]) for letter in f"{LAST_WORDS}\n".encode())  # mov al; out dx, al
-    (folder / "raw").write_bytes(((port + writes + halt).ljust(510, b"\0") + b"\x55\xaa").ljust(1 << 20, b"\0"))
-    subprocess.run(["qemu-img", "convert", "-f", "raw", "-O", "qcow2", "raw", "image"], cwd=folder, check=True)
-    return folder / "image"
 
 
 @pytest.fixture(scope="module")
@@ -66,12 +54,6 @@ def give_addresses_to_others(hypervisor: LabHypervisor) -> None:
 
 def addresses(config: dict) -> list[str]:
     return [member["address"].removeprefix("192.168.122") for member in config["members"].values()]
-
-
-def make_small(config: dict) -> None:
-    config["machine"] |= {"memory": "64MiB"}
-    config["allow"] = ["small_memory", "no_backups", "one_hypervisor"]
-    config["limits"] = {"boot": "1s", "connect": "1s"}
 
 
 def test_init_reads_libvirt_and_chooses_free_addresses_for_each_stack(user: Workstation) -> None:

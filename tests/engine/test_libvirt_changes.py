@@ -21,7 +21,7 @@ from etcd_cluster.operations.stack.recorded import MEMBERSHIP, exported_resource
 from etcd_cluster.operations.stack.vms import RecordedDomain, recorded_domains
 from etcd_cluster.operations.state.fixes import Local
 from tests import mirror
-from tests.engine.test_libvirt import ONE_VM, make_small, write_image
+from tests.engine.small_vms import ONE_VM, make_small, write_image
 from tests.engine.workstations import UP, Workstation, installed, logged_in, started
 
 IMAGES = "/var/lib/libvirt/images"
