@@ -60,7 +60,7 @@ def refuse_replacement(member: str, vm: LiveVm | HypervisorError) -> RefusalErro
 
 
 def refuse_loss(vm: LiveVm) -> RefusalError | None:
-    """Return a refusal if the member has written data outside its recorded volumes."""
+    """Return a refusal if replacing the VM would lose writes made outside its recorded volumes."""
     member = vm.recorded.member
     if vm.current is None:
         return _refuse_orphaned_overlays(vm)
@@ -145,7 +145,7 @@ def _refuse_orphaned_overlays(vm: LiveVm) -> RefusalError | None:
 
 
 def _refuse_unless_running(vm: LiveVm) -> RefusalError | None:
-    """Return a refusal unless the VM is defined and running: a new domain would start it."""
+    """Return a refusal to replace a VM that Pulumi has recorded, unless it is defined and runs."""
     state, member = vm_state(vm), vm.recorded.member
     if not vm.recorded.uuid:
         return None

@@ -57,23 +57,23 @@ class VirtualNetwork:
 
     @property
     def is_closed(self) -> bool:
-        """Whether only its hypervisor and its own guests can connect to a guest."""
+        """Whether VMs in this network are reachable only from the hypervisor and each other."""
         return self.mode in CLOSED_MODES
 
     @property
     def is_direct(self) -> bool:
-        """Whether its guests use a physical interface directly, without a bridge."""
+        """Whether VMs in this network use a physical interface directly, without a bridge."""
         modes = ("bridge", "private", "vepa", "passthrough", "hostdev")
         return self.mode in modes and not self.bridge
 
     @property
     def title(self) -> str:
-        """Its kind and its name, for messages."""
+        """The network's kind and name, for messages."""
         return f"the {CLOSED_MODES.get(self.mode, 'network')} {self.name}"
 
     @property
     def reservations(self) -> list[DhcpHost]:
-        """The reservations of all its subnets."""
+        """The DHCP reservations of all subnets of this network."""
         return [host for own in self.addresses for host in own.reservations]
 
     def dhcp_index(self, address: Address) -> int | None:

@@ -52,7 +52,7 @@ class LiveVm:
 
     @property
     def name(self) -> str:
-        """The name of the domain, which somebody may have changed."""
+        """The VM's current name in libvirt, or its recorded name if it no longer exists."""
         return self.recorded.name if self.current is None else self.current.findtext("name", "")
 
     @property
@@ -69,7 +69,7 @@ class LiveVm:
         return list(by_source.values())
 
     def virsh(self, *command: str) -> Local:
-        """Return the action that runs this command of virsh for its hypervisor."""
+        """Return the action that runs this virsh command against the VM's hypervisor."""
         return Local(command=virsh_line(self.recorded.uri, command))
 
     def _path_of(self, source: Element) -> str:

@@ -117,7 +117,7 @@ def check_reach(work: HypervisorWork) -> Iterator[Finding]:
 
 
 def check_forwarding(work: HypervisorWork) -> Iterator[Finding]:
-    """Check that this kind of network passes traffic to the VMs, and between them."""
+    """Check that the libvirt network's mode lets traffic reach the VMs and pass between them."""
     network, spec = work.network, work.spec
     if network is None or work.is_established:
         return

@@ -16,19 +16,19 @@ SECONDS = 30
 
 
 def install_arguments() -> tuple[str, ...]:
-    """Return the arguments with which `pulumi` installs the plugin."""
+    """Return the arguments with which `pulumi` installs its libvirt plugin."""
     return "plugin", "install", "resource", "libvirt", metadata.version("pulumi-libvirt")
 
 
 def find_plugin() -> str | None:
-    """Return the path of the plugin. Like Pulumi, prefer one on PATH."""
+    """Return the path of Pulumi's libvirt plugin. Like Pulumi, prefer one on PATH."""
     home = Path(os.environ.get("PULUMI_HOME") or Path.home() / ".pulumi")
     folder = home / "plugins" / f"resource-libvirt-v{install_arguments()[-1]}"
     return shutil.which(PROGRAM) or shutil.which(folder / PROGRAM)
 
 
 async def plugin_error(program: str, uri: str) -> str:
-    """Return why the plugin cannot connect, or an empty string if it can."""
+    """Return why Pulumi's libvirt plugin cannot connect to `uri`, or "" if it can."""
     # The SDK is slow to import, and only runs that create VMs need it here.
     import grpc  # noqa: PLC0415
     from pulumi.runtime.proto import provider_pb2, provider_pb2_grpc  # noqa: PLC0415

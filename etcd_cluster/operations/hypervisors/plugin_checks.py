@@ -49,7 +49,7 @@ ROUTE = (
 
 
 def check_plugin(work: HypervisorWork, plugin_error: str | None) -> Iterator[Finding]:
-    """Check that the plugin has connected. An error of None means that it is not installed."""
+    """Report if Pulumi's libvirt plugin cannot connect, or is missing (`plugin_error` is None)."""
     if plugin_error is None:
         found = "the connection of Pulumi's libvirt plugin was not checked: it is not installed"
         yield warning("plugin", found, "run 'pulumi preview', which installs and checks it")

@@ -15,13 +15,13 @@ OF_A_STACK = re.compile(rf"etcd-[a-z0-9]{{{STAMP_LENGTH}}}-.+")
 
 
 def own_reservation(prefix: str, member: str, address: Address, mac: str) -> DhcpHost:
-    """Return a VM's reservation. Its name contains the stack's stamp and fits into a DNS label."""
+    """Return a VM's DHCP reservation, with a name that identifies its stack and member."""
     name = f"etcd-{prefix[-STAMP_LENGTH:]}-{member}"
     return DhcpHost(address, mac if address.version == 4 else "", name)  # DHCPv6 has no MAC
 
 
 def is_of_same_vm(found: DhcpHost, own: DhcpHost) -> bool:
-    """Return whether `found` is a reservation for the same VM, made by this stack or manually."""
+    """Return whether two DHCP reservations are for the same VM, by generated name or by MAC."""
     if OF_A_STACK.fullmatch(found.name):
         return found.name == own.name
     return bool(own.mac) and found.mac == own.mac

@@ -45,12 +45,12 @@ class HypervisorWork:
 
     @property
     def network(self) -> VirtualNetwork | None:
-        """The network of its VMs; None for a bridge, or if it does not exist."""
+        """The libvirt network of the VMs; None if it does not exist or they use a bridge."""
         return self.facts.networks.get(self.spec.network or "")
 
     @property
     def created(self) -> dict[str, LibvirtMember]:
-        """The members that get a new domain."""
+        """The members whose VMs this run creates or replaces on the hypervisor."""
         return {name: self.cluster.vm_members[name] for name, vm in self.vms.items() if vm.domain}
 
     @property

@@ -20,9 +20,9 @@ async def with_inspections(
     whole: bool = False,
     rejected: bool = True,
 ) -> Observation:
-    """Add everything that `findings` needs to the observation, skipping unreachable hosts.
+    """Add host inspections, client port tests, rejected clients and accounts to the observation.
 
-    With `whole`, hosts read every byte of their release.
+    Unreachable hosts are skipped. With `whole`, hosts read every byte of their etcd release.
     """
     names = [host.name for host in observation.hosts if host.name in desired.names and host.current]
     running = [name for name in names if observation[name].running and rejected]

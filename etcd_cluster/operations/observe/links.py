@@ -78,7 +78,7 @@ async def with_client_ports(
 
 
 def _after_target(route: Route) -> tuple[bool, str]:
-    """Return a sort key that puts the target's predecessor last, so each host tests one port."""
+    """Return a sort key that orders source hosts by name, starting after the target."""
     source, target = route
     return source < target, source
 
@@ -94,7 +94,7 @@ async def do_all_links_work(observation: Observation, desired: Desired, hosts: H
 async def _with_departed_voters(
     observation: Observation, desired: Desired, hosts: Hosts
 ) -> tuple[Observation, Desired]:
-    """Add the members that are no longer configured but still vote to both states."""
+    """Add voters that were removed from the configuration to the observation and to `desired`."""
     names = {
         entry.name for entry in observation.member_list if entry.peer_url not in observation.failed
     }

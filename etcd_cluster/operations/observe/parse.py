@@ -142,7 +142,7 @@ def _number_or_zero(text: str) -> int:
 
 
 def _parse_links(links: str) -> tuple[str | None, str | None]:
-    """Return the names of a file set and its release, from their link targets."""
+    """Return the directory names of a file set and its etcd release from two symlink targets."""
     file_set_path, release_path = [*links.splitlines(), "", ""][:2]
     file_set = file_set_path.rpartition("/")[2]
     release = release_path.rpartition("/")[2]

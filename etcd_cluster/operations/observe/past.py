@@ -33,7 +33,7 @@ def parse_past(lines: Sequence[str], restarts: int) -> RecentPast:
 
 
 def _ends(journal: Journal) -> Iterator[ProcessEnd | None]:
-    """Yield one item per automatic restart: None for a failed start, which is a health issue."""
+    """Yield how etcd exited before each automatic restart, or None if it failed to start."""
     end, was_ready = ProcessEnd(time=0), True  # the journal can begin after the start
     for time, text in journal:
         if text.startswith("Starting "):

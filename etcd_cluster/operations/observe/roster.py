@@ -12,7 +12,7 @@ from etcd_cluster.operations.state.observed import Observation
 async def observe_roster(
     desired: Desired, hosts: Hosts, seconds: float | None = None
 ) -> Observation:
-    """Observe the configured members, and put the departed ones into `departed`."""
+    """Observe the configured members and, separately, those removed from the configuration."""
     if not desired.departed:
         return await observe(desired, hosts, seconds)
     others = copy_with(desired, members=desired.departed)

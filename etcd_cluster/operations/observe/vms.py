@@ -8,7 +8,10 @@ from etcd_cluster.operations.state.observed import Observation, Unreachable
 
 
 async def with_vm_states(observation: Observation, desired: Desired) -> Observation:
-    """Add the libvirt state of each unreachable VM. If there is none, virsh is not run."""
+    """Add libvirt's VM state to each unreachable host that is a VM of this stack.
+
+    Hosts that answered SSH or already have a VM state are skipped.
+    """
     on_vms = {member.name for member in desired.members if member.data_volume}
     names = [
         host.name

@@ -71,7 +71,7 @@ async def wait_healthy(
 async def wait_for_reachable(
     before: Observation, desired: Desired, hosts: Hosts, limit: LimitName
 ) -> Observation:
-    """Wait like `wait_healthy`, but skip the hosts that were unreachable before the step."""
+    """Wait until all members are healthy, except those that were unreachable in `before`."""
     healthy = await wait_healthy(without_unreachable(before, desired), hosts, limit)
     return copy_with(healthy, unreachable=before.unreachable)
 
@@ -127,7 +127,7 @@ async def wait_until(
 
 
 def _raise_if_hopeless(issues: tuple[HealthIssue, ...], first_restarts: dict[str, int]) -> None:
-    """Raise NotHealthyError if it is useless to wait longer."""
+    """Raise NotHealthyError if a member keeps crashing or cannot recover without a repair."""
     crashing = [
         issue.member for issue in issues if issue.restarts >= first_restarts[issue.member] + CRASHES
     ]

@@ -27,7 +27,7 @@ def former_etcd_error(process: str) -> Finding:
 
 
 def without_former_etcd(facts: Facts) -> Facts:
-    """Return the facts without the former etcd's ports, unit and data, which the planner checks."""
+    """Return the facts without the ports, unit and data of the etcd that is being adopted."""
     processes = {process.split()[0] for process in facts.foreign}
     return copy_with(
         facts,

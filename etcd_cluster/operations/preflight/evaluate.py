@@ -26,7 +26,7 @@ class PreflightRefusalError(RefusalError):
     """The preflight found errors."""
 
     def note_no_change(self) -> None:
-        """Do nothing: the message says so above its list, also under Pulumi."""
+        """Do nothing, because the error message already says that nothing was changed."""
 
 
 def all_findings(desired: Desired, visit: HostVisit) -> tuple[Finding, ...]:
@@ -172,7 +172,7 @@ def preflight_refusal(
 
 
 def _options_to_pass(names: tuple[str, ...], desired: Desired, visit: HostVisit) -> Fix:
-    """Return the fix for the errors on these hosts: the only advice before a cluster exists."""
+    """Return the ways to fix these hosts' preflight errors: repair them, or replace lost hosts."""
     # Slow to import, and only a refusal needs them.
     from etcd_cluster.operations.state import observed, unreachable  # noqa: PLC0415
 

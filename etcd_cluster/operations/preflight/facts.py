@@ -152,7 +152,7 @@ def parse_incomplete(printed: str) -> UnreachableHost | None:
 
 
 def parse_facts(printed: str) -> Facts:
-    """Parse the script's output. Raise ValueError or LookupError if it is invalid."""
+    """Parse a host's preflight facts. Raise ValueError or LookupError if they are invalid."""
     lines = values_by_word(printed)
     free, filesystem, mount = lines["disk"][0].split(" ", 2)
     leftovers = [f"the package {name}" for name in lines["package"]]
@@ -195,7 +195,7 @@ def parse_facts(printed: str) -> Facts:
 
 
 def parse_failed_sandboxes(printed: str) -> tuple[FailedSandbox, ...]:
-    """Parse the failed trials that `try_sandboxes` reported, and sort them."""
+    """Parse which systemd sandboxes failed to start on a host, and return them sorted."""
     return tuple(
         FailedSandbox(kind=kind, unit=unit, status=int(status), output=output)
         for kind, unit, status, output in sorted(FAILED_SANDBOX.findall(printed))

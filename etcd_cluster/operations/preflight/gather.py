@@ -52,7 +52,7 @@ class _Questions:
         self.unanswered: dict[str, str] = {}  # that reason, by request
 
     async def ask(self, question: str) -> str:
-        """Return the script's answer, or "" if there is none, which leaves the check undecided."""
+        """Send a request to the host's preflight script. Return its answer, or "" on failure."""
         try:
             answer = await self._session.ask(question, SHORT)
         except UnreachableError as error:

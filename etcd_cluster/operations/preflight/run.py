@@ -89,7 +89,7 @@ def _measured_values(findings: tuple[Finding, ...], names: set[str]) -> str:
 async def _wait_for_hosts(desired: Desired, names: set[str]) -> dict[str, float]:
     """Wait up to limits.connect for the hosts, and return the time at which each one answered.
 
-    The visit that follows tries to connect only once, so a VM must have restarted sshd by then.
+    Gathering the facts afterwards connects only once, so a VM must have restarted sshd by then.
     """
     targets = tuple(target for target in desired.members if target.name in names)
     answered_at: dict[str, float] = {}

@@ -21,7 +21,7 @@ class Uploads(Connections):
     """Connections that can test uploads."""
 
     async def failed(self, names: Iterable[str]) -> dict[str, str]:
-        """Return the hosts without working SFTP, in the format of `HostVisit.failed_uploads`."""
+        """Return the login output of each named host on which SFTP does not work, by name."""
         members = tuple(names)
         results = await asyncio.gather(*map(self._test_sftp, members))
         by_name = zip(members, results, strict=True)

@@ -33,7 +33,7 @@ class Meta(NamedTuple):
 
 
 def current_meta(first: Meta, second: Meta) -> Meta:
-    """Return the meta page with the later transaction."""
+    """Return whichever of the two bbolt meta pages has the later transaction."""
     return max(first, second, key=lambda meta: meta.transaction)
 
 

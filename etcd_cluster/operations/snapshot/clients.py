@@ -31,7 +31,10 @@ MOST_PREFIXES = 10
 async def read_snapshot_clients(
     name: str, file: str, hosts: Hosts, seconds: float
 ) -> SnapshotClients:
-    """Search a snapshot on the member's host for client keys. A failed search sets `unread`."""
+    """Return the key prefixes that clients such as Kubernetes use in a snapshot on a host.
+
+    If the search script fails, the result's `unread` field has the reason.
+    """
     try:
         printed = await hosts.run(
             name, Script("find_keys", {"FILE": file, "MARKS": MARKS}), seconds

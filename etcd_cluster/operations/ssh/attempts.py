@@ -33,7 +33,7 @@ class Attempts:
     refusal: Exception | None = None  # the first one: after it, sshd may only close connections
 
     def add(self, error: Exception) -> None:
-        """Record a failed attempt."""
+        """Record a failed SSH connection attempt."""
         is_refusal = isinstance(error, asyncssh.PermissionDenied) or algorithm_problem(error)
         if is_refusal and self.refusal is None:
             self.refusal = error
@@ -42,7 +42,7 @@ class Attempts:
 
     @property
     def pause(self) -> float:
-        """The seconds until the next attempt, or infinity if retrying is pointless."""
+        """The seconds until the next connection attempt, or infinity if retrying is pointless."""
         is_refused = self.refusal is not None
         if self.is_vm and not is_refused:
             return BOOTING
@@ -61,7 +61,7 @@ class Attempts:
         return min(self.pause, left)
 
     def reason(self, error: Exception, waited: float) -> Exception:
-        """Return the error to report after waiting for `waited` seconds."""
+        """Return the error to report after trying to connect for `waited` seconds."""
         if self.refusal is not None:
             return self.refusal
         if isinstance(error, TimeoutError) and not str(error):

@@ -21,5 +21,5 @@ def client_script(verb: str, target: ClientTarget, **values: str) -> Script:
 
 
 def file_lines(target: ClientTarget, names: Iterable[str]) -> str:
-    """Return a `NAME MODE PATH` line for each of these files, as the scripts expect."""
+    """Return a `NAME MODE PATH` line for each named file of a client on its host."""
     return "".join(f"{name} {file_mode(name)} {target.paths[name]}\n" for name in names)

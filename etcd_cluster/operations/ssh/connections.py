@@ -130,7 +130,7 @@ class Connections:
             self._open = {}
 
     def count_silence(self, name: str, seconds: float) -> None:
-        """Deduct time already spent waiting for this host. It still gets one short attempt."""
+        """Shorten the host's connection timeout by `seconds`, leaving at least one attempt."""
         dialer = self._dialers[self._access[name]]
         dialer.patience = max(0, dialer.patience - int(seconds))
         dialer.was_silent = True

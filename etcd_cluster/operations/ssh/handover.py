@@ -15,7 +15,7 @@ _kept: WeakKeyDictionary[asyncio.AbstractEventLoop, dict[SshAccess, Route]] = We
 
 
 def keep_route(access: SshAccess, route: Route) -> None:
-    """Keep the connections for `take_route`, and close them if they are not taken in time."""
+    """Keep a host's SSH connections open for reuse, and close them if not reused in time."""
     loop = asyncio.get_running_loop()
     close_route(take_route(access))
     _kept.setdefault(loop, {})[access] = route

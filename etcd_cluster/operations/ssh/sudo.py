@@ -76,7 +76,7 @@ async def start_root_shell(
 
 
 def wrong_password_text(user: str, fix: str, file: str) -> str:
-    """Return the message for a rejected password, which `file` records."""
+    """Return the message for a rejected sudo password. Deleting `file` allows a new attempt."""
     if Path(file).is_relative_to(Path.home()):
         file = f"~/{Path(file).relative_to(Path.home())}"
     return (

@@ -36,7 +36,7 @@ FindResults = Callable[[], dict[str, SharedResult]]
 def shared_result(
     question: str, desired_json: str, member: str, find: FindResults
 ) -> SharedResult | None:
-    """Return the member's result from a command that just finished, or else from `find`.
+    """Return the member's result from a short-lived cache, calling `find` on a cache miss.
 
     Return None if there is no result for the member. Only successes are shared, because an
     administrator may have fixed a failure since then.

@@ -35,7 +35,7 @@ class ClientFiles(Record):
 
 
 def own_places(places: Iterable[str], delivered: Collection[str] | None) -> list[str]:
-    """Return the locations on `delivered` hosts, or all of them if `delivered` is None.
+    """Return the "HOST: PATH" locations whose host is in `delivered`, or all if it is None.
 
     The other locations may be in use by another cluster.
     """
@@ -70,7 +70,7 @@ def remove_client(directory: Path) -> None:
 
 
 def remove_own_clients(folders: Folders, authorities: Collection[str]) -> None:
-    """Remove only the clients that trust these CAs: another stack may use the same directories."""
+    """Remove the local files of clients that trust these CAs, sparing other stacks' clients."""
     for folder in (folders.clients, *folders.recovery.glob(f"{ARCHIVE}-*/")):
         for directory in sorted(folder.glob("*/")):
             if trusts_any(directory, authorities):

@@ -82,7 +82,7 @@ def no_cluster(resources: Resources, name: str = "") -> RecordedCluster:
 def named_cluster(
     stack: str, clusters: Mapping[str, RecordedCluster], typed: str
 ) -> RecordedCluster:
-    """Return the cluster that `typed` selects. An unnamed cluster matches any name."""
+    """Return the cluster named `typed`, or the only one. An unnamed cluster matches any name."""
     name = known_spelling(typed, clusters) if typed else min(clusters)
     if "" in clusters:
         return clusters.get(name) or replace(clusters[""], name=typed)
@@ -132,7 +132,7 @@ def _group_by_component(resources: Resources) -> dict[str, list[RecordedResource
 
 
 def _stack_cluster_name(outside: Resources, by_component: Mapping[str, Resources]) -> str:
-    """Return the name of the stack cluster, or "" if there is none."""
+    """Return the name of the cluster that the stack file configures, or "" if there is none."""
     for component, parts in by_component.items():
         for sentinel in _sentinels(component, parts):
             if sentinel.name == STACK_SENTINEL:

@@ -83,7 +83,7 @@ def export_stack(stack: str, *, secrets: bool) -> dict[str, Any]:
 
 
 def require_desired(stack: str, cluster: RecordedCluster) -> Desired:
-    """Return the newest desired state of a cluster read with secrets, or raise OperationError."""
+    """Return the cluster's newest recorded desired state. Raise OperationError if it has none."""
     desired = newest_desired(cluster)
     if desired is None:
         name = f" {cluster.name}" if cluster.has_neighbours else ""
@@ -115,7 +115,7 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
 
 
 def departed_members(desired: Desired, cluster: RecordedCluster) -> tuple[DesiredMember, ...]:
-    """Return the newest record of each recorded member that is missing from `desired`."""
+    """Return the members that earlier runs recorded in the stack, but `desired` no longer has."""
     # A record with the address of a member is that member under a previous name.
     addresses = {member.address for member in desired.members}
     departed = {}

@@ -17,7 +17,7 @@ class Folders:
 
     @classmethod
     def of(cls, stack: str, cluster: str, *, by_name: bool) -> Self:
-        """Return a cluster's directories. `by_name` comes from its ClusterSpec or Desired."""
+        """Return a cluster's local directories. With `by_name`, paths include the cluster name."""
         return cls(stack, cluster if by_name else "")
 
     @property

@@ -11,14 +11,14 @@ from etcd_cluster.operations.stack.lock import file_advice, lock_path
 
 
 def read_note(topic: str) -> str:
-    """Return the note stored under `topic`, or "" if there is none."""
+    """Return the text cached on this machine under `topic`, or "" if there is none."""
     with suppress(OSError, ValueError):
         return _note_path(topic).read_text()
     return ""
 
 
 def write_note(topic: str, text: str) -> None:
-    """Store a note under `topic`, replacing any previous one."""
+    """Cache text on this machine under `topic`, replacing any previous text."""
     path = _note_path(topic)
     try:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -30,7 +30,7 @@ def write_note(topic: str, text: str) -> None:
 
 
 def delete_note(topic: str) -> None:
-    """Delete the note stored under `topic`, if there is one."""
+    """Delete the text cached on this machine under `topic`, if there is any."""
     _note_path(topic).unlink(missing_ok=True)
 
 

@@ -47,7 +47,7 @@ def run_signature(command: str, stack: str) -> str:
 
 
 def lock_name(desired: "Desired") -> str:
-    """Return the name of the cluster's lock, which is also the prefix of its note topics."""
+    """Return the name of the local lock that keeps two runs from changing this cluster at once."""
     return _lock_name(desired.stack, desired.cluster if desired.by_name else "")
 
 
@@ -58,7 +58,7 @@ def lock_name_in_json(desired: Mapping[str, Any]) -> str:
 
 
 def _lock_name(stack: str, cluster: str) -> str:
-    """Return the lock name. A stack cluster uses just the stack name, as released versions do."""
+    """Return the lock name. Without `cluster` it is the stack name, as in earlier releases."""
     return f"{stack} (cluster {cluster})" if cluster else stack
 
 

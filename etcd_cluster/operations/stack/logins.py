@@ -75,7 +75,10 @@ def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> Desi
 def with_configured_logins(
     members: Iterable[DesiredMember], spec: "ClusterSpec", replaced: Collection[str]
 ) -> list[DesiredMember]:
-    """Apply the configured SSH settings. Members in `replaced` keep their previous machines."""
+    """Return the members with their configured SSH settings.
+
+    Members in `replaced` keep their recorded host key, because it belongs to their old machine.
+    """
     current = []
     for recorded in members:
         member = recorded if recorded.name in replaced else with_configured_host_key(recorded, spec)

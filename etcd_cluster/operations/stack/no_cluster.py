@@ -16,7 +16,7 @@ VALID_SECONDS = 600.0  # not longer, because another machine may run the same st
 
 
 def note_no_cluster(lock_name: str, hosts: Mapping[str, str]) -> None:
-    """Record that all these hosts answered and that none has a member.
+    """Cache locally that all these hosts answered and that none has an etcd member.
 
     `hosts` maps member names to host keys.
     """
@@ -26,12 +26,12 @@ def note_no_cluster(lock_name: str, hosts: Mapping[str, str]) -> None:
 
 
 def forget_no_cluster(lock_name: str) -> None:
-    """Delete the note. This must be called before a cluster is bootstrapped."""
+    """Delete the cached result that no cluster exists. Call this before every bootstrap."""
     local_notes.delete_note(_topic(lock_name))
 
 
 def has_no_cluster_note(desired_json: str) -> bool:
-    """Return whether an unexpired note exists for exactly these members and hosts."""
+    """Return whether a recent preflight found no cluster on exactly these members' hosts."""
     with suppress(ValueError, KeyError, TypeError):
         desired = json.loads(desired_json)
         note = json.loads(local_notes.read_note(_topic(lock_name_in_json(desired))))

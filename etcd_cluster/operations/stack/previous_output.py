@@ -8,12 +8,12 @@ PREVIOUS = "PULUMI_COMMAND_STDOUT"  # pulumi-command sets it for an update
 
 
 def previous_output() -> str:
-    """Return the command's previous output, or "" on its first run."""
+    """Return what this Pulumi command resource printed in its last run, or "" on its first."""
     return os.environ.get(PREVIOUS, "")
 
 
 def previous_text(key: str) -> str:
-    """Return the value of `key` in the previous output, or "" if there is none."""
+    """Return `key` from the JSON that this Pulumi command resource last printed, or ""."""
     try:
         return str(json.loads(previous_output())[key] or "")
     except (ValueError, KeyError, TypeError):
@@ -21,5 +21,5 @@ def previous_text(key: str) -> str:
 
 
 def join_output(machine: str) -> str:
-    """Return the output of `join`. Its timestamp makes it unique, which triggers the rollout."""
+    """Return the JSON that the `join` command prints. Its new timestamp triggers the rollout."""
     return json.dumps({"machine": machine, "at": time.time_ns()})

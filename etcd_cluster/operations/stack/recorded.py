@@ -191,12 +191,12 @@ class RecordedResource:
 
     @property
     def stashed(self) -> str:
-        """The text that this Stash keeps."""
+        """The text stored in this Pulumi Stash resource."""
         return str(self.outputs.get("output") or "")
 
     @property
     def is_vacate(self) -> bool:
-        """Whether its deletion uninstalls etcd from an existing host."""
+        """Whether deleting this resource uninstalls etcd from an existing host."""
         return EXISTING_HOST in self.urn and self.urn.endswith(VACATE)
 
     def is_command(self, *endings: str) -> bool:

@@ -18,7 +18,10 @@ STAMP_LENGTH = 8
 
 
 def token_prefix(cluster: str, fingerprint: str) -> str:
-    """Return the cluster name plus a stamp of its operator key, which survives a stack rename."""
+    """Return the prefix of the cluster's etcd tokens: its name and part of a key fingerprint.
+
+    The fingerprint is that of the operator key, so the prefix survives a stack rename.
+    """
     digest = fingerprint.removeprefix("SHA256:").lower()
     stamp = "".join(filter(str.isalnum, digest))[:STAMP_LENGTH]
     return f"{cluster}-{stamp}"

@@ -34,17 +34,17 @@ if TYPE_CHECKING:
 
 
 def read_roster(desired: Desired, own: str = "") -> Desired:
-    """Return `desired` updated from the current state and configuration.
+    """Return `desired` updated from the stack's current state and configuration.
 
-    `own`, the command's own member, keeps its recorded machine, because the command must not change
-    the machine that replaces it.
+    The member `own` keeps its recorded machine, so that a command for the old machine cannot change
+    its replacement.
     """
     roster, _ = read_member_roster(desired, own)
     return roster
 
 
 def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNotes]:
-    """Return the roster as `read_roster` does, together with notes about the member `own`."""
+    """Return `recorded` updated from the stack's state and configuration, and notes on `own`."""
     try:
         resources = export.read_resources(recorded.stack)
         desired = with_newest_state(recorded, own, resources)
@@ -138,7 +138,7 @@ def _with_program_logins(
 
 
 def _members_on_existing_hosts(cluster: RecordedCluster) -> list[DesiredMember]:
-    """Return the members that `vacate` recorded, newest last. A run updates these records first."""
+    """Return the members that the stack records on existing hosts, most recently updated last."""
     commands = [resource for resource in cluster.resources if resource.is_vacate]
     commands.sort(key=lambda command: command.modified)
     return [export.recorded_desired(command).members[0] for command in commands]

@@ -9,7 +9,7 @@ OUTPUT = "etcd_cluster_version"
 
 
 def version_refusal(stack: str, previous: str) -> RefusalError | None:
-    """Return a refusal if `previous`, which last changed the stack, is newer than this version."""
+    """Return a refusal if a newer etcd-cluster version, `previous`, last changed the stack."""
     if version_numbers(previous) <= version_numbers(VERSION):
         return None
     return RefusalError(

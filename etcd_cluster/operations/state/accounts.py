@@ -119,7 +119,7 @@ class Accounts(Record):
 
     @property
     def own_users(self) -> set[str]:
-        """The users for which this program has added a role."""
+        """The etcd users, except root, for which etcd-cluster has created a role."""
         roles = [role for role in self.roles if role.startswith(OWN_ROLE)]
         return {role.removeprefix(OWN_ROLE) for role in roles} - {ROOT}
 
@@ -153,12 +153,12 @@ def is_denial(error: str) -> bool:
 
 
 def own_role(user: str) -> str:
-    """Return the name of the role that holds this user's permissions."""
+    """Return the name of the etcd role that etcd-cluster creates for this user's permissions."""
     return f"{OWN_ROLE}{user}"
 
 
 def desired_permissions(user: DesiredUser) -> list[Permission]:
-    """Return the permissions that the user's own role should have."""
+    """Return the permissions that the configuration grants to this etcd user."""
     return [
         *(Permission.for_prefix(READ, prefix) for prefix in user.read),
         *(Permission.for_prefix(READ_AND_WRITE, prefix) for prefix in user.write),
@@ -174,12 +174,12 @@ def desired_passwords(desired: Desired) -> dict[str, str]:
 
 
 def tools_user(member: str) -> str:
-    """Return the common name of a member's tools certificate without `Desired.root_tools`."""
+    """Return the common name of a member's certificate for etcdctl, if that name is not root."""
     return f"{member}-tools"
 
 
 def locked_out_users(accounts: Accounts, desired: Desired) -> list[str]:
-    """Return the users of the stack's certificates that lack the permissions they need."""
+    """Return the etcd users of the stack's certificates that lack permissions they need."""
     tools_users = [] if desired.root_tools else list(map(tools_user, desired.names))
     # Backups and changes of members need the role root.
     limited_tools = [user for user in tools_users if not accounts.is_root(user)]
@@ -187,7 +187,7 @@ def locked_out_users(accounts: Accounts, desired: Desired) -> list[str]:
 
 
 def denial_text(names: Iterable[str]) -> str:
-    """Return the message that reports these certificates as locked out."""
+    """Return the message that etcd denies permission to the certificates with these names."""
     return (
         "authentication is on in etcd, "
         f"and these certificates get 'permission denied': {', '.join(sorted(names))}"

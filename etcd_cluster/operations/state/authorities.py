@@ -48,7 +48,7 @@ class Rotation(BaseModel):
     adopted: bool = Field(default=False, exclude_if=lambda adopted: not adopted)
 
     def trust(self, plane: Plane) -> Trust:
-        """Return the CA generation that signs in this phase, and those that are trusted."""
+        """Return which CA generation signs, and which are trusted, in this rotation phase."""
         previous, new = self.generation - 1, self.generation
         if self.phase == "done" or self.adopted or (self.revoked and plane == "client"):
             return Trust(signs=new, trusted=(new,))
@@ -57,7 +57,7 @@ class Rotation(BaseModel):
         return Trust(signs=new, trusted=(previous, new))
 
     def trusts_adopted(self, plane: Plane) -> bool:
-        """Return whether members trust the adopted cluster's CAs in this phase."""
+        """Return whether members still trust the CAs from before the cluster was adopted."""
         return self.adopted and self.phase != "done" and not (self.revoked and plane == "client")
 
     @property
@@ -67,7 +67,7 @@ class Rotation(BaseModel):
 
     @property
     def has_passed_check(self) -> bool:
-        """Whether the `check` phase has passed, so that members may drop the previous CA."""
+        """Whether the CA rotation is in its `check` phase, and the check has passed."""
         return self.phase == "check" and not self.refused and self.accepted is not None
 
     @property

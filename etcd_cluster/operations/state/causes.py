@@ -89,7 +89,7 @@ def known_cause(host: ObservedHost, observation: Observation) -> Cause | None:
 
 
 def frozen_cause(host: ObservedHost) -> Cause | None:
-    """Return the cause if etcd is suspended. The plan repairs this, unless the run is refused."""
+    """Return the cause and its fix if the etcd process is suspended by SIGSTOP, otherwise None."""
     if not host.frozen:
         return None
     restart = OnHost(members=(host.name,), command=RESTART_FROZEN)
@@ -109,7 +109,7 @@ def mount_cause(host: ObservedHost) -> Cause | None:
 def read_only_cause(host: ObservedHost) -> Cause | None:
     """Return the cause if etcd is down, and a file system that it needs is read-only.
 
-    This reads a fact, because the journal often has only the exit code, or cannot be written.
+    The journal is not used, because it often has only the exit code, or cannot be written.
     """
     is_down = host.unit.has_failed or host.unit.restarts or not host.unit.is_started
     if host.status or not host.read_only or not is_down:

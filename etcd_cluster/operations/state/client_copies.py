@@ -41,9 +41,9 @@ class ExpiryWarning(Record):
 def copies_in_use(
     before: ExpiryByGeneration, current: datetime, trust: Trust, confirmed: str
 ) -> ExpiryByGeneration:
-    """Return the earliest expiry of the copies that may be in use after this run, by CA generation.
+    """Return, by CA generation, the earliest expiry of a client's certificates still in use.
 
-    `confirmed` counts only if it is the expiry date of the current certificate.
+    If `confirmed` is the expiry date of the current certificate, older ones count as replaced.
     """
     if confirmed == iso_date(current):
         return {trust.signs: current}
@@ -60,7 +60,7 @@ def iso_date(time: datetime) -> str:
 def old_copies_warning(
     client: str, copies: datetime, current: datetime, clients_folder: str
 ) -> ExpiryWarning | None:
-    """Return a warning if copies of a renewed certificate are not confirmed as replaced."""
+    """Return a warning if a client may still use its certificate from before a renewal."""
     if iso_date(copies) >= iso_date(current):
         return None
     problem = (

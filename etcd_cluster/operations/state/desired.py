@@ -52,7 +52,7 @@ class SshAccess(Record):
 
     @property
     def with_jump_hosts(self) -> "tuple[SshAccess, ...]":
-        """This host and the jump hosts before it."""
+        """The SSH settings of this host, followed by those of its jump hosts."""
         return (self, *self.jump.with_jump_hosts) if self.jump else (self,)
 
 
@@ -71,7 +71,7 @@ class FileSet(Record):
 
     @property
     def stores(self) -> tuple[str, ...]:
-        """Its three directories, relative to /opt/etcd; none if the file set is not decided."""
+        """The release, settings and credentials directories under /opt/etcd, if already known."""
         names = {
             "releases": self.release,
             "settings": self.settings,

@@ -202,11 +202,11 @@ class Fault:
 
     @property
     def advice(self) -> str:
-        """What the user can do; empty if the sentence has no advice."""
+        """What the user can do about this fault; empty if there is no advice."""
         return self._with_values(SENTENCES[self.kind].advice)
 
     def fix(self, member: str) -> Fix:
-        """Return the advice as a Fix, or () if it depends on the command."""
+        """Return the steps that fix this fault on the member's host, or () if none are defined."""
         fix: Fix = ()
         match self.kind:
             case kind if kind.startswith("no_space_"):
@@ -243,7 +243,7 @@ class Fault:
         return self._with_values(". ".join(filter(None, SENTENCES[self.kind])), again=again)
 
     def in_output(self, message: str, length: int) -> str:
-        """Return the last `length` characters of the error output, with `message` for the fault."""
+        """Return the last `length` characters of stderr, with the fault replaced by `message`."""
         return f"{self.before}{message}{self.after}".strip()[-length:]
 
     def _with_values(self, text: str, *, again: bool = True) -> str:
@@ -253,7 +253,7 @@ class Fault:
 
 
 def reported_fault(stderr: str) -> Fault | None:
-    """Return the fault in a script's stderr, or None."""
+    """Return the known failure that a host script reported on stderr, or None."""
     line = _FAULT.search(stderr)
     if line is None:
         return None

@@ -41,7 +41,7 @@ class Again(Record):
     remove: tuple[str, ...] = ()  # options, each with its value
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         text = f"run {typed_command()} again"
         removed = [option for option in self.remove if option not in self.add]
         if removed:
@@ -60,7 +60,7 @@ class Pulumi(Record):
     arguments: tuple[str, ...]
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return with_commands(IN_PROJECT, f"pulumi {shlex.join(self.arguments)}")
 
 
@@ -72,7 +72,7 @@ class Command(Record):
     stack: str
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return with_commands(IN_PROJECT, command_line(" ".join(self.arguments), self.stack))
 
 
@@ -84,7 +84,7 @@ class OnHost(Record):
     command: str
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return with_commands(f"on {_names_text(self.members)}, run as root", self.command)
 
 
@@ -95,7 +95,7 @@ class Local(Record):
     command: str
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return with_commands(ON_THIS_MACHINE, self.command)
 
 
@@ -107,13 +107,13 @@ class MoveAoption(Record):
     paths: tuple[str, ...]
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         lead = f"on {_names_text(self.members)}, move these files aside as root"
         return with_commands(lead, self.command)
 
     @property
     def command(self) -> str:
-        """The shell command. Its new directory is private, and no check of a host reads it."""
+        """The shell command that moves the files into a new private directory under /root."""
         create = "aside=$(mktemp -d /root/etcd-aside.XXXXXX)"
         move = '[ ! -e "$f" ] || mv --backup=numbered "$f" "$aside"'
         return f"{create} && for f in {shlex.join(self.paths)}; do {move}; done"
@@ -128,7 +128,7 @@ class CopyFile(Record):
     to: str
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return f"copy {self.path} from {self.member} to {self.to} on this machine"
 
 
@@ -139,7 +139,7 @@ class BringBack(Record):
     members: tuple[str, ...]
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return f"make {_hosts_text(self.members)} reachable"
 
 
@@ -150,7 +150,7 @@ class SwitchOff(Record):
     members: tuple[str, ...]
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return f"keep {_hosts_text(self.members)} switched off until a reinstallation"
 
 
@@ -161,7 +161,7 @@ class Repair(Record):
     members: tuple[str, ...]
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return f"repair {_names_text(self.members)}"
 
 
@@ -174,7 +174,7 @@ class RepairClient(Record):
     part: Literal["host", "kubelet", "client"]
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         if self.part == "host":
             return f"make the host {self.host} reachable"
         if self.part == "kubelet":
@@ -191,7 +191,7 @@ class Mount(Record):
     empty: bool = False
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         if self.empty:
             return f"mount an empty file system at {self.path}"
         return f"attach the disk and mount {self.path}"
@@ -205,7 +205,7 @@ class FreeSpace(Record):
     path: str
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return f"free up space in the file system of {self.path}"
 
 
@@ -217,7 +217,7 @@ class SetKey(Record):
     value: str
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return f'set {self.key} to "{self.value}"'
 
 
@@ -228,7 +228,7 @@ class RaiseKey(Record):
     key: str
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return f"{'increment' if self.key.endswith('.rebuild') else 'increase'} `{self.key}`"
 
 
@@ -239,7 +239,7 @@ class RemoveKey(Record):
     key: str
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return f"remove `{self.key}`"
 
 
@@ -253,7 +253,7 @@ class RevertKeys(Record):
     ] = ()  # those that are known: after two edits, "previous" is not clear
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         if not self.keys:
             return "restore the previous configuration"
         keys = " and ".join(f"`{key}`" for key in self.keys)
@@ -268,7 +268,7 @@ class RemoveMembers(Record):
     members: tuple[str, ...]
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return f"remove {_names_text(self.members)} from the configuration"
 
 
@@ -279,7 +279,7 @@ class ReplaceHosts(Record):
     members: tuple[str, ...]
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         each = "" if len(self.members) == 1 else "each of "
         return (
             f"write `address` and `host_key` of another host for {each}{_names_text(self.members)}"
@@ -294,7 +294,7 @@ class ChangeRelease(Record):
     version: str = ""  # empty: the latest one
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         if self.version:
             return f"change `release` to etcd {self.version}"
         return f"change to the latest release of {self.minor}"
@@ -307,7 +307,7 @@ class WriteHostKey(Record):
     member: str
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return f"write the new host key into members.{self.member}.host_key"
 
 
@@ -318,7 +318,7 @@ class Wait(Record):
     until: str
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return f"wait until {self.until}"
 
 
@@ -331,7 +331,7 @@ class ByHand(Record):
     members: tuple[str, ...] = ()
 
     def __str__(self) -> str:
-        """Return the instruction."""
+        """Format this step of a fix as an instruction for the user."""
         return self.words
 
 
@@ -385,7 +385,7 @@ class FixOption(Record):
         return paragraphs([sentence(", ".join(filter(None, [lead, *steps]))), self.note])
 
     def __str__(self) -> str:
-        """Return the text of an option that has no alternative."""
+        """Format this option as if it were the only way to fix the problem."""
         return self.text()
 
 
@@ -405,12 +405,12 @@ Fix = tuple[FixOption, ...]
 
 
 def rebuild_action(member: str) -> RaiseKey:
-    """Return the edit after which the member leaves, and joins again without data."""
+    """Return the configuration edit that makes a member leave, and rejoin without its data."""
     return RaiseKey(key=f"members.{member}.rebuild")
 
 
 def add_again_action(members: Iterable[str], desired: Desired) -> ByHand:
-    """Return the action that configures members again which are still in the cluster."""
+    """Return the manual task of adding these removed members back to the configuration."""
     names = tuple(sorted(members))
     words = f"add {_names_text(names)} to the configuration again"
     values = [_values_text(member) for member in desired.departed if member.name in names]
@@ -439,7 +439,7 @@ def set_back_action(member: DesiredMember) -> RevertKeys:
 def fix_option(
     *actions: Action, when: str = "", note: str = "", loses_data: bool = False
 ) -> FixOption:
-    """Return the option of a fix that consists of these actions."""
+    """Return one way to fix a problem, made of these actions in order."""
     return FixOption(when=when, actions=actions, note=note, loses_data=loses_data)
 
 

@@ -98,7 +98,7 @@ def health_issues(observation: Observation, desired: Desired) -> tuple[HealthIss
 
 
 def issue_of(host: ObservedHost, cause: Cause, *, final: bool = False) -> HealthIssue:
-    """Build the health issue for a host from its cause."""
+    """Return a health issue that reports this cause for the host's member."""
     return HealthIssue(
         member=host.name,
         words=cause.words,
@@ -253,7 +253,7 @@ def _silence_cause(host: ObservedHost, observation: Observation, desired: Desire
 
 
 def _has_failed_first_start(host: ObservedHost, observation: Observation, desired: Desired) -> bool:
-    """Return whether a new member crashes with the desired file set, so it cannot roll back."""
+    """Return whether etcd fails on a new member although its files are up to date."""
     entry = listed_entry(observation, desired, host.name)
     was_member = host.identity is not None or (entry and has_lost_data(observation, host, entry))
     if was_member:

@@ -48,15 +48,15 @@ class Inventory(Record):
         )
 
     def is_own(self, token_prefix: str) -> bool:
-        """Return whether the host certainly has a member of the stack with this prefix."""
+        """Return whether the host's etcd cluster token starts with this stack's `token_prefix`."""
         return bool(self.token) and self.token.startswith(token_prefix)
 
     def is_missing(self, store: str) -> bool:
-        """Return whether the store is deleted or incomplete, and not just on an unmounted disk."""
+        """Return whether this installed directory is gone or incomplete, not just unmounted."""
         return store not in self.stores and not is_installation_hidden(self.unmounted)
 
     def missing(self, command: str, stdin: str) -> tuple[str, ...]:
-        """Return the missing items of those that `install` created with this command and input."""
+        """Return what the `install` command created on the host that is now missing."""
         if is_installation_hidden(self.unmounted):
             return ()
         # Before 0.4.0, the arguments were in the command line.
@@ -75,7 +75,7 @@ class Inventory(Record):
 
 
 def is_installation_hidden(unmounted: str) -> bool:
-    """Return whether the missing mount may hide installed files as well as the data."""
+    """Return whether a mount point other than etcd's data directory is not mounted."""
     return unmounted not in {"", str(paths.DATA)}
 
 

@@ -29,7 +29,7 @@ def leader_name(observation: Observation) -> str:
 
 
 def link_cause(host: ObservedHost, observation: Observation) -> Cause | None:
-    """Return the cause if broken links keep the member from the leader, or from an election."""
+    """Return the cause if the member has no quorum because it cannot connect to its peers."""
     unlinked = unlinked_members(observation, host.name)
     if host.has_quorum or not unlinked:
         return None
@@ -113,7 +113,7 @@ def client_port_findings(observation: Observation) -> Iterator[ClusterFinding]:
 
 
 def _is_fault_of_route(closed: BrokenLink, observation: Observation) -> bool:
-    """Return whether the route, not the client port, is at fault.
+    """Return whether a client port is unreachable because of the network between two hosts.
 
     That is the case if the peer link of the two hosts fails too, but another host reaches the port.
     """

@@ -19,12 +19,12 @@ def listed_entry(observation: Observation, desired: Desired, name: str) -> Entry
 
 
 def is_entry_of(entry: Entry, name: str) -> bool:
-    """Return whether the entry can belong to this member, since peer URLs can be reused."""
+    """Return whether the member list entry has this name, or no name yet."""
     return entry.name in {"", name}
 
 
 def matches_entry(host: ObservedHost, entry: Entry) -> bool:
-    """Return whether the host's recorded member is this entry, and still has its data."""
+    """Return whether the host has data and the same member ID as this member list entry."""
     if not host.data or host.identity is None:
         return False
     # After a restore from a snapshot, the member has another ID than the recorded one.
@@ -62,7 +62,7 @@ def with_joined_members(observation: Observation, desired: Desired, name: str) -
 
 
 def with_other_members(observation: Observation, desired: Desired, name: str) -> Desired:
-    """Return the desired state with only the members that have joined, except `name`."""
+    """Return the desired state with only the members that have joined, leaving out `name`."""
     return without_members(
         observation, with_joined_members(observation, desired, name), frozenset({name})
     )
@@ -93,7 +93,7 @@ def _listed_urls(observation: Observation) -> set[str]:
 
 
 def initial_members(initial: InitialSettings) -> dict[str, str]:
-    """Return the names of the members in these settings, by peer URL."""
+    """Return the member names in etcd's `initial-cluster` setting, by peer URL."""
     names = {}
     for member in initial.cluster.split(","):
         name, _, url = member.partition("=")

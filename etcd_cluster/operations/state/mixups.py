@@ -23,7 +23,7 @@ def owner_of_key(host_key: str, member: DesiredMember, members: Iterable[Desired
 
 
 def owner_of_addresses(addresses: Collection[str], name: str, desired: Desired) -> str:
-    """Return the other member whose address a host has instead of that of `name`, if any."""
+    """Return the member that owns one of `addresses`, or "" if they include that of `name`."""
     if desired.target(name).address in addresses:
         return ""
     members = (*desired.members, *desired.departed)
@@ -31,13 +31,13 @@ def owner_of_addresses(addresses: Collection[str], name: str, desired: Desired) 
 
 
 def mixed_up_host(name: str, owner: str) -> Unreachable:
-    """Return the observation of a member whose SSH connection has reached the host of `owner`."""
+    """Return an Unreachable entry for a member whose SSH settings lead to the host of `owner`."""
     reason = f"the SSH settings of {name} lead to the host of {owner}"
     return Unreachable(name=name, reason=reason, refused=True, host_of=owner)
 
 
 def mixup_fix(names: Iterable[str]) -> Fix:
-    """Return the fix for the SSH settings of these members."""
+    """Return the fix for members whose SSH settings lead to another member's host."""
     members = tuple(sorted(names))
     keys = "`address`, `ssh_address`, `port` and `host_key`"
     words = f"correct {keys} of {', '.join(members)}, so that each member has its own host"

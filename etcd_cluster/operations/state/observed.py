@@ -201,24 +201,24 @@ class ObservedHost(Record):
     @computed_field  # type: ignore[prop-decorator]
     @property
     def proved(self) -> str | None:
-        """The key under which version 0.1.0 printed `last_good`."""
+        """An alias of `last_good`, kept because version 0.1.0 printed this key."""
         return self.last_good
 
     @computed_field  # type: ignore[prop-decorator]
     @property
     def proved_release(self) -> str | None:
-        """The key under which version 0.1.0 printed `last_good_release`."""
+        """An alias of `last_good_release`, kept because version 0.1.0 printed this key."""
         return self.last_good_release
 
     @computed_field  # type: ignore[prop-decorator]
     @property
     def admission(self) -> str:
-        """The key under which version 0.1.0 printed `files`."""
+        """An alias of `files`, kept because version 0.1.0 printed this key."""
         return self.files
 
     @property
     def has_member_files(self) -> bool:
-        """Whether the host has files of a member: data or an identity."""
+        """Whether the host has etcd data or a recorded member ID."""
         return self.data or self.identity is not None
 
     @property
@@ -244,23 +244,23 @@ class ObservedHost(Record):
 
     @property
     def has_begun_restore(self) -> bool:
-        """Whether etcd was stopped for a restore that is neither finished nor given up."""
+        """Whether etcd was stopped for a snapshot restore that is not finished or aborted yet."""
         return self.restore is not None and self.restore.begun
 
     @property
     def token(self) -> str | None:
-        """The token of its cluster: from the identity, or else from the initial settings."""
+        """The etcd cluster token recorded on the host, or else the one in its etcd settings."""
         source = self.identity or self.initial
         return source.token if source else None
 
     @property
     def restore_token(self) -> str | None:
-        """The token of the cluster whose restore has begun on this host, and has not ended."""
+        """The new cluster token if a snapshot restore is in progress on this host."""
         return self.restore.token if self.restore and self.restore.begun else None
 
     @property
     def origin(self) -> Origin | None:
-        """The origin of the data, if the member belongs to a restored cluster."""
+        """The snapshot and previous cluster IDs, if the member's cluster was restored."""
         return self.identity.origin if self.identity else None
 
 
@@ -320,7 +320,7 @@ class Observation(Record):
     @computed_field  # type: ignore[prop-decorator]
     @property
     def silent(self) -> tuple[Unreachable, ...]:
-        """The key under which version 0.1.0 printed `unreachable`."""
+        """An alias of `unreachable`, kept because version 0.1.0 printed this key."""
         return self.unreachable
 
     def __getitem__(self, name: str) -> ObservedHost:
@@ -350,7 +350,7 @@ class Observation(Record):
 
     @cached_property
     def why_unreachable(self) -> dict[str, str]:
-        """Why the other hosts are unreachable, by the name of their member."""
+        """The reason why each unreachable host could not be read, by member name."""
         return {host.name: host.reason for host in self.unreachable}
 
     @property
@@ -385,22 +385,22 @@ class Observation(Record):
 
     @property
     def committed_index(self) -> int:
-        """The newest entry of the raft log that a member reports as committed."""
+        """The highest raft log index that any member reports as committed."""
         return max((status.index for status in self.statuses.values()), default=0)
 
     @cached_property
     def identities(self) -> dict[str, Identity]:
-        """The identity of each recorded member, by its name."""
+        """The member and cluster IDs recorded on each reachable host, by member name."""
         return {host.name: host.identity for host in self.hosts if host.identity}
 
     @property
     def origins(self) -> tuple[Origin, ...]:
-        """The origin that each member of a restored cluster has recorded."""
+        """The snapshot and previous cluster IDs that each restored member has recorded."""
         return tuple(host.origin for host in self.hosts if host.origin)
 
     @property
     def has_member_files(self) -> bool:
-        """Whether any host has data or an identity."""
+        """Whether any reachable host has etcd data or a recorded member ID."""
         return any(host.has_member_files for host in self.hosts)
 
     @property
@@ -420,7 +420,7 @@ class Observation(Record):
 
     @property
     def member_list(self) -> tuple[Entry, ...]:
-        """The same as `entries`, but empty if no host has quorum."""
+        """The etcd member list from the first host with quorum; empty if no host has quorum."""
         return self.entries or ()
 
     @cached_property
@@ -458,11 +458,11 @@ class Observation(Record):
 
     @property
     def awaits_restore(self) -> bool:
-        """Whether a host reports an empty cluster, and backups of a previous one in the store."""
+        """Whether the cluster is empty while the backup store has backups of an earlier one."""
         return any(host.backups and host.backups.awaits_restore for host in self.hosts)
 
     @property
     def backups(self) -> BackupSummary | None:
-        """The newest backup and drill, and all warnings; None if no host makes backups."""
+        """A summary of the newest backup, restore test and warnings; None without backups."""
         summary = summarize_backups({host.name: host.backups for host in self.hosts}, self.clock)
         return judged_at_store(summary, self.store) if summary and self.store else summary

@@ -9,7 +9,7 @@ from etcd_cluster.operations.state.observed import ObservedHost
 
 
 def rebuild_mark(desired: Desired, name: str) -> str:
-    """Return the mark to store when a member gets new data, or "" if it needs none."""
+    """Return the text that records a member's `rebuild` setting on its host, or "" if unchanged."""
     target = desired.target(name)
     if target.rebuild == target.first_rebuild:
         return ""
@@ -17,7 +17,7 @@ def rebuild_mark(desired: Desired, name: str) -> str:
 
 
 def last_rebuild(host: ObservedHost, desired: Desired) -> int:
-    """Return the `rebuild` value of the member's data, ignoring a mark from another stack."""
+    """Return the value that the member's `rebuild` setting had when its data was created."""
     number, _, token_prefix = host.rebuild.partition(" ")
     if number.isdecimal() and token_prefix == desired.token_prefix:
         return int(number)
@@ -25,11 +25,11 @@ def last_rebuild(host: ObservedHost, desired: Desired) -> int:
 
 
 def is_rebuild_due(host: ObservedHost, desired: Desired) -> bool:
-    """Return whether `rebuild` has changed, and the data is mounted so that it can be archived."""
+    """Return whether the member's `rebuild` setting has changed, and it has mounted data."""
     has_data = host.data and not host.unmounted
     return has_data and last_rebuild(host, desired) != desired.target(host.name).rebuild
 
 
 def is_repaired_by_rebuild(host: ObservedHost, desired: Desired) -> bool:
-    """Return whether a rebuild is due for a member without quorum. Such a rebuild does not wait."""
+    """Return whether the member has no quorum, and its `rebuild` setting requests new data."""
     return is_rebuild_due(host, desired) and not host.has_quorum

@@ -25,7 +25,7 @@ class Rejection:
 
     @property
     def is_own_test(self) -> bool:
-        """Whether this program has caused it, to test the journal."""
+        """Whether etcd-cluster made this rejected connection itself, to test that etcd logs it."""
         return self.address == LOOPBACK and self.error == OWN_TEST
 
     @property

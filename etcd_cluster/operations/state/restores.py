@@ -46,7 +46,7 @@ class SnapshotClients(Record):
 
     @property
     def may_have_locks(self) -> bool:
-        """Whether the restore has keys to delete before a client connects."""
+        """Whether the snapshot may have lock or Patroni keys, which a restore must delete."""
         return bool(self.locks or self.patroni or self.unread)
 
 

@@ -23,5 +23,5 @@ def advice_for(desired: Desired, *, has_neighbours: bool) -> Iterator[None]:
 
 
 def is_in_program(desired: Desired) -> bool:
-    """Return whether the cluster's keys are program arguments, which only `pulumi up` can read."""
+    """Return whether the cluster is configured in Pulumi program code, not in the stack file."""
     return desired.by_name or desired.from_arguments

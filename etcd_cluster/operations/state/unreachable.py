@@ -95,10 +95,10 @@ def replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
 
 
 def fix_before_new_cluster(observation: Observation, desired: Desired) -> Fix:
-    """Return the fix for unreachable hosts that must precede replacing the cluster with a new one.
+    """Return how to recover or replace unreachable hosts before a new cluster is bootstrapped.
 
-    It is empty if all existing hosts answer. No cluster is bootstrapped while a host is
-    unreachable, and this host can have the newest data.
+    It is empty if no existing host is unreachable (this stack's VMs do not count). An unreachable
+    host blocks the bootstrap, and may have the newest data.
     """
     away = _on_existing_hosts(desired, observation.why_unreachable)
     if not away:
