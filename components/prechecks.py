@@ -57,7 +57,10 @@ def prepare_run(late: LateSpec, memory: Memory) -> PreparedRun:
 
 
 def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, RotationPhases]:
-    """Update `late` with this run's effective values. Raise RunError if they may not be applied."""
+    """Apply the stack's recorded state to `late.spec`, and return the adoption and the CA phases.
+
+    Raise RunError if the configuration may not be applied.
+    """
     protection.record_version(memory)
     spec = with_default_profile(late.spec, memory)
     spec = replace(spec, by_name=not memory.is_stack_cluster)

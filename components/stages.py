@@ -137,7 +137,7 @@ class ClusterStages:
         protection.protect_data(spec, before_all, is_wanted=is_protected(self._parent))
 
     def write_local_files(self) -> ClusterParts:
-        """Write the client credentials and the recovery sheet, and return the finished parts."""
+        """Write the client credentials and the recovery sheet, and return the cluster's parts."""
         password = self._backup_password
         self._gate = WriteGate(
             has_cluster=self._memory.is_bootstrapped, cluster_id=self._rollout.cluster_id
@@ -150,7 +150,7 @@ class ClusterStages:
         )
 
     def register_outputs(self, parts: ClusterParts) -> dict[str, pulumi.Input[Any]]:
-        """Register and return the component's outputs, which the next run reads as its memory."""
+        """Register and return the component's outputs, which the next run reads from the state."""
         outputs = parts.with_memory(self._late, self._memory)
         self._parent.register_outputs(outputs)
         next_steps.print_after_first_run(self._spec, self._memory, self._rollout.known_cluster)

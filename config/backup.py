@@ -38,7 +38,7 @@ THINNING = "The number of {} with backups whose newest backup is kept. Requires 
 
 
 def parse_store(text: str) -> str:
-    """Return the repository location without a trailing slash, or raise Malformed."""
+    """Return the backup repository's location without a trailing slash, or raise Malformed."""
     store = text.rstrip("/")
     if not any(form.fullmatch(store) for form in (S3, SFTP, DIRECTORY)):
         raise Malformed("is not a valid backup store", f"write {STORE_FORMS}")
@@ -157,7 +157,7 @@ class Keep(Strict):
 
     @property
     def thinning(self) -> dict[str, int]:
-        """The nonzero counts among `hourly`, `daily` and `weekly`, by name."""
+        """The nonzero numbers of `hourly`, `daily` and `weekly` backups to keep, by key."""
         counts = {"hourly": self.hourly, "daily": self.daily, "weekly": self.weekly}
         return {key: count for key, count in counts.items() if count}
 

@@ -36,7 +36,10 @@ class Files(Protocol):
         ...
 
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:
-        """Return the SHA-256 (or DAMAGED) by file name, or None without a checksum file."""
+        """Look up the SHA-256 of each named file in the directory's checksum files.
+
+        Return None if there are none. A file that fails its published SHA-512 gets DAMAGED.
+        """
         ...
 
 
@@ -56,7 +59,10 @@ class LocalFiles:
             return ""
 
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:
-        """Return the SHA-256 (or DAMAGED) by file name, or None without a checksum file."""
+        """Look up the SHA-256 of each named file in the directory's checksum files.
+
+        Return None if there are none. A file that fails its published SHA-512 gets DAMAGED.
+        """
         texts = list(_checksum_texts(Path(directory)))
         if not texts:
             return None

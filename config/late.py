@@ -35,7 +35,7 @@ class LateValue:
     """A marker in a ClusterSpec for a value that is not known yet."""
 
     def __str__(self) -> str:
-        """Raise TypeError, so that the marker never reaches a host or a resource as a value."""
+        """Raise TypeError, so that this placeholder for an Output is never used as a real value."""
         raise TypeError("this value is an Output: read it with LateSpec.value")
 
 

@@ -179,5 +179,5 @@ class Ssh(Strict):
         return self.private_keys.get(name) if name else self.private_key
 
     def password_of(self, host: str, user: str) -> SecretStr | None:
-        """Return the sudo password for the named host, or None if the user is root."""
+        """Return the host's sudo password, or None if there is none or `user` is root."""
         return None if user == "root" else self.sudo_passwords.get(host, self.sudo_password)

@@ -18,7 +18,7 @@ NO_REASONS = {"no", "n", "false", "off", "0", "none", "null"}
 
 
 def parse_exception_key(text: str) -> str:
-    """Normalize an entry of `promotion.except`, or raise Malformed if it is not promoted."""
+    """Normalize a key in `promotion.except`. Raise Malformed if promotion does not apply to it."""
     first, *rest = text.removeprefix("etcd-cluster:").split(".")
     if first == "release" and (not rest or rest[0] in ReleaseSource.model_fields):
         return first

@@ -36,7 +36,7 @@ def is_container(annotation: object) -> bool:
 
 
 def shorthand_of(annotation: object) -> str:
-    """Return the key of a model that may be written alone for `KEY: true`, or an empty string."""
+    """Return the key that a model accepts as a plain string, short for `KEY: true`, or ""."""
     return getattr(annotation, "shorthand", "") if is_model(annotation) else ""
 
 

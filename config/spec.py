@@ -254,7 +254,7 @@ class ClusterSpec:
 
     @property
     def clients_with_hosts(self) -> dict[str, ClientConfig]:
-        """The clients whose files `pulumi up` writes on their hosts, sorted by name."""
+        """The clients whose credentials `pulumi up` writes to their hosts, sorted by name."""
         return {name: client for name, client in sorted(self.clients.items()) if client.hosts}
 
     @property

@@ -11,11 +11,11 @@ WITHOUT_SCHEME = re.compile(
 
 
 def hide_url_secrets(value: str) -> str:
-    """Return the value without the credentials, the query and the fragment of its URL.
+    """Return the URL with its credentials, query and fragment each replaced by `[secret]`.
 
-    Errors print URLs that are not valid, so a password can have any character. If it is not clear
-    where a secret ends, more is hidden. The query of a libvirt URI has only options, and the
-    commands that we print need them.
+    Errors print invalid URLs, so a password can have any character. If it is not clear where a
+    secret ends, more is hidden. An SSH user name without a password stays. So does the query of a
+    libvirt URI: it has only options, and the commands that we print need them.
     """
     scheme, separator, rest = value.partition("://")
     if not separator and WITHOUT_SCHEME.match(value):
@@ -30,7 +30,7 @@ def hide_url_secrets(value: str) -> str:
 
 
 def hide_secrets_in_text(text: str) -> str:
-    """Return the text with the secrets of every URL in it hidden."""
+    """Return the text with the secrets in each of its URLs replaced by `[secret]`."""
     return URL_IN_TEXT.sub(lambda url: hide_url_secrets(url[0]), text) if "://" in text else text
 
 

@@ -36,7 +36,7 @@ GROUP = ConfiguredValue(text="set", is_group=True)
 
 
 def configured_values(spec: ClusterSpec) -> dict[Place, ConfiguredValue]:
-    """Return the effective values, including defaults, the profile and local file checksums."""
+    """Return the configuration values by key path, with defaults, profile and file checksums."""
     effective = copy_with(
         spec.configuration, settings=spec.etcd_settings, profile=spec.profile or "etcd"
     )
@@ -61,7 +61,7 @@ def _texts_from_files(spec: ClusterSpec) -> dict[Place, str | None]:
 
 
 def model_values(model: BaseModel, place: Place) -> Iterator[tuple[Place, ConfiguredValue]]:
-    """Yield all values of a model by key path, skipping attributes that a draft lacks."""
+    """Yield all values of a model by key path, skipping attributes that were dropped as invalid."""
     for name, field in type(model).model_fields.items():
         if hasattr(model, name):
             yield from _values_at((*place, field.alias or name), getattr(model, name), field)

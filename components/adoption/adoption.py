@@ -31,7 +31,7 @@ class Adoption:
     """
 
     def __init__(self, late: LateSpec, memory: Memory) -> None:
-        """Raise RunError if the configuration conflicts with the history of this stack."""
+        """Raise RunError if `adopt` conflicts with the stack's state or other configuration."""
         self._late = late
         self._memory = memory
         self._has_cluster = memory.is_bootstrapped
@@ -45,7 +45,7 @@ class Adoption:
             _refuse_configuration(late.spec)
 
     def phases(self, spec: ClusterSpec) -> RotationPhases:
-        """Return the last completed CA phase and this run's, for an adoption or a rotation."""
+        """Return the last completed phase of a CA rotation or adoption, and this run's phase."""
         completed = rotation.completed_phase(self._memory.last)
         if self._adopts and not self._memory.last.cluster_id:
             generation = spec.certificates.authority.generation
@@ -72,7 +72,7 @@ class Adoption:
         return RotationPhases(completed=completed, now=now)
 
     def effective(self, spec: ClusterSpec, now: Rotation) -> ClusterSpec:
-        """Return the spec with the `adopt` and `restored_cluster` that apply to this run."""
+        """Return the spec with `adopt` and `restored_cluster` set only while they apply."""
         adopted = spec.adopt or (self._recorded.cluster_id if self._recorded else None)
         return replace(
             spec,

@@ -29,7 +29,7 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
-    """Return the details to record about the cluster, and the password of its backups.
+    """Inspect the cluster to adopt, and return its details and the password of its backups.
 
     Raise RunError if the cluster cannot be adopted with this configuration.
     """

@@ -43,7 +43,7 @@ def file_sha256(path: Path) -> str:
 
 
 def url_without_secrets(url: str) -> str:
-    """Return the URL with only its host and file name, because other parts may contain a token."""
+    """Return the URL without its directories, query and fragment, which may contain a token."""
     parts = urllib.parse.urlsplit(url)
     folders, _, file = parts.path.rpartition("/")
     ellipsis = ".../" if folders else ""

@@ -81,7 +81,7 @@ class MemberInput(InputRecord):
     endpoint_name: str | None = None
 
     def without_identity(self) -> "MemberInput":
-        """Return a copy without the machine identity, so that a command need not wait for it."""
+        """Return a copy without the ID of the host's machine, so a command need not wait for it."""
         return replace(self, host_identity="")
 
 
@@ -193,7 +193,7 @@ class DesiredInput(InputRecord):
     recovery_page: pulumi.Input[str] | None = None
 
     def with_client_hosts(self, hosts: ClientHostsInput | None) -> "DesiredInput":
-        """Return a copy with these client hosts, if there are any."""
+        """Return a copy that includes the client hosts, or `self` if `hosts` is None."""
         if hosts is None:
             return self
         return replace(
@@ -215,7 +215,7 @@ def _valid_json(desired: dict[str, Any]) -> str:
 
 
 def common_input(spec: ClusterSpec) -> DesiredInput:
-    """Return the fields that every operation gets, without members."""
+    """Return the cluster-wide input that every operation gets, without any members."""
     return DesiredInput(
         cluster=spec.name,
         stack=own_name(),
@@ -235,7 +235,7 @@ def common_input(spec: ClusterSpec) -> DesiredInput:
 
 
 def input_with_networks(spec: ClusterSpec) -> DesiredInput:
-    """Return the common fields plus the networks, which a preflight checks against firewalls."""
+    """Return `common_input` plus the allowed networks, for the preflight's firewall checks."""
     return replace(
         common_input(spec),
         client_networks=spec.networks.client or None,
@@ -270,7 +270,7 @@ def _backup_programs(spec: ClusterSpec) -> list[str]:
 
 
 def member_input(host: SshTarget) -> MemberInput:
-    """Return the member on this host, without its file set, using the host's SSH settings."""
+    """Return the name, address and SSH settings of this host's member, as an operation's input."""
     return MemberInput(
         name=host.name,
         address=host.address if host.member_address is None else host.member_address,

@@ -59,7 +59,10 @@ class ProbeResult:
     observation: Observation
 
     def joining(self, leaves_first: Mapping[str, bool]) -> list[str]:
-        """Return the members with a new membership whose join the plan alone would not show."""
+        """Return the members that will join the cluster, although their hosts may not show it yet.
+
+        `leaves_first` says for each new membership resource whether its member leaves first.
+        """
         joined = self.observation.identities.keys() - self.recreated
         return [
             name
@@ -69,7 +72,7 @@ class ProbeResult:
 
 
 def desired_state(resolved: Mapping[str, Any], memory: Memory) -> Desired:
-    """Return the input of the rollout, completed with what its command reads from the stack."""
+    """Build the desired state from the rollout's resolved input and the stack's recorded state."""
     desired = Desired.model_validate(resolved)
     recorded = find_cluster(memory.resources, memory.cluster)
     return copy_with(
@@ -134,14 +137,14 @@ def _connection_fix(observation: Observation, desired: Desired) -> Fix:
 
 
 def print_warnings(result: ProbeResult) -> None:
-    """Print the findings that need attention but do not affect the plan."""
+    """Print a warning for each problem found on the hosts that does not affect the plan."""
     with advice_for_cluster(result.desired):
         for finding in findings(result.observation, result.desired):
             messages.warn(str(finding))
 
 
 def with_state(output: RolloutOutput, result: ProbeResult) -> RolloutOutput:
-    """Return `output` with the state that a rollout without any steps would report."""
+    """Return `output` with the cluster's health, warning count and problems taken from `result`."""
     desired = copy_with(result.desired, known_cluster=output.cluster_id)
     verdict = judge_cluster(result.observation, desired)
     warnings = len(verdict.findings) + bool(result.observation.unreachable)
@@ -230,7 +233,7 @@ def early_refusal(
     installing: Collection[str] = (),
     changes: Changes = NO_CHANGES,
 ) -> Review | None:
-    """Return the review of the preview if `pulumi up` must stop before it changes a resource."""
+    """Return the review if it refuses the change, so that `pulumi up` can stop early, or None."""
     if may_prepare_restore(result.observation, result.desired, result.recreated):
         return None
     review = review_run(result, joining, installing, changes)
@@ -267,7 +270,7 @@ def review_run(
 
 
 def _with_plan(review: Review, expected: Preview, installation: list[str]) -> Review:
-    """Add the plan or the refusal to the review, after the steps in `installation`."""
+    """Return the review with the expected plan or refusal. The `installation` steps come first."""
     if expected.refusal and installation:
         refusal = f"Without the missing files, 'pulumi up' would be refused: {expected.refusal}"
         steps = PlanText((*installation, "check the cluster again"))

@@ -29,7 +29,7 @@ STAYS_ON = (
 
 
 def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
-    """Return the spec with `root_tools` set if the recorded tools certificates are for root.
+    """Return the spec with `root_tools` set if the hosts' tools already connect to etcd as root.
 
     Authentication can still be enabled after the key `authentication` is removed, and it would lock
     out any other user name.

@@ -27,7 +27,7 @@ from etcd_cluster.version import VERSION
 
 
 def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
-    """Remove the credentials of every client that is not in `clients`. Keep unrelated files."""
+    """Delete the credentials in `folder` of all clients except `clients`. Keep unrelated files."""
     for directory in folder.glob("*/"):
         if directory.name not in clients:
             client_directories.remove_client(directory)
@@ -118,7 +118,7 @@ def write_after_gate(
 
 
 def foreign_directories(folder: Path, own_authorities: str) -> list[Path]:
-    """Return the client directories that contain a private key but trust none of these CAs."""
+    """Return the client directories that have a private key but trust none of this stack's CAs."""
     own = authority_digests(own_authorities)
     directories = sorted(key.parent for key in folder.glob(f"*/{KEY}"))
     with private_files.explained_errors():

@@ -34,7 +34,7 @@ def client_hosts_input(
     shared: Sequence[str],
     revokes: bool,
 ) -> ClientHostsInput | None:
-    """Return the clients that have hosts, or None if there are none.
+    """Return the input for writing client credentials to hosts, or None if no client has hosts.
 
     `own_digests` identifies the CAs of this stack. `adopted` has the CA certificates of an adopted
     cluster, and `shared` those of a company, which other clusters can use too.

@@ -24,7 +24,7 @@ def clear_previous_folders(
     password: pulumi.Output[str],
     gate: private_files.WriteGate,
 ) -> None:
-    """Clear the folders of previous stack names when `gate` allows it.
+    """Clear the local credential folders of this stack's previous names, when `gate` allows it.
 
     Every `pulumi up` does this, because each team member has their own copy of these folders.
     """
@@ -37,7 +37,7 @@ def clear_previous_folders(
 
 
 def clear_folders(stack: str, files: ClientFiles, spec: ClusterSpec, password: str) -> None:
-    """Remove this cluster's client files from the old folders, and move its recovery sheets."""
+    """Remove this cluster's client files under an old stack name, and move its recovery sheets."""
     current = Folders(stack, files.cluster)
     for name in sorted(set(files.stacks) - {stack}):
         previous = Folders(name, files.cluster)

@@ -58,7 +58,7 @@ def desired_input(
 
 
 def _with_adopted_files(member: MemberInput, rotation: Rotation) -> MemberInput:
-    """Mark the credentials to which the host adds the certificates from before the adoption."""
+    """Mark the member's credentials so that its host adds the adopted certificates, if in use."""
     if member.revision is None or not rotation.serves_adopted:
         return member
     credentials = pulumi.Output.concat(member.revision.credentials, WITH_FORMER)
@@ -74,7 +74,7 @@ def _with_names(member: MemberInput, spec: ClusterSpec) -> MemberInput:
 
 
 def _with_rebuild(member: MemberInput, spec: ClusterSpec, memory: Memory) -> MemberInput:
-    """Add `rebuild` for a member on an existing host. Pulumi itself rebuilds a VM."""
+    """Return the member with its `rebuild` counter, unless it is a VM, which Pulumi rebuilds."""
     if member.data_volume:
         return member
     return replace(

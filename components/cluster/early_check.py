@@ -51,7 +51,10 @@ if TYPE_CHECKING:
 async def refuse_like_preview(
     late: LateSpec, memory: Memory, departures: Departures, pki: ExpectedPki
 ) -> None:
-    """Raise the RunError of the preview. A run that changes no resource connects to no host."""
+    """Stop `pulumi up` early with a RunError if a preview would refuse the change.
+
+    It connects to no host if `probe` is off, the cluster is new, or nothing has changed.
+    """
     recorded_input = departures.membership_input
     if pulumi.runtime.is_dry_run() or not late.spec.probe or not recorded_input:
         return
@@ -114,7 +117,7 @@ class ExpectedRun:
         return hosts | {name: vm.expected_host(self.late) for name, vm in self._vms.items()}
 
     def created_memberships(self, departures: Departures) -> dict[str, bool]:
-        """Return the members whose membership this run creates, and whether each leaves first."""
+        """Map each member that gets a new membership resource to whether it must leave first."""
 
         def is_created(name: str) -> bool:
             if not self.memory.command(f"-{name}{MEMBERSHIP}").urn:

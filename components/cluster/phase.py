@@ -27,7 +27,7 @@ class RolloutResult:
 
 
 def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Rotation:
-    """Return the last completed phase after this run.
+    """Return the last completed phase of the CA rotation, given the result of this run's rollout.
 
     Raise RunError if the rotation would end although the rollout skipped a member.
     """
@@ -47,7 +47,7 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
 
 
 def record_phase(memory: Memory, phases: RotationPhases, cluster: BootstrapAndRollout) -> None:
-    """Record the last completed phase, unless the cluster has never rotated its CAs."""
+    """Record the last completed phase of the CA rotation, unless there has never been one."""
     before, now = phases.completed, phases.now
     if now == before == Rotation():
         return

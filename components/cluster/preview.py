@@ -106,7 +106,7 @@ class ClusterCheck:
         show_review(review.with_changes(changes, find_cautions(changes, recreated)))
 
     def finish_run(self, output: RolloutOutput) -> RolloutOutput:
-        """Return the result of this run. If the rollout did not run, also print the warnings."""
+        """Return the rollout's output. If it did not run, use the health check and its warnings."""
         if self.has_rolled_out:
             return output
         output = replace(output, done=None, state=None, warnings=None, problems=None)

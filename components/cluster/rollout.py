@@ -285,7 +285,7 @@ def _warn_unless_applied(cluster: str, is_applied: bool) -> bool:
 
 
 def _warn_of_pause(cluster: str, waiting: list[str]) -> list[str]:
-    """Warn about the members that a paused change has not reached yet, and return them."""
+    """Warn about the members that `pause_after` has kept from being updated, and return them."""
     if waiting:
         messages.warn(
             f"the change of {cluster} is paused: {', '.join(waiting)} wait. "

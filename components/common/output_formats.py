@@ -83,7 +83,7 @@ def _servers_flag(members: Sequence[Member]) -> str:
 def control_plane(
     members: Sequence[Member], credentials: Path, not_after: str, generations: Sequence[int] = (1,)
 ) -> dict[str, str]:
-    """Return the files and settings that control plane nodes need, by their location.
+    """Describe each file and setting that Kubernetes control plane nodes need, by location.
 
     Pulumi parses the YAML of `kubeadm_external_etcd` and prints it without comments. It prints this
     output unchanged and marks what changed. `generations` lists the CA generations in ca.crt.
@@ -131,7 +131,7 @@ def other_clients_warning(folder: Path, clients: Sequence[str]) -> str:
 
 
 def backup_password(operator_key: str) -> str:
-    """Derive the backup password from the operator key.
+    """Derive the backup password from the stack's own SSH private key (`operator_key`).
 
     It stays the same for the life of the stack, even if `backup` is removed and added again.
     """

@@ -33,11 +33,11 @@ class LateSpec:
     _checked: "asyncio.Future[tuple[Known, ClusterSpec]] | None" = None
 
     def is_late(self, *prefixes: Place) -> bool:
-        """Return whether there is an Output at or below one of these configuration paths."""
+        """Return whether a Pulumi Output is at or below one of the given configuration paths."""
         return bool(self._outputs_below(prefixes))
 
     def value(self, read: Callable[[ClusterSpec], Value], *prefixes: Place) -> pulumi.Output[Value]:
-        """Return `read(spec)` once the Outputs at or below these paths are resolved and validated.
+        """Return `read(spec)` once the Outputs under the given paths are resolved and validated.
 
         CRITICAL: pass only paths that `read` needs. The result depends on the resources behind all
         these Outputs. If one is replaced, Pulumi first deletes every resource with the result in a
@@ -68,12 +68,12 @@ class LateSpec:
         return [("members", name, "address") for name in self.spec.members]
 
     async def checked(self) -> ClusterSpec:
-        """Return the spec with all known Outputs except `machine_id`, or raise RunError."""
+        """Resolve the Outputs except `machine_id`, and return the valid spec or raise RunError."""
         _, spec = await self._check_once()
         return spec
 
     async def with_known_values(self) -> ClusterSpec:
-        """Return the spec with all known Outputs. This waits for every machine's `machine_id`."""
+        """Return the spec with its Outputs resolved, waiting even for every `machine_id`."""
         known, spec = await self._check_once()
         further = {
             place: await output.future()

@@ -45,7 +45,7 @@ def own_name() -> str:
 
 
 def last_outputs(stack: str) -> LastRun:
-    """Return the record of the last run from a stack's outputs. It is empty if no run finished."""
+    """Return what the stack's last run recorded in its outputs; empty if no run has finished."""
     return LastRun.parse(_read_outputs("readStackOutputs", "name", stack))
 
 

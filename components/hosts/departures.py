@@ -47,12 +47,12 @@ class Departures:
 
     @property
     def membership_input(self) -> str:
-        """The recorded input of a membership, preferably one that stays. Empty in a new stack."""
+        """The recorded stdin of one membership resource, if possible of a member that stays."""
         names = sorted(self._inputs, key=lambda name: name not in self._late.spec.members)
         return self._inputs[names[0]] if names else ""
 
     def leaves_first(self, name: str) -> bool:
-        """Return whether this member leaves the cluster before Pulumi creates its membership."""
+        """Return whether the member must leave the cluster before it joins again in this run."""
         return name in self._inputs and name not in self.replaced - self.leaving
 
     async def check(self) -> None:
@@ -102,11 +102,11 @@ class Departures:
 
     @property
     def _newcomers(self) -> tuple[str, ...]:
-        """The replaced members that have no membership yet."""
+        """The members whose host is replaced, but that have no membership resource yet."""
         return tuple(sorted(self.replaced - self._inputs.keys()))
 
     def _roster(self, spec: ClusterSpec) -> Desired:
-        """Return the members on the last run's machines, with the current SSH credentials."""
+        """Return a desired state with the last run's machines and the current SSH credentials."""
         recorded = {name: export.parse_desired(stdin) for name, stdin in self._inputs.items()}
         for name in self._newcomers:
             recorded[name] = export.parse_desired(self._memory.command(f"-{name}{VACATE}").stdin)
@@ -132,7 +132,7 @@ class Departures:
 
 
 def _membership_inputs(memory: Memory) -> dict[str, str]:
-    """Return the recorded input of each membership, by member. Memberships precede a bootstrap."""
+    """Return each membership resource's recorded stdin by member. These predate the bootstrap."""
     inputs = {}
     for resource in memory.resources:
         if not resource.is_command(MEMBERSHIP):

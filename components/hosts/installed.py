@@ -108,10 +108,10 @@ class HostInstallation:
     def register(
         self, resource: str, create: Callable[[bool], pulumi.Resource]
     ) -> pulumi.Input[pulumi.Resource]:
-        """Register an upload or `install` by calling `create`, whose argument says to use `relay`.
+        """Register an upload or install resource by calling `create(use_relay)`.
 
-        For a skipped host, Pulumi must not create a new resource or change the type of an existing
-        one.
+        For a host that is skipped as unreachable, Pulumi must not create a new resource or change
+        the type of an existing one.
         """
         needs_relay = self._host.needs_relay
         is_new = self.is_new_on_known_host(resource)
@@ -127,7 +127,7 @@ class HostInstallation:
         return create(needs_relay)
 
     def is_new_on_known_host(self, resource: str) -> bool:
-        """Return whether the state contains this host's `install`, but not yet `resource`."""
+        """Return whether `probe` is on and `resource` is new on an already installed host."""
         return self._probe and bool(self.recorded_input) and not self._outputs(resource)
 
     async def is_left_out(self) -> bool:
@@ -136,7 +136,7 @@ class HostInstallation:
         return self._is_unreachable and await self._has_run(self._install_resource)
 
     def keep_if_left_out(self) -> list[pulumi.ResourceTransform]:
-        """Return transforms that keep a resource from running if its host is skipped.
+        """Return transforms that keep a resource from running if its host is unreachable.
 
         The resource keeps its recorded inputs. The plan then decides what can continue without this
         host, and reports it.
@@ -163,7 +163,7 @@ class HostInstallation:
             raise messages.run_error(f"{self._host.name}: {finding.text_with_fix}")
 
     async def is_known_as_own(self, token_prefix: str) -> bool:
-        """Return whether an inspection that has already started found a member of this stack.
+        """Return whether the host is already known to contain a member of this stack's cluster.
 
         CRITICAL: do not start an inspection here. It would wait for a replaced machine, which may
         be waiting for the caller.
@@ -210,7 +210,7 @@ class HostInstallation:
         return inventory.missing(command, readable_input(self.recorded_input))
 
     async def _inventory_after(self, resource: str) -> Inventory | None:
-        """Return the host's inventory, or None if `resource` never ran on it or `probe` is off."""
+        """Return what is installed on the host; None if `resource` never ran or `probe` is off."""
         if self._probe and await self._has_run(resource):
             return await self._read_inventory_once()
         return None
@@ -221,7 +221,7 @@ class HostInstallation:
         return await self._inventory
 
     async def _try_read_inventory(self) -> Inventory | None:
-        """Return the inventory, or None on an error, which the cluster check reports later."""
+        """Read what is installed on the host. Return None on an error, which is reported later."""
         try:
             return await read_inventory(self._host, self._limits)
         except (OperationError, TimeoutError) as error:

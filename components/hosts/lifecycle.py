@@ -58,5 +58,5 @@ class Lifecycle(Component):
 
 
 def _echo_command(identity: str) -> str:
-    """Return a shell command that prints the same output as `guard` for this machine."""
+    """Return a shell command that prints the machine's identity as JSON, as `guard` does."""
     return f"echo {shlex.quote(json.dumps({'host_identity': identity}))}"

@@ -56,7 +56,7 @@ async def _is_login_known(late: LateSpec, name: str) -> bool:
 
 
 def blocked_text(cluster: str, replaced: list[str], unknown: list[str]) -> str:
-    """Return the error message for blocked replacements, with the possible fixes."""
+    """Return the error and its fixes for machine replacements that would wait for each other."""
     return (
         f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
         "Members are replaced one at a time, and a member cannot join while the address or the "
@@ -68,7 +68,7 @@ def blocked_text(cluster: str, replaced: list[str], unknown: list[str]) -> str:
 
 
 def blocked_plugin_text(cluster: str, replaced: list[str]) -> str:
-    """Return the error message for blocked replacements in a program that uses the plugin."""
+    """Return the plugin's error for machine replacements that would wait for each other."""
     return (
         f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
         "Members are replaced one at a time, but Pulumi replaces all machines before the plugin "

@@ -116,7 +116,7 @@ def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Outp
 
 
 def first_rebuild(member: str, spec: ClusterSpec, memory: Memory) -> int:
-    """Return the value of `rebuild` with which the membership was created.
+    """Return the value that the member's `rebuild` had when its membership resource was created.
 
     The membership's trigger keeps this value after the machine identity. Incrementing `rebuild`
     therefore does not make Pulumi remove the member: the rollout does that.
@@ -130,7 +130,7 @@ def first_rebuild(member: str, spec: ClusterSpec, memory: Memory) -> int:
 
 
 def recorded_member(member: str, memory: Memory) -> RecordedMember | None:
-    """Return the member as its `vacate` command records it, or None if it has no such command."""
+    """Return the member as recorded in its uninstall (`vacate`) resource, or None without one."""
     desired = memory.recorded_input(f"-{member}{VACATE}")
     return next(iter(desired.members), None)
 

@@ -127,7 +127,7 @@ def _peer_holder(member: str, address: pulumi.Input[str]) -> CertificateHolder:
 
 
 def _tools_holder(member: str, *, is_root: bool) -> CertificateHolder:
-    """Return the subject of the tools certificate.
+    """Return the subject of the client certificate for the tools on a member's host.
 
     The user root exists in every etcd with authentication, even after a restore or an adoption.
     """

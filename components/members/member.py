@@ -139,7 +139,7 @@ def file_set_input(
     fingerprint: pulumi.Input[str],
     trust: pulumi.Output[dict[str, str]],
 ) -> FileSetInput:
-    """Return the file set with these settings, and with the credentials of this fingerprint."""
+    """Return the IDs of a member's release, settings and credentials, and its restart digest."""
     release = spec.release.store
     served = served_name(member)
     alias = served if spec.gateway_clients and served != member else ""

@@ -93,7 +93,7 @@ def _members(spec: ClusterSpec) -> list[str]:
 
 
 def page_text(spec: ClusterSpec, backup: BackupSpec, stack: str, password: str) -> str:
-    """Render the recovery sheet."""
+    """Render the recovery sheet, which has what is needed to restore backups without the stack."""
     return TEMPLATE.read_text().format(
         cluster=spec.name,
         command=PROGRAM,

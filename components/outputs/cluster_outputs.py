@@ -49,7 +49,7 @@ class ClusterParts:
         return outputs.kubeadm_external_etcd(spec.etcd_members, files, nodes)
 
     def control_plane(self, spec: ClusterSpec) -> pulumi.Output[dict[str, str]]:
-        """Return the files and settings that control plane nodes need, by their location."""
+        """Describe each file and setting that Kubernetes control plane nodes need, by location."""
         return self.pki.control_plane(spec, self.client_directories[spec.kubernetes_client])
 
     def etcdctl(self, spec: ClusterSpec) -> str:

@@ -11,7 +11,7 @@ from etcd_cluster.operations.stack.recovery_files import PAGE
 
 
 def next_steps(spec: ClusterSpec) -> list[str]:
-    """Return the lines of the summary. They are also an output, so they must stay true later."""
+    """Return the summary and next steps for a new cluster. As an output, they must stay true."""
     members = ", ".join(sorted(spec.members))
     status = f"status --cluster {spec.name}" if spec.by_name else "status"
     folders = cluster_folders(spec)

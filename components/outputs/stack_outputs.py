@@ -31,7 +31,7 @@ class StackOutputs:
         return self.cluster_id.apply(lambda _: value)
 
     async def _hidden_unless_secret(self, value: object) -> object:
-        """Hide a value from a saved plan, unless it is a secret.
+        """Make a stack output unknown in a saved Pulumi plan, unless it is a secret.
 
         Since 3.279, Pulumi rejects a secret output that is not also secret in the plan.
         """

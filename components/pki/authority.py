@@ -46,7 +46,7 @@ class Authority(Component):
         chain: CompanyChain | None,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
-        """Create the CA, which is self-signed unless a company has provided a `chain`."""
+        """Create the CA, which is self-signed unless `chain` comes from the user's company CA."""
         self._name = spec.name + authority_suffix(plane, generation)
         super().__init__("etcd:pki:Authority", self._name, opts)
         self.chain = chain

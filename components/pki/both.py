@@ -33,7 +33,7 @@ def purpose(client: str, other: str) -> str:
 
 
 def _recorded_names(memory: Memory, other: str) -> Iterator[tuple[re.Match[str], str]]:
-    """Yield the parsed name and the PEM of each cross-certificate that `other` has signed."""
+    """Yield the parsed name and PEM of each cross-certificate signed by the cluster `other`."""
     ending = purpose("(?P<client>.+)", re.escape(other))
     pattern = rf"(?P<cluster>.+)-client-authority-g(?P<generation>\d+)-{ending}"
     for certificate in of_type(memory.resources, recorded_keys.CERTIFICATE):
@@ -73,7 +73,10 @@ def recorded_signatures(memory: Memory, client: str, other: str) -> list[CrossSi
 def previous_signatures(
     signatures: Iterable[CrossSignature], own: Rotation, other: RotationPhases
 ) -> list[CrossSignature]:
-    """Return the superseded cross-certificates that would still be valid if this run failed."""
+    """Return the superseded cross-certificates that the other cluster may still accept.
+
+    That includes those that it would accept only if this run failed.
+    """
     current = own.trust("client").signs, other.now.trust("client").signs
     trusted = {*other.completed.trust("client").trusted, *other.now.trust("client").trusted}
     return [
@@ -95,7 +98,7 @@ def note_signatures(
 def previous_keys_warning(
     previous: Iterable[CrossSignature], names: tuple[str, str], own: Rotation, other: Rotation
 ) -> str:
-    """Return a warning if keys that this cluster no longer accepts still work on the other one."""
+    """Return a warning if this cluster's old client keys still work on the other cluster, or ""."""
     still_open = [
         one
         for one in previous

@@ -36,12 +36,12 @@ class Signatures:
 
     @property
     def is_awaited(self) -> bool:
-        """Whether the cluster cannot be created until the company has signed its CAs."""
+        """Whether the cluster cannot be created until the user's company CA has signed its CAs."""
         return UNSIGNED in self.chains.values()
 
 
 def read_signatures(spec: ClusterSpec, memory: Memory, now: Rotation) -> Signatures:
-    """Read the chains in `company_folder` and print warnings. Raise RunError for a bad chain."""
+    """Read the CA chains in `company_folder` and print warnings. Raise RunError if one is bad."""
     chains = {
         (plane, generation): _chain(spec, memory, plane, generation, now)
         for plane in PLANES
@@ -59,7 +59,7 @@ def read_signatures(spec: ClusterSpec, memory: Memory, now: Rotation) -> Signatu
 
 
 def has_signed(spec: ClusterSpec, memory: Memory, now: Rotation) -> bool:
-    """Return whether the company has signed both CAs of the newest generation."""
+    """Return whether the user's company CA has signed the newest peer CA and client CA."""
     chains = {_chain(spec, memory, plane, now.generation, now) for plane in PLANES}
     return chains.isdisjoint({None, UNSIGNED})
 
@@ -106,7 +106,7 @@ def _chain(
 
 
 def _recorded_chain(memory: Memory, suffix: str) -> tuple[CompanyChain | None, str]:
-    """Return the chain from the last run, even a failed one, and the PEM that members trust."""
+    """Return a CA's chain from the last run, even a failed one, and the PEM that members trust."""
     outputs = memory.recorded(AUTHORITY, suffix).outputs
     text = outputs.get("certificate", "")
     if text in {"", _self_signed_text(memory, suffix)}:
@@ -121,7 +121,7 @@ def _self_signed_text(memory: Memory, suffix: str) -> str:
 
 
 def _is_in_use(memory: Memory, generation: int) -> bool:
-    """Return whether running members trust this generation."""
+    """Return whether running members trust the CAs of this generation."""
     if memory.last.cluster_id or memory.last.healthy_since:
         return generation <= Rotation.model_validate(memory.last.authorities).generation
     return memory.is_bootstrapped

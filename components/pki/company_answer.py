@@ -81,7 +81,7 @@ def checked_chain(
 
 
 def recorded_chain(texts: Sequence[str]) -> CompanyChain | None:
-    """Return the chain that an earlier run accepted, or None for a self-signed CA."""
+    """Return the CA certificate chain that an earlier run accepted, or None if self-signed."""
     path = [x509.load_pem_x509_certificate(text.encode()) for text in texts]
     return None if _is_root(path[0]) else _as_chain(path)
 
@@ -122,7 +122,7 @@ def _decode(der: bytes) -> Certificates:
 
 
 def _paths_from(start: Certificates, certificates: Certificates) -> Iterator[Certificates]:
-    """Yield every longest path that extends `start`. Renewed or cross-signed CAs give several."""
+    """Yield each full chain of issuers that extends `start`. Cross-signed CAs can give several."""
     issuers = [one for one in certificates if one not in start and _has_signed(one, start[-1])]
     if _is_root(start[-1]) or not issuers:
         yield start

@@ -29,7 +29,7 @@ class CompanyChain:
 
     @property
     def below_root(self) -> tuple[str, ...]:
-        """The certificates that a client needs besides the root; none if the root is not known."""
+        """The chain's certificates except the root CA; empty if the root is not known."""
         return (self.certificate, *self.issuers)[:-1]
 
 
@@ -54,7 +54,7 @@ def has_bridge(previous: CompanyChain | None, new: CompanyChain | None) -> bool:
 def served_chain(
     signer: CompanyChain | None, previous: CompanyChain | None = None, cross: Text | None = None
 ) -> Sequence[str | Text]:
-    """Return the certificates that members send to clients after their own.
+    """Return the intermediate CA certificates that members send with their server certificate.
 
     `cross` is the signer's certificate from the previous CA. Go tries every path, but OpenSSL
     follows only the first, so the first must be valid for clients with the previous ca.crt.

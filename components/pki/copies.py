@@ -37,7 +37,7 @@ def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[
 
 
 def expiries_behind(spec: ClusterSpec, memory: Memory) -> dict[str, datetime]:
-    """Return each client's first expiry among certificates that the last rollout missed."""
+    """Return each client's earliest certificate expiry on hosts that the last rollout missed."""
     delivered = memory.rollout.client_hosts
     expiries: dict[str, datetime] = {}
     for name, client in spec.clients_with_hosts.items():
@@ -86,7 +86,7 @@ def in_use_after_run(
 
 
 def copies_output(in_use: Mapping[str, ExpiryByGeneration]) -> dict[str, dict[str, str]]:
-    """Convert the certificates in use to the format of the recorded output."""
+    """Convert the expiry times of client certificates in use to the format of the stack output."""
     return {client: _as_texts(ends) for client, ends in in_use.items()}
 
 

@@ -40,7 +40,7 @@ class ExpectedPki:
         return self.adopted(plane).apply(lambda adopted: bundle(adopted + own))
 
     def keeps(self, suffix: str, holder: CertificateHolder, plane: Plane) -> bool:
-        """Return whether the `Leaf` with this name suffix and its trust bundles stay the same."""
+        """Return whether the certificate with this name suffix and its trusted CAs stay as is."""
         request = self.memory.recorded(recorded_keys.REQUEST, f"{suffix}-request").outputs
         leaf = self.memory.recorded(recorded_keys.CERTIFICATE, f"{suffix}-certificate").outputs
         subject, lifetime = request.get("subject") or {}, self.configured.leaf

@@ -25,7 +25,7 @@ SAME_RUN = timedelta(minutes=1)
 
 
 def warn_of_kept_keys(memory: Memory, rotation: Rotation) -> dict[str, list[str]]:
-    """Warn about keys that were not replaced, and return their owners by CA generation."""
+    """Warn about private keys that a CA rotation did not replace. Return owners by generation."""
     generations = [generation for generation in rotation.trust("client").trusted if generation > 1]
     if not generations:
         return {}
@@ -88,7 +88,10 @@ def older_keys(urns: Collection[str], authority_key: str, exported: Resources) -
 
 
 def kept_keys_warning(owners: Sequence[str], generation: int, rotation: Rotation) -> str:
-    """Return the warning that every run prints until members stop trusting this generation."""
+    """Return the warning that a CA rotation did not replace the private keys of `owners`.
+
+    Every run prints it until the members stop trusting the CAs of `generation`.
+    """
     finish = "Run 'pulumi up' until this rotation is done"
     next_generation = (
         f"certificates.authority.generation to {generation + 1}, "

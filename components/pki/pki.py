@@ -96,7 +96,7 @@ class Pki(Component):
         return files
 
     def control_plane(self, spec: ClusterSpec, files: Path) -> pulumi.Output[dict[str, str]]:
-        """Return the files and settings that control plane nodes need, by their location."""
+        """Describe each file and setting that Kubernetes control plane nodes need, by location."""
         trusted = self.rotation.trust("client").trusted
         return self.clients[spec.kubernetes_client].not_after.apply(
             lambda end: outputs.control_plane(spec.etcd_members, files, end, trusted)
@@ -224,7 +224,7 @@ class Pki(Component):
         return expiries
 
     def _register_progress(self, kept: dict[str, list[str]]) -> None:
-        """Record the phase before any member changes, so that the next run knows it has started."""
+        """Record the CA rotation phase before any member changes, so the next run knows of it."""
         progress: dict[str, Any] = {}
         if self.rotation.phase != "done":
             progress["renewal"] = self.rotation.model_dump(mode="json")
@@ -234,7 +234,7 @@ class Pki(Component):
 
 
 def company_certificates(signatures: company.Signatures, rotation: Rotation) -> list[str]:
-    """Return the CAs above the client CAs, because OpenSSL accepts a chain only up to a root.
+    """Return the company CAs that issued the client CAs. OpenSSL needs a chain up to a root.
 
     CRITICAL: members must not trust them. etcd takes the name in any verified certificate as the
     user, so each certificate of the company with the name root would be an administrator.

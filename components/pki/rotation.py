@@ -35,7 +35,10 @@ REMOVE_REVOKE_FORMER = (
 
 
 def rotation_phases(spec: ClusterSpec, memory: Memory) -> RotationPhases:
-    """Return the last completed phase and this run's. Raise RunError for an invalid generation."""
+    """Return the last completed phase of the CA rotation, and the phase of this run.
+
+    Raise RunError if the configured CA generation is invalid.
+    """
     return RotationPhases(completed=completed_phase(memory.last), now=_phase_of_run(spec, memory))
 
 
@@ -64,7 +67,7 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
 
 
 def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
-    """Raise RunError if the configured generation would delete the CAs of an unrecorded cluster.
+    """Raise RunError if `generation` would delete running CAs whose generation was never recorded.
 
     Earlier releases recorded no outputs for a cluster that was created inside `apply`.
     """
@@ -98,12 +101,12 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, has_gues
 
 
 def completed_phase(last: LastRun) -> Rotation:
-    """Return the last completed phase, or the default if the stack has never rotated its CAs."""
+    """Return the last completed phase of the CA rotation, or the default if there was none."""
     return Rotation.model_validate(last.authorities)
 
 
 def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
-    """Return the last completed phase, corrected for what an interrupted run has changed since."""
+    """Return the CA rotation's last completed phase, allowing for an interrupted run since then."""
     completed = completed_phase(memory.last)
     if completed.phase != "trust":
         return completed
@@ -119,7 +122,7 @@ def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
 
 
 def _has_signed(memory: Memory, generation: int) -> bool:
-    """Return whether this generation has signed certificates, which may already be on hosts."""
+    """Return whether this CA generation has signed certificates, which may already be on hosts."""
     return any(
         certificates_signed_by(memory.resources, authority_name(memory.cluster, plane, generation))
         for plane in PLANES
@@ -127,7 +130,7 @@ def _has_signed(memory: Memory, generation: int) -> bool:
 
 
 def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
-    """Return whether the passed `check` phase may not cover the current clients, and log why."""
+    """Return whether a CA rotation must repeat its `check` phase for the clients, and log why."""
     if last.phase != "check" or last.refused or spec.certificates.authority.revoke_former:
         return False
     if last.accepted is None:

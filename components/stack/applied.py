@@ -26,7 +26,7 @@ FIRST_VERSION = "0.1.0"  # this release did not record its version
 def applied_outputs(
     late: LateSpec, memory: Memory, is_applied: pulumi.Output[bool]
 ) -> dict[str, pulumi.Output[Any]]:
-    """Return the outputs that record the configuration. A skipped rollout keeps the old values."""
+    """Return outputs that record the applied configuration; the old ones if not `is_applied`."""
     last = memory.last
 
     async def record(values: list[Any]) -> str:

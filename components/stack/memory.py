@@ -50,7 +50,7 @@ class Memory:
         return self.recorded(LOCAL_COMMAND, suffix)
 
     def recorded_input(self, suffix: str) -> RecordedInput:
-        """Return the desired state with which this command last ran, or an empty one."""
+        """Return the last input of the local command `<cluster><suffix>`, or an empty one."""
         return RecordedInput.parse(self.command(suffix).stdin)
 
     @cached_property
@@ -69,7 +69,7 @@ class Memory:
         return bool(self.cluster_id)
 
     def keep_unless_known(self, outputs: Mapping[str, Any]) -> dict[str, Any]:
-        """Return these outputs if all of them are known, and otherwise those of the last run.
+        """Return `outputs` if all their values are known, and otherwise those of the last run.
 
         `pulumi refresh --run-program` skips resources that do not exist yet. Pulumi would store the
         resulting unknown values, and a rotation would lose its phase.
@@ -110,7 +110,10 @@ def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memor
 
 
 def sentinel_name(resource_name: str, *, is_stack_cluster: bool) -> str:
-    """Return the sentinel's name, which shows the kind of cluster even after a failed run."""
+    """Return the name of the resource that stores the cluster's name.
+
+    It shows whether this is the stack's only cluster, even after a failed run.
+    """
     return STACK_SENTINEL if is_stack_cluster else f"{resource_name}-{STACK_SENTINEL}"
 
 

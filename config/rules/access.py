@@ -90,7 +90,7 @@ def check_distinct_clients(draft: Draft) -> Iterator[Violation]:
 
 
 def check_private_key(draft: Draft) -> Iterator[Violation]:
-    """Check that `ssh.private_key` is stored as a secret, is valid and has no passphrase."""
+    """Check that `ssh.private_key`, if set, is a secret, is valid and has no passphrase."""
     if draft.ssh is None or draft.ssh.private_key is None:
         return
     set_secret = f"{set_secret_command('ssh.private_key')} < KEYFILE"

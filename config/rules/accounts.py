@@ -45,7 +45,7 @@ def check_access(draft: Draft) -> Iterator[Violation]:
 
 
 def check_client_names(draft: Draft) -> Iterator[Violation]:
-    """Check that no client is named root or shares a common name with a member.
+    """Check that, with authentication, no client is named root or like a member's certificate.
 
     etcd identifies a client only by the common name of its certificate.
     """

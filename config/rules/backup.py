@@ -34,7 +34,7 @@ CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----.+-----END CERTIFICATE-----
 
 
 def check_login_keys(draft: Draft) -> Iterator[Violation]:
-    """Check that the store has the settings that its kind requires, and none for other kinds."""
+    """Check that the backup store has the settings for its type, and none for other types."""
     if draft.backup is None:
         return
     kind = _store_kind(draft.backup)
@@ -58,7 +58,7 @@ def check_login_keys(draft: Draft) -> Iterator[Violation]:
 
 
 def check_credentials(draft: Draft) -> Iterator[Violation]:
-    """Check that the credentials are stored as a secret and have the store's format."""
+    """Check that the backup store's credentials are a secret and have the format that it needs."""
     if draft.backup is None or draft.backup.credentials is None:
         return
     key = "backup.credentials"

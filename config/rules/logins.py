@@ -39,7 +39,7 @@ def _chains(draft: Draft) -> Iterator[list[tuple[Place, Routed | JumpHop]]]:
 
 
 def check_one_way(draft: Draft) -> Iterator[Violation]:
-    """Check that only the first host of a chain has a proxy command, which runs locally."""
+    """Check that in a chain of SSH hops, only the first has a proxy command, which runs locally."""
     for chain in _chains(draft):
         for place, host in chain[1:]:
             if host.proxy_command:

@@ -20,7 +20,7 @@ def check_has_members(draft: Draft) -> Iterator[Violation]:
 
 
 def check_odd_size(draft: Draft) -> Iterator[Violation]:
-    """Check that the number of members is odd: an even number adds no fault tolerance."""
+    """Check that the number of members is odd, unless `allow` contains `even_size`."""
     size = len(draft.member_names)
     if size and size % 2 == 0 and "even_size" not in draft.allow:
         survived = (size - 1) // 2
@@ -34,7 +34,7 @@ def check_odd_size(draft: Draft) -> Iterator[Violation]:
 
 
 def check_not_too_many(draft: Draft) -> Iterator[Violation]:
-    """Check that there are at most MOST_MEMBERS members: every write waits for a majority."""
+    """Check that there are at most MOST_MEMBERS members, unless `allow` contains `many_members`."""
     size = len(draft.member_names)
     if size > MOST_MEMBERS and "many_members" not in draft.allow:
         yield Violation(
@@ -47,7 +47,7 @@ def check_not_too_many(draft: Draft) -> Iterator[Violation]:
 
 
 def check_pause_after(draft: Draft) -> Iterator[Violation]:
-    """Check that `pause_after` is a minority of the members, since the pause is a trial run."""
+    """Check that `pause_after` lets a change reach only a minority of members before it pauses."""
     size = len(draft.member_names)
     minority = (size - 1) // 2
     if not size or draft.pause_after <= minority:

@@ -65,7 +65,7 @@ def firewall_table(members: Iterable[Member], networks: Networks) -> str:
 def _openings(members: list[Member], networks: Networks) -> Iterator[str]:
     """Yield the `# open PORT SOURCE` comments that shell/host_firewall.sh reads.
 
-    They ignore `closed`: a restore blocks clients only in the nftables table.
+    They ignore `networks.closed`: a restore blocks clients only in the nftables table.
     """
     ports = members[0].ports
     addresses = [member.address for member in members]
@@ -137,7 +137,7 @@ class ClusterFiles:
 
 
 def cluster_files(members: Iterable[Member], networks: Networks) -> ClusterFiles:
-    """Return the shared host files for these members and allowed networks."""
+    """Return the hosts entries, endpoints, firewall table and firewall unit for member hosts."""
     return _cached_files(tuple(sorted(members)), networks)
 
 

@@ -84,7 +84,7 @@ def is_below_floor(version: Version) -> bool:
 
 
 def known_fault(version: Version) -> str:
-    """Return a warning if a later patch release fixes a data loss bug, or an empty string.
+    """Return a warning if this etcd version has a known data loss bug, or an empty string.
 
     Raise KeyError for an unsupported minor version.
     """

@@ -29,7 +29,7 @@ Parts: TypeAlias = "tuple[str | HealthIssue, ...]"
 
 
 def _problem_text(parts: Parts) -> str:
-    """Return each part on a new line. Consecutive issues with the same text are printed once."""
+    """Join the parts of an error, one per line, merging adjacent issues that have the same text."""
     texts: list[str] = []
     for _, group in groupby(filter(None, parts), lambda part: isinstance(part, str)):
         run = list(group)
@@ -63,7 +63,7 @@ class OperationError(Exception):
         self.args = (problem_with_fix(self.problem, fix),)
 
     def note_no_change(self) -> None:
-        """Say between the problem and the fix that nothing was changed."""
+        """Add a note that nothing was changed to the error message, between problem and fix."""
         self.reword(paragraphs([with_period(self.problem), NO_CHANGE]), *self.fix)
 
 

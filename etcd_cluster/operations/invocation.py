@@ -22,7 +22,7 @@ def typed_command() -> str:
 
 
 def with_cluster_option(arguments: Sequence[str]) -> tuple[str, ...]:
-    """Append --cluster with the current cluster (SUBJECT), if one is set and it is missing."""
+    """Append `--cluster NAME` if a current cluster is set and the arguments lack that option."""
     cluster = SUBJECT.get()
     if not cluster or CLUSTER_OPTION in arguments:
         return tuple(arguments)

@@ -24,9 +24,9 @@ STEP_DISPLAYS: set[Callable[[str], None]] = set()  # other places that show each
 
 
 def print_progress(message: str, *, last: bool = False) -> None:
-    """Print the message, prefixed with the seconds since the process started.
+    """Print a progress line to stderr, prefixed with the seconds since the process started.
 
-    A `last` message is printed even beyond the TOTAL limit, because it explains a failure.
+    After TOTAL bytes, only `last` messages are printed, because they explain a failure.
     """
     global _printed  # noqa: PLW0603
     line = _progress_line(message)

@@ -26,7 +26,7 @@ def join_sentences(*texts: str) -> str:
 
 
 def problem_with_fix(problem: str, fix: Iterable["FixOption"]) -> str:
-    """Return the problem, and below it each option of its fix, without the secrets of URLs."""
+    """Return the problem and, below it, each way to fix it. Secrets in URLs become `[secret]`."""
     options = [option.text(is_first=not number) for number, option in enumerate(fix)]
     return hide_secrets_in_text(
         paragraphs([with_period(problem) if options else problem, *options])

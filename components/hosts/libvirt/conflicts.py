@@ -16,7 +16,7 @@ from etcd_cluster.operations.virsh import HypervisorError, virsh, virsh_line
 
 
 async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
-    """Remove the domain if this stack created it. Raise HypervisorError if it has another owner.
+    """Remove a leftover libvirt domain of this stack. Raise HypervisorError if another owns it.
 
     Call this just before the domain is created, when an existing domain of this stack cannot be in
     the state. Its disks are kept.

@@ -33,7 +33,7 @@ class StoredCopy(NamedTuple):
 def stored_copies(
     spec: ClusterSpec, memory: Memory, kind: str, sha256: str
 ) -> Iterator[StoredCopy]:
-    """Yield the copies of this file that earlier runs uploaded to hypervisors."""
+    """Yield the copies of a VM image file with this checksum that are already on hypervisors."""
     for name, hypervisor in spec.hypervisors.items():
         recorded = memory.recorded(VOLUME, f"-{name}-{kind}-{sha256[:SHORT]}").outputs
         if recorded.get("size"):
@@ -41,7 +41,7 @@ def stored_copies(
 
 
 def ensure_image(source: str, sha256: str, copies: Sequence[StoredCopy] = ()) -> None:
-    """Download the file if necessary and verify it. Raise ArtifactError on failure."""
+    """Download a VM image file if necessary and verify it. Raise ArtifactError on failure."""
     path = local_path(source, sha256)
     try:
         if is_url(source):
@@ -79,7 +79,7 @@ def _fetch_copy(copy: StoredCopy, sha256: str, path: Path) -> bool:
 
 
 def _refuse_unusable_image(spec: ClusterSpec) -> None:
-    """Repeat the check of the preflight, which cannot read an image before its download."""
+    """Raise ArtifactError if the downloaded VM image fails the preflight's image check, if on."""
     if not spec.probe or "image" in spec.preflight.skip:
         return
     for finding in check_image(spec, read_image(spec.vm_image, searches=False)):

@@ -23,7 +23,7 @@ class LoginKeys:
 
     @property
     def authorized(self) -> list[pulumi.Output[str]]:
-        """The public keys."""
+        """The public SSH keys that may log in to the VM."""
         return [key.public_key_openssh for key in (self.operator, self.ecdsa) if key]
 
 

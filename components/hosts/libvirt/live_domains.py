@@ -16,7 +16,10 @@ from etcd_cluster.operations.stack.vms import recorded_domains
 
 
 async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
-    """Return the cautions. Raise RunError if a replacement would lose data that must survive."""
+    """Check the VMs that this run replaces or deletes, and return warnings about them.
+
+    Raise RunError if a replacement would lose data that must survive.
+    """
     if drift.CHECK in spec.preflight.skip:
         return []
     changed, with_data = [], set()

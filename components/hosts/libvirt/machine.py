@@ -190,7 +190,7 @@ class Machine(Component):
     def _keep_previous_seed(
         self, domain: libvirt.Domain, documents: seed.SeedDocuments
     ) -> pulumi.Output[str]:
-        """Keep an earlier release's seed if the VM uses it. Return the member name if so, or ""."""
+        """Keep the old CloudInitDisk if the VM uses it. Return the member name if so, or ""."""
 
         def keep_if_read(cloudinit: str | None) -> str:
             if seed.is_attached(cloudinit or ""):
@@ -219,7 +219,7 @@ class Machine(Component):
         )
 
     def _keys_that_start_it(self) -> list[str]:
-        """Return the keys to ignore for a stopped VM: the provider starts it in every update."""
+        """Return the `ignore_changes` for a stopped VM, which any update would otherwise start."""
         return ["running", "autostart", "networkInterfaces"] if self._vm.is_stopped else []
 
     def _create_domain(

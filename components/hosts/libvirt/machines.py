@@ -56,7 +56,7 @@ class VirtualMachines:
     def create(
         self, member: str, declared: LibvirtMember, *, after: list[pulumi.Resource]
     ) -> Machine:
-        """Create the VM of a member, after the guards in `after`."""
+        """Create the VM of a member, once the resources in `after` are ready."""
         ecdsa_key = None if member in self._earlier_members else self._ecdsa_key
         machine = Machine(
             member,
@@ -72,9 +72,9 @@ class VirtualMachines:
         return machine
 
     def finish(self) -> pulumi.Output[None]:
-        """Make world-readable volumes private, and warn about old seeds that can hang a refresh.
+        """Make world-readable volumes private, and warn about old disks that can hang a refresh.
 
-        The result resolves when all seeds are registered.
+        Those are CloudInitDisk resources. The result resolves when all of them are registered.
         """
         if not pulumi.runtime.is_dry_run():
             self._close_volumes()

@@ -47,12 +47,12 @@ class RecordedVm:
 
     @property
     def hypervisor(self) -> HypervisorSpec:
-        """The configuration of its hypervisor."""
+        """The configuration of the VM's hypervisor."""
         return self.spec.hypervisors[self.declared.hypervisor]
 
     @property
     def network(self) -> str:
-        """The name of its network or bridge."""
+        """The name of the VM's libvirt network or bridge."""
         return str(self.hypervisor.network or self.hypervisor.bridge)
 
     @property
@@ -86,7 +86,7 @@ class RecordedVm:
 
     @property
     def description_end(self) -> str:
-        """The part of the domain's description that follows the owner."""
+        """The end of the libvirt domain's description, with its network and instance ID."""
         return f" on {self.network}, told as {self.instance_id}"
 
     def address_input(self, prefix: str) -> str:
@@ -201,7 +201,7 @@ class RecordedVm:
 
     @property
     def is_stopped(self) -> bool:
-        """Whether `pulumi refresh` has found its domain shut off or paused."""
+        """Whether `pulumi refresh` has found the VM shut off or paused."""
         return self._outputs(DOMAIN, "domain").get("running") is False
 
     @property

@@ -48,7 +48,7 @@ def create_volume(
     recorded: Resources,
     opts: pulumi.ResourceOptions,
 ) -> libvirt.Volume:
-    """Create the seed volume of the VM `name`, named with `name_prefix` on the hypervisor."""
+    """Create the cloud-init seed volume of the VM `name`. Its name starts with `name_prefix`."""
     image = FOLDER / pulumi.get_stack() / name / "seed.iso"  # exists during the upload only
     file = volume_source(recorded, f"{name}-seed", image)
     # libvirt reads the format from the content, and the provider would see `iso` as a change.
@@ -94,7 +94,7 @@ def keep_previous_seed(
 
 
 def _hooks(path: Path, documents: SeedDocuments) -> pulumi.ResourceHookBinding:
-    """Return hooks that write the seed image before the upload and remove it afterwards."""
+    """Return hooks that write the cloud-init image before its upload and remove it afterwards."""
     if not pulumi.runtime.is_dry_run():
         shutil.rmtree(path.parent, ignore_errors=True)  # left by a killed run
 
