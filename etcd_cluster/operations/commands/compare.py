@@ -103,7 +103,10 @@ def _differing_features(clusters: Mapping[str, RecordedCluster]) -> dict[str, tu
 
 
 def _read_values(stack: str, cluster: RecordedCluster) -> Mapping[str, str]:
-    """Return the values that the cluster runs, or its configured values if none are recorded."""
+    """Return the settings and versions that the cluster runs, for comparison with another stack.
+
+    If the stack has not recorded them, use its configuration file where possible.
+    """
     last = cluster.memory
     if last.healthy_since is not None or is_outputs_file(stack) or cluster.is_in_program:
         return running_values(required_history(stack, cluster))

@@ -111,7 +111,10 @@ def _warn_not_checked(question: str, reason: str) -> None:
 
 
 async def _require_hypervisors(cluster: RecordedCluster) -> None:
-    """Refuse if a hypervisor with volumes is down. After `pulumi refresh`, a lost one has none."""
+    """Raise RefusalError if a hypervisor that has volumes in the stack's state is unreachable.
+
+    After `pulumi refresh`, the state has no volumes on a lost hypervisor, so it passes.
+    """
     with_volumes = {one.parent for one in cluster.resources if one.type.startswith("libvirt:")}
     hypervisors = [one for one in of_type(cluster.resources, HYPERVISOR) if one.urn in with_volumes]
     uris = {one.name: str(one.outputs["uri"]) for one in hypervisors if "uri" in one.outputs}

@@ -73,7 +73,7 @@ class PromoteOptions(CommandOptions):
 
 
 def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
-    """Write the source stack's values into the target's configuration file, and return the diff."""
+    """Copy what the --from stack runs into this stack's configuration file, and return the diff."""
     stack, source = in_one_organization(options.stack, options.source)
     if stack == source:
         raise InvalidInputError(f"--from and --to name the same stack, {stack}")
@@ -167,7 +167,10 @@ def _existing_file(stack: str) -> Path:
 def _advise_on_arguments(
     options: PromoteOptions, stack: str, own: RecordedCluster, source_history: History
 ) -> Answer:
-    """Raise RefusalError listing the program arguments to change, unless there are none."""
+    """Raise RefusalError listing the Pulumi program's arguments to edit by hand for the promotion.
+
+    If there are none, return the answer that there is nothing to promote.
+    """
     runs = running_values(required_history(stack, own))
     actions = argument_changes(runs, running_values(source_history), image=options.image)
     if not actions:
@@ -197,7 +200,7 @@ def _parse_promotion(stack: str, configuration: Mapping[str, object]) -> Promoti
 
 
 def _next_profile(own: RecordedCluster, configuration: Mapping[str, object]) -> str | None:
-    """Return the profile that the stack's next run will use."""
+    """Return the `profile` (set of default settings) that the stack's next `pulumi up` will use."""
     written = configuration.get(PROFILE)
     return str(written) if written else default_profile(own.memory)
 
@@ -227,7 +230,7 @@ def _find_changes(
     *,
     image: bool,
 ) -> config_changes.ConfigChanges:
-    """Return the configuration changes that make the stack run the same values as the source."""
+    """Return the configuration changes that give this stack the `running` values of another one."""
     needs_profile = {PROFILE, *PROFILE_KEYS} & running.keys()
     profile = _next_profile(own, configuration) if needs_profile else None
     files = LocalFiles()
@@ -273,7 +276,7 @@ def _difference(name: str, text: str, new_text: str) -> str:
 def _reasons_to_wait(
     stack: str, own: RecordedCluster, promotion: Promotion, source_history: History
 ) -> list[str]:
-    """Return messages about the changes that `pulumi preview` will refuse, and until when."""
+    """Return a message for each promoted change that `pulumi preview` will not yet allow."""
     history = whole_history(stack, own.name, own.memory.healthy_since or {})
     if not history:
         return []

@@ -106,7 +106,7 @@ def snapshot_members(observation: Observation, desired: Desired) -> list[str]:
 async def _save_copies(
     path: Path, names: list[str], desired: Desired, observation: Observation, hosts: Hosts
 ) -> tuple[list[str], list[str]]:
-    """Try the local snapshot and the backup. Return the success and the error messages."""
+    """Save a local snapshot and a backup. Return the success messages and the error messages."""
     if not names:
         return [], [paragraphs(["no member answers.", observation.unreachable_text])]
     saved = []

@@ -23,7 +23,7 @@ from etcd_cluster.operations.state.unreachable import bring_back_option
 
 
 def members_with_backups(observation: Observation) -> list[str]:
-    """Return the reachable members that make backups: healthy followers, the leader, the rest."""
+    """Return the reachable members that make backups, with healthy followers before the leader."""
 
     def rank(host: ObservedHost) -> tuple[bool, bool, bool, str]:
         return not is_healthy_voter(host), is_corrupt(host), host.is_leader, host.name
@@ -108,7 +108,7 @@ def _unreadable_store_error(problems: Mapping[str, str]) -> OperationError:
 
 
 def _last_made_first(backups: list[Backup]) -> list[Backup]:
-    """Sort backups most recent first. The scripts of 0.2.0 omit `order` and sort by revision."""
+    """Return the backups, most recent first. Release 0.2.0 lists them by revision instead."""
     if all(backup.order for backup in backups):
         return backups
     return sorted(backups, key=lambda backup: backup.rank, reverse=True)

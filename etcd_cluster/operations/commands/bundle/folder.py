@@ -74,7 +74,7 @@ def write_bundle(request: BundleRequest) -> dict[str, str]:
 
 
 def _begin(folder: Path, manifest: bytes) -> None:
-    """Create the folder and its manifest. Raise RefusalError if the folder has other content."""
+    """Create the bundle's folder and manifest. Raise RefusalError if it has unrelated content."""
     file = folder / MANIFEST
     is_same = file.is_file() and file.read_bytes() == manifest
     if not is_same and folder.exists() and any(folder.iterdir()):

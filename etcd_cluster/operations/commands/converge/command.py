@@ -77,9 +77,9 @@ async def _check_unchanged(stack: str, desired: Desired, hosts: Hosts) -> None:
 
 
 def with_departed(desired: Desired) -> Desired:
-    """Return `desired` plus the departed members, which are stopped before they are removed.
+    """Return `desired` with `departed` set to the members that are no longer configured.
 
-    Read the stack only if a member may have left since the last run.
+    They must be stopped before removal. The stack is read only if such a member may exist.
     """
     previous_names = RolloutOutput.parse(previous_output()).members
     has_all = previous_names is not None and set(previous_names).issubset(desired.names)

@@ -65,7 +65,10 @@ EVERY = 60.0  # between two progress lines
 async def with_previous_clients(
     result: RolloutOutput, desired: Desired, hosts: Hosts
 ) -> RolloutOutput:
-    """Return `result`, adding the refused and accepted clients in a rotation's `check` phase."""
+    """Test which clients work without the previous CA, and return `result` with the outcome.
+
+    Do this only in the `check` phase of a CA rotation, and only after a complete rollout.
+    """
     rotation = desired.renewal
     if rotation is None or rotation.phase != "check" or result.waiting or result.left_out:
         return result
@@ -89,7 +92,7 @@ async def with_previous_clients(
 async def _try_members(
     observation: Observation, desired: Desired, quiet: float, hosts: Hosts
 ) -> list[Trial]:
-    """Run each member in turn without the previous CA, the leader last, and return the trials."""
+    """Restart members one by one without the previous CA, and return each one's client results."""
     names = sorted(observation.reached, key=lambda name: (observation[name].is_leader, name))
     names += sorted(observation.why_unreachable)  # their trial fails, so the check cannot pass
     interrupts = Interrupts(hosts, desired.limits.whole + quiet + FURTHER * len(names))
@@ -170,7 +173,7 @@ async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
 
 
 async def _test_journal(trial: Trial, desired: Desired, hosts: Hosts) -> None:
-    """Check that rejections reach the journal, by causing one and waiting for its log line.
+    """Check that etcd logs rejected TLS connections, by causing one and reading the journal.
 
     Set `trial.has_journal` to the result. Errors while reading the journal are not suppressed.
     """
@@ -190,7 +193,7 @@ async def _test_journal(trial: Trial, desired: Desired, hosts: Hosts) -> None:
 async def _watch_clients(
     trial: Trial, seconds: float, desired: Desired, hosts: Hosts, interrupts: Interrupts
 ) -> None:
-    """Record accepted and refused clients for `seconds`, or until shortly after a refusal."""
+    """Record the clients that the member accepts or refuses, watching for up to `seconds`."""
     reported_at = hosts.clock()
     end = reported_at + seconds
     async for lasting in _lasting_connections(trial, desired, hosts, interrupts):
@@ -230,7 +233,7 @@ async def _find_new_certificates(
 async def _lasting_connections(
     trial: Trial, desired: Desired, hosts: Hosts, interrupts: Interrupts
 ) -> AsyncIterator[set[str]]:
-    """Yield the connections that two consecutive polls found, until the run is interrupted.
+    """Poll the member's client connections until interrupted, and yield those seen twice in a row.
 
     Each poll also reads the journal into `trial`.
     """
@@ -252,7 +255,7 @@ async def _read_journal(name: str, desired: Desired, hosts: Hosts) -> set[Reject
 
 
 def _trial_script(name: str, file_set: FileSet) -> Script:
-    """Return the script `name` with the variables of the trial's temporary copy of the file set."""
+    """Return the script `name`, set up to use a temporary copy of the member's `file_set`."""
     trial = copy_with(
         file_set, credentials=f"{file_set.credentials}-new", restart=f"{file_set.restart}-new"
     )

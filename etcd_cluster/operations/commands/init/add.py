@@ -22,7 +22,7 @@ from etcd_cluster.operations.errors import InvalidInputError
 
 
 def member_lines(request: InitRequest) -> Answer:
-    """Return the new entries for `members`, and print instructions to standard error."""
+    """Inspect the hosts of `init --add`, and return their `members` entries as YAML or JSON."""
     hosts = resolve_hosts(request.typed_hosts)
     stack = read_stack(request.stack)
     ssh = stack.ssh or Ssh()

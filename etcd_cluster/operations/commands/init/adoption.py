@@ -42,7 +42,7 @@ class FoundCluster:
 
     @property
     def answering(self) -> list[FormerEtcd]:
-        """The members that have reported the member list."""
+        """The running etcd servers of this cluster that returned a member list."""
         formers = self.state.formers.values()
         return [one for one in formers if one.cluster_id == self.cluster_id and one.members]
 
@@ -88,7 +88,7 @@ def find_cluster(named: Sequence[SurveyedHost], survey: Survey) -> FoundCluster 
 
 
 def _first_answer(named: Sequence[SurveyedHost], survey: Survey) -> FormerEtcd | None:
-    """Return the first etcd that reports its member list, trying every address of each host."""
+    """Return the first running etcd that gives a member list, trying each address of each host."""
     hosts = {host.destination.typed: host for host in named}
     errors: dict[bool, OperationError] = {}  # keyed by whether etcd listens at that address
     for row in zip_longest(*map(_host_addresses, named)):

@@ -80,12 +80,12 @@ def _home() -> Path:
 
 
 def log_in() -> None:
-    """Log in to the local backend. A backend in Pulumi.yaml would override every later login."""
+    """Run `pulumi login` for the local backend. Setting it in Pulumi.yaml would override logins."""
     _require_success(run_pulumi("login", LOCAL_BACKEND), "keep the state on this machine")
 
 
 def log_out() -> None:
-    """Log out of the local backend."""
+    """Log out of Pulumi's local backend."""
     run_pulumi("logout", LOCAL_BACKEND)
 
 
@@ -142,7 +142,7 @@ class NewStack:
         _require_success(process, f"set {path}")
 
     def remove(self) -> None:
-        """Remove the still empty stack from the backend."""
+        """Remove the newly created, still empty stack from the Pulumi backend."""
         self._run("stack", "rm", "--yes", "--preserve-config", self.name)
 
     def _run(self, *arguments: str, stdin: str = "") -> Finished:

@@ -72,7 +72,7 @@ def read_stack(name: str) -> ExistingStack:
 
 
 def project_addresses() -> set[Address]:
-    """Return the member addresses of all stacks. libvirt knows only those of existing VMs."""
+    """Return the member IP addresses in all stack files of the project, including unbuilt VMs."""
     if not has_project():
         return set()
     folder = project.configuration_file("any").parent

@@ -50,7 +50,7 @@ def key_type(key: str) -> str:
 
 
 def wanted_types(known: Sequence[KnownKey]) -> list[str]:
-    """Return the key types that a stack can pin. As in ssh, types in known_hosts come first."""
+    """Return the supported SSH host key types. As in ssh, those in known_hosts come first."""
     known_types = {key_type(entry.key) for entry in known if not entry.is_revoked}
     return sorted(LENGTHS, key=lambda kind: kind not in known_types)
 

@@ -68,7 +68,7 @@ def common_agent(hosts: Iterable[Destination]) -> str | None:
 
 
 def _keys_of_ssh(host: Destination, *, has_agent: bool) -> list[LoginKey]:
-    """Return the keys that ssh would try, preferring those that the stack need not store."""
+    """Return the SSH keys, certificates and agent that ssh would try for this host, best first."""
     beside = [Path(f"{file}{CERTIFICATE}") for file in host.identity_files]
     files = [key for file in host.identity_files if (key := _usable_key(file))]
     certificates = [

@@ -52,7 +52,7 @@ def login_secrets(
 
 
 def with_secrets(config: Keys, secrets: Secrets) -> Keys:
-    """Return the configuration with its secrets in plain text, as Pulumi passes it to a program."""
+    """Return `config` with the SSH secrets added in plain text, as a Pulumi program receives it."""
     ssh = dict(config.get("ssh", {}))
     for (*parents, key), secret in secrets.items():
         mapping = ssh.setdefault(parents[0], {}) if parents else ssh

@@ -47,7 +47,7 @@ class Destination:
 
     @property
     def hops(self) -> "tuple[Destination, ...]":
-        """Its jump hosts in the order of the connections, then the host itself."""
+        """This host's jump hosts in connection order, followed by the host itself."""
         return (*self.jump.hops, self) if self.jump else (self,)
 
     @property
@@ -192,9 +192,9 @@ def read_known_keys(name: str, files: Sequence[Path]) -> list[KnownKey]:
 
 
 def _moved_folders() -> tuple[Path, Path] | None:
-    """Return the account's .ssh directory and $HOME/.ssh, if the latter exists and differs.
+    """Return the account's ~/.ssh per /etc/passwd and $HOME/.ssh, if the latter is another one.
 
-    OpenSSH ignores HOME, but in the user's shell ~/.ssh means $HOME/.ssh.
+    Return None if $HOME/.ssh is the same or missing. OpenSSH ignores HOME, but the shell does not.
     """
     try:
         of_account = Path(pwd.getpwuid(os.getuid()).pw_dir, ".ssh")

@@ -8,7 +8,10 @@ from etcd_cluster.operations.commands.init.software import BUNDLED, PROJECT_RELE
 
 
 def with_copied_releases(config: Keys) -> tuple[Keys, dict[Path, bytes]]:
-    """Return the configuration pointing to copies in the project, and the copies to write."""
+    """Return `config` with archive paths changed to copies in the project, and the files to write.
+
+    This applies only to etcd and restic archives in the home directory or an installed bundle.
+    """
     config = deepcopy(config)
     missing = {}
     for source in (config["release"], config.get("backup", {}).get("restic", {})):

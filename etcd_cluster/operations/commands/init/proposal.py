@@ -137,7 +137,7 @@ def _members(
 
 
 def _for_adoption(config: Keys, cluster: FoundCluster) -> Keys:
-    """Add the running cluster's names and settings. Setting `adopt` is left to the user."""
+    """Return `config` plus the running cluster's names and settings. The user must set `adopt`."""
     keys = adoption_keys(cluster.answering, config["members"])
     for key in ("certificates", "settings"):
         keys[key] = config[key] | keys.get(key, {})
@@ -171,7 +171,7 @@ def _secrets(hosts: dict[str, SurveyedHost], survey: Survey) -> Secrets:
 
 
 async def _with_delivery(source: Keys, survey: Survey, hosts: Sequence[Destination]) -> Keys:
-    """Add `delivery: push` to a URL source, unless every host can download it."""
+    """Return the release configuration, with `delivery: push` if a host cannot download its URL."""
     if "url" not in source:
         return source
     script = Script("try_download", {"URL": source["url"]})

@@ -79,7 +79,7 @@ class Survey:
     # Prompts run outside asyncio.run, because Ctrl-C would not interrupt them inside it.
 
     def trust_hosts(self, hosts: Sequence[Destination], store: Destination | None = None) -> None:
-        """Read and verify the keys of the hosts and the backup store, or raise OperationError."""
+        """Verify the SSH host keys of the hosts and the backup store, or raise OperationError."""
         everything = [*hosts, store] if store else hosts
         self.trust_jumps([host.jump for host in everything if host.jump])
         presented = asyncio.run(self._read_keys(everything))

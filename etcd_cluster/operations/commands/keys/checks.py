@@ -41,7 +41,7 @@ async def check_writes(
 async def _containers_after(
     keys: Sequence[bytes], restored: Sequence[bytes], source: OpenSource
 ) -> dict[bytes, KeyValue]:
-    """Return the namespaces and CRDs at `keys` as they will be after the restore.
+    """Return the Kubernetes namespaces and CRDs at `keys` as they will be after the restore.
 
     A live one that is terminating takes precedence, even if --overwrite would replace it.
     """
@@ -60,7 +60,7 @@ async def _live_encryptions(resource: bytes, wanted: set[bytes], live: KeyStore)
 
 
 async def find_orphaned_objects(writes: Sequence[Difference], live: KeyStore) -> list[bytes]:
-    """Return the keys of objects that Kubernetes will delete again because they have no owner."""
+    """Return the keys in `writes` that Kubernetes would garbage-collect, as their owner is gone."""
     objects = objects_of(writes)
     restored = {stored.metadata.uid for stored in objects.values()}
     samples: dict[bytes, list[kubernetes.ObjectKey]] = {}

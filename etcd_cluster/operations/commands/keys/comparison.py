@@ -19,7 +19,10 @@ from etcd_cluster.operations.state.keys import KeyRange, KeyValue, merged_ranges
 
 
 async def compare_keys(options: KeyOptions, source: OpenSource, desired: Desired) -> KeyComparison:
-    """Compare source and live keys. Raise RefusalError if a prefix or namespace matches no key."""
+    """Compare the etcd keys of a snapshot or an earlier revision with the live cluster.
+
+    Raise RefusalError if a requested prefix or namespace matches no key.
+    """
     comparison = KeyComparison(lists_keys=not options.is_whole)
     roots = Roots(source.keys)
     progress = KeyProgress(source.live.hosts, "compared")
@@ -38,7 +41,10 @@ async def compare_keys(options: KeyOptions, source: OpenSource, desired: Desired
 async def _pairs(
     keys: KeyRange, source: OpenSource
 ) -> AsyncIterator[tuple[KeyValue | None, KeyValue | None]]:
-    """Yield (source entry, live entry) for each key, up to the last key of the source."""
+    """Yield (old entry, live entry) for each etcd key in the range, with None for a missing one.
+
+    Old entries come from `source`, a snapshot or earlier revision. Stop after its last key.
+    """
     live_entries = source.live.read_range(keys)
     live = await anext(live_entries, None)
     async for entry in source.keys.read_range(keys):

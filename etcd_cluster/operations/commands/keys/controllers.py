@@ -21,7 +21,7 @@ class ControllerWatch:
     leases: Mapping[bytes, KeyValue] = field(default_factory=dict)
 
     async def require_stopped(self) -> None:
-        """Watch the Leases, and raise RefusalError if one is renewed or taken over."""
+        """Watch the Leases of kube-controller-manager, and raise RefusalError if it is running."""
         self.leases = await self.live.read_keys(list(self.reasons))
         if not self.leases:
             return
@@ -34,14 +34,14 @@ class ControllerWatch:
             await self.require_still_stopped()
 
     async def require_still_stopped(self) -> None:
-        """Raise RefusalError if a Lease has changed since `require_stopped` read it."""
+        """Raise RefusalError if a kube-controller-manager Lease changed after the first check."""
         for key, lease in (await self.live.read_keys(list(self.reasons))).items():
             if lease != self.leases.get(key):
                 raise races.refuse_running_controllers(self.reasons[key]).error()
 
     @property
     def warnings(self) -> list[str]:
-        """A warning for each race that could not be checked because there is no Lease."""
+        """Warnings to stop kube-controller-manager, if it has no Lease to show whether it runs."""
         return [
             "Warning: kube-controller-manager has no Lease, so it was not checked. "
             f"Stop it before you continue, because {reason}."

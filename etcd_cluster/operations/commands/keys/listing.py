@@ -17,7 +17,7 @@ from etcd_cluster.operations.state.keys import printable_key
 
 
 async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """Return the differences between the source and the cluster, without printing any values."""
+    """List the etcd keys that differ between the --from snapshot or revision and the cluster."""
     async with open_source(options, desired, hosts) as source:
         comparison = await compare_keys(options, source, desired)
     if options.json:

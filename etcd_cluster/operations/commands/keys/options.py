@@ -32,7 +32,7 @@ class KeyOptions(CommandOptions):
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Add the arguments that select the source and the keys."""
+        """Add the arguments that select a snapshot or revision, and the etcd keys in it."""
         parser.add_argument(
             "prefixes", nargs="*", metavar="PREFIX", help="the keys that start with this text"
         )
@@ -113,7 +113,7 @@ class KeyOptions(CommandOptions):
 
     @property
     def choice(self) -> tuple[str, ...]:
-        """The shell-quoted arguments that select the same keys."""
+        """The shell-quoted arguments that repeat this selection of etcd keys in another command."""
         words = list(self.prefixes)
         for name in self.namespaces:
             words += ["--namespace", name]
@@ -125,7 +125,7 @@ class KeyOptions(CommandOptions):
 
     @property
     def is_whole(self) -> bool:
-        """Whether all keys are compared, because no prefix or namespace was given."""
+        """Whether no key prefix or namespace was given to limit the comparison."""
         return not (self.prefixes or self.namespaces)
 
     @property

@@ -19,17 +19,17 @@ class Roots:
         self._tried = set(self._roots)
 
     def parse_key(self, key: bytes) -> ObjectKey | None:
-        """Parse an object key, or return None if it is not an object under a known root."""
+        """Parse an etcd key as a Kubernetes object. Return None unless its root prefix is known."""
         return kubernetes.parse_object_key(key, self._roots)
 
     async def parse(self, entry: KeyValue) -> ObjectKey | None:
-        """Discover the entry's root and parse its key. Return None for a non-Kubernetes key."""
+        """Parse the entry's etcd key as a Kubernetes object, or return None if it is not one."""
         if kubernetes.is_like_object(entry.value):
             await self.find_above([entry.key])
         return self.parse_key(entry.key)
 
     async def find_above(self, keys: Iterable[bytes]) -> None:
-        """Discover and remember the roots that contain these keys."""
+        """Find and remember the Kubernetes root prefixes (such as /registry/) of these keys."""
         folders = set(chain.from_iterable(map(kubernetes.possible_roots, keys))) - self._tried
         self._tried |= folders
         ranges = [KeyRange.below(kubernetes.namespace_key(folder, b"")) for folder in folders]
@@ -51,7 +51,7 @@ class Roots:
 
 
 async def sample_objects(roots: Roots, root: bytes | None) -> list[ObjectKey]:
-    """Return one object of each kind under `root`, or under all roots, skipping most keys."""
+    """Return one Kubernetes object key per kind below the etcd prefix `root` (None: any prefix)."""
     start, end = KeyRange.below(root or b"/")
     progress = KeyProgress(roots.store.hosts, "looked for Kubernetes in")
     samples: dict[bytes, ObjectKey] = {}

@@ -71,7 +71,7 @@ async def observe_serving(desired: Desired, hosts: Hosts) -> Observation:
 async def open_live(
     observation: Observation, desired: Desired, hosts: Hosts, snapshot: str = ""
 ) -> AsyncIterator[KeyStore]:
-    """Yield the live keys, accessed through a healthy follower or else the leader."""
+    """Yield a KeyStore for the running cluster, preferably connected through a healthy follower."""
     host = min(
         observation.hosts_with_quorum,
         key=lambda one: (
@@ -114,7 +114,7 @@ async def kept_open(session: Session) -> AsyncIterator[None]:
 async def open_source(
     options: KeyOptions, desired: Desired, hosts: Hosts
 ) -> AsyncIterator[OpenSource]:
-    """Yield the opened source that --from selects. Raise OperationError if it does not exist."""
+    """Open and yield the snapshot or revision that --from selects, or raise OperationError."""
     observation = await observe_serving(desired, hosts)
     if options.revision is not None:
         async with open_live(observation, desired, hosts) as live:

@@ -40,7 +40,10 @@ async def write_keys(
 async def find_losses(
     transactions: Sequence[Transaction], source: KeyStore, writer: KeyWriter
 ) -> dict[bytes, Loss]:
-    """Return why each unrestored key was lost. A client's update of a restored key is no loss."""
+    """Read back the restored etcd keys, and return the reason for each one whose restore failed.
+
+    A key that a client updated after it was restored does not count as a failure.
+    """
     progress = KeyProgress(source.hosts, "read back", len(writes_of(transactions)))
     losses: dict[bytes, Loss] = {}
     for page in _pages(transactions):

@@ -24,7 +24,10 @@ from etcd_cluster.operations.state.keys import KeyValue, KeyWrite, printable_key
 async def undo_keys(
     path: Path, prefixes: tuple[bytes, ...], desired: Desired, hosts: Hosts, *, yes: bool
 ) -> tuple[int, int]:
-    """Revert the file's keys under `prefixes` (default: all). Return counts (reverted, kept)."""
+    """Revert the writes in the undo file at `path`, for keys under `prefixes` (default: all).
+
+    Return the number of keys reverted, and the number skipped because they have changed since.
+    """
     cluster_id, entries = read_undo_file(path)
     for prefix in prefixes:
         if not any(entry.key.startswith(prefix) for entry in entries):
@@ -65,7 +68,7 @@ async def undo_keys(
 
 
 async def _check_objects(entries: Sequence[UndoEntry], live: KeyStore, *, is_chosen: bool) -> None:
-    """Raise RefusalError if the run created objects that must be deleted through Kubernetes."""
+    """Raise RefusalError if the undo would delete objects that must be deleted via Kubernetes."""
     created = {entry.key: entry for entry in entries if entry.previous is None}
     roots = Roots(live)
     await roots.find_above(created)

@@ -29,7 +29,7 @@ class UndoEntry(NamedTuple):
 
     @property
     def request_size(self) -> int:
-        """The number of bytes that this entry adds to a request or its response."""
+        """The number of bytes that this undo entry adds to an etcd request or response."""
         return 2 * len(self.key) + self.size + len(self.previous or b"")
 
 
@@ -46,7 +46,7 @@ class UndoFile:
         self._cluster_id = cluster_id
 
     def add(self, writes: Iterable[KeyWrite]) -> None:
-        """Record these writes. Call this before sending them to etcd."""
+        """Append these writes to the undo file. Call this before sending them to etcd."""
         self._append(
             {
                 "key": _text(write.key),
@@ -58,7 +58,10 @@ class UndoFile:
         )
 
     def withdraw(self, writes: Iterable[KeyWrite]) -> None:
-        """Cancel the records of writes that failed: a client may have written the same value."""
+        """Mark these writes as failed in the undo file, so that an undo skips them.
+
+        Otherwise it could revert a client's write of the same value.
+        """
         self._append({"key": _text(write.key), "written": None} for write in writes)
 
     def _append(self, lines: Iterable[dict[str, Any]]) -> None:
@@ -96,7 +99,10 @@ def read_undo_file(path: Path) -> tuple[str, list[UndoEntry]]:
 
 
 def _whole_lines(path: Path) -> Iterator[Any]:
-    """Yield each complete line as parsed JSON. If a kill truncated one, its write never started."""
+    """Yield each line of the undo file as parsed JSON, skipping an incomplete last line.
+
+    Such a line remains if the process was killed, but then its write was never sent to etcd.
+    """
     with path.open() as file:
         yield from (json.loads(line) for line in file if line.endswith("\n"))
 

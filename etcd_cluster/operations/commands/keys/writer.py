@@ -37,9 +37,9 @@ class KeyWriter:
     async def write(
         self, groups: Sequence[Sequence[bytes]], decide: Decide, *, are_missing: bool = False
     ) -> None:
-        """Apply the write that `decide` returns for each key, in order.
+        """Write to etcd what `decide` returns for each key, in order, retrying on conflicts.
 
-        A group is split only if it still fails in a transaction of its own.
+        The keys of a group share a transaction, unless that group fails even on its own.
         """
         keys = list(chain.from_iterable(groups))
         for attempt in range(ATTEMPTS):

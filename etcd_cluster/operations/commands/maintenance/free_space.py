@@ -55,7 +55,7 @@ async def free_space(options: FreeSpaceOptions, desired: Desired, hosts: Hosts) 
 
 
 async def _try_read_usage(observation: Observation, desired: Desired, hosts: Hosts) -> Usage | None:
-    """Read the key usage from a follower. Return None on error, so the result is still printed."""
+    """Return which etcd keys fill the database, preferably read on a follower, or None on error."""
     name = min(observation.hosts, key=lambda host: host.is_leader).name
     print_progress(f"reading which keys fill the database of {name}")
     try:

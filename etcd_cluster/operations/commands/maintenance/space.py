@@ -60,7 +60,10 @@ class SpaceResult:
 async def shrink_databases(
     planner: Planner, done: list[Step], names: Sequence[str], desired: Desired, hosts: Hosts
 ) -> SpaceResult:
-    """Apply the planner's steps, append each to `done`, and return the sizes for `names`."""
+    """Apply the planner's steps, and return the database sizes of `names` before and after.
+
+    Each applied step is appended to `done`.
+    """
     if len(desired.members) == 1:
         print_progress(
             f"{desired.cluster} has only one member, so all clients wait while it is defragmented"

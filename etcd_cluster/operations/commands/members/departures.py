@@ -27,10 +27,10 @@ async def check_departures(
     successors: Sequence[DesiredMember],
     notes: MemberNotes,
 ) -> frozenset[str]:
-    """Return the `replaced` members that must leave before the rollout, or raise RefusalError.
+    """Return the members in `replaced` that must leave etcd first, as their old hosts have data.
 
-    `roster` lists the machines of the last run, and `successors` the new ones that may already
-    exist.
+    Raise RefusalError if removing or replacing a host is unsafe. `roster` lists the machines of the
+    last run, and `successors` the new ones that may already exist.
     """
     await _check_not_mixed_up(successors, roster)
     began = time.time()
@@ -64,7 +64,7 @@ async def _check_not_mixed_up(successors: Sequence[DesiredMember], roster: Desir
 
 
 def _silent_members(observation: Observation, replaced: Collection[str]) -> list[str]:
-    """Return the members whose hosts are being given up and do not respond at all."""
+    """Return the removed or replaced members whose old hosts do not respond to SSH at all."""
     given_up = [host for host in observation.unreachable if host.name in replaced]
     given_up += observation.departed.unreachable if observation.departed else ()
     return [

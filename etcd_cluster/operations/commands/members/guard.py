@@ -97,7 +97,7 @@ def awaited_issues(
     *,
     awaited: bool = True,
 ) -> tuple[HealthIssue, ...]:
-    """Return the health issues that `guard` must still wait for.
+    """Return the health issues to wait for before the member's new machine counts as ready.
 
     There are none if the machine belongs to no cluster and is not expected in one (`awaited`).
     """
@@ -133,7 +133,10 @@ def _stage_issue(host: ObservedHost) -> HealthIssue:
 def _member_list_issues(
     name: str, own_url: str, entries: Sequence[Entry], accepted_urls: set[str]
 ) -> tuple[HealthIssue, ...]:
-    """Return an issue for each learner, and for each voter that is not in `accepted_urls`."""
+    """Return an issue for each learner, and for each voter whose URL is not in `accepted_urls`.
+
+    If the member `name` is not a voter itself, return only that issue.
+    """
     voters = {entry.client_url: entry.name for entry in entries if not entry.learner}
     if own_url not in voters:
         return (HealthIssue(member=name, words="the member is not a voter"),)
@@ -182,7 +185,10 @@ async def _guard_member(
 
 
 def _read_roster(desired: Desired, own: str) -> tuple[Desired, MemberNotes]:
-    """Read the roster, but keep the member `own` from this run: its SSH credentials are newer."""
+    """Return all members that the stack's state records, and its notes about them.
+
+    The member named `own` is taken from `desired` instead, whose SSH credentials are newer.
+    """
     roster, notes = read_member_roster(desired, own)
     others = [member for member in roster.members if member.name != own]
     return copy_with(roster, members=(desired.target(own), *others)), notes

@@ -51,9 +51,9 @@ def join_if_needed(options: JoinOptions, stdin: str) -> Answer:
 
 
 def _is_left_to_rollout(options: JoinOptions, stdin: str) -> bool:
-    """Return whether the rollout can add the member, because no resource waits for the join.
+    """Return whether adding the member to etcd can wait until the rollout later in `pulumi up`.
 
-    VMs and machines of other providers do wait, one after the other.
+    It cannot for VMs and machines of other providers: each waits until the previous one has joined.
     """
     if options.now or not options.machine:
         return False

@@ -20,7 +20,7 @@ from etcd_cluster.operations.state.unreachable import bring_back_option
 
 
 async def join_cluster(name: str, desired: Desired, hosts: Hosts) -> None:
-    """Make the member a recorded voter if there is a cluster to join, or raise RefusalError."""
+    """Add the member to etcd as a voter if there is a cluster to join, or raise RefusalError."""
 
     def plan_steps(observation: Observation, desired: Desired) -> Plan | Refusal:
         steps = plan_early_joins(observation, desired, name)

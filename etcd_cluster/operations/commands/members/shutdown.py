@@ -86,7 +86,7 @@ async def _try_to_stop(name: str, desired: Desired, hosts: Hosts, notes: MemberN
 
 
 def _keeps_data(name: str, observation: Observation, desired: Desired) -> bool:
-    """Return whether the member will restart on its volumes. Otherwise `leave` has removed it."""
+    """Return whether the member stays in the cluster, and will restart with its existing data."""
     if name in desired.unconfigured:
         return False
     if host := observation.reached.get(name):
@@ -95,7 +95,10 @@ def _keeps_data(name: str, observation: Observation, desired: Desired) -> bool:
 
 
 async def _refuse_loss_of_writes(name: str, desired: Desired, notes: MemberNotes) -> None:
-    """Refuse to lose writes in a replacement that the program cannot foresee, as with --replace."""
+    """Refuse to replace the member's VM if it has written data outside the volumes Pulumi knows.
+
+    This covers replacements that the Pulumi program cannot foresee, as with --replace.
+    """
     from etcd_cluster.operations.hypervisors import drift, live  # noqa: PLC0415  only for VMs
 
     if drift.CHECK in (*desired.preflight.skip, *notes.skipped_checks):
@@ -109,9 +112,9 @@ async def _refuse_loss_of_writes(name: str, desired: Desired, notes: MemberNotes
 async def _with_links_of(
     healthy_urls: frozenset[str], observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation:
-    """Extend the observation with the healthy members and the links between them.
+    """Return `observation` extended with the healthy members and their peer connectivity.
 
-    Only their own hosts can test those links.
+    Only the hosts of those members can test the connections between them.
     """
     healthy = [member.name for member in desired.voters if member.client_url in healthy_urls]
     others = with_only(desired, [name for name in healthy if not is_checked(observation, name)])

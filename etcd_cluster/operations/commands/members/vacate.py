@@ -79,7 +79,7 @@ async def _has_only_new_key(name: str, desired: Desired) -> bool:
 
 
 def _login_fix(name: str, desired: Desired) -> str:
-    """Return advice for rejected SSH credentials. No run records new ones for a deleted member."""
+    """Return advice for when the host of a member being deleted rejects the SSH credentials."""
     if not is_in_program(desired):
         return CORRECT_LOGIN
     login = desired.target(name).host

@@ -55,7 +55,7 @@ class VmAddressOptions(CommandOptions):
 
 
 def change_address(options: VmAddressOptions, _stdin: str) -> Answer:
-    """Reserve or free the address given on standard input, and return it for the next run."""
+    """Reserve or free the VM IP address that the JSON on stdin describes, and return that JSON."""
     vm = _parse("" if is_terminal() else sys.stdin.read())
     if vm is None:
         raise InvalidInputError("only Pulumi has the input of this command. Run 'pulumi up'")
@@ -78,7 +78,7 @@ async def _reserve(vm: VmAddress) -> None:
 
 
 async def _free(vm: VmAddress) -> None:
-    """Free the address, and remove a domain that failed to start and so is unknown to Pulumi."""
+    """Free the VM's IP address, and remove its libvirt domain if one is left and not running."""
     domain = domains.domain_name(vm.prefix, vm.member)
     try:
         if await domains.is_running(vm.uri, domain):  # the user may have kept it on purpose

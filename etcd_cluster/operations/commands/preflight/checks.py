@@ -47,7 +47,7 @@ def _report_warnings(desired: Desired, findings: str, names: Collection[str]) ->
 
 
 def _unreported(desired: Desired, names: set[str]) -> set[str]:
-    """Return the hosts that this run has not reported on yet, and mark them as reported.
+    """Return the hosts whose preflight warnings this run has not printed, and mark them as done.
 
     A command that starts late checks all hosts again, and would repeat the warnings.
     """

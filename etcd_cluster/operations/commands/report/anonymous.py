@@ -84,7 +84,7 @@ def anonymize_text(
 
 
 def _texts_pattern(texts: Iterable[str]) -> re.Pattern[str]:
-    """Return a pattern for each text and the rest of its word: it may be a key or path prefix."""
+    """Return a regex that matches any of `texts`. One with punctuation also matches as a prefix."""
     choices = [
         re.escape(text) + ("(?![A-Za-z0-9])" if text.isalnum() else r"""[^\s"'\\,;)]*""")
         for text in sorted(texts, key=len, reverse=True)

@@ -89,7 +89,7 @@ async def _journal_text(name: str, lines: int, hosts: Hosts) -> str:
 
 
 def _read_configuration(stack: str) -> tuple[str, PrivateWords]:
-    """Return the redacted etcd-cluster configuration (no other namespace) and private words."""
+    """Return the stack's redacted etcd-cluster configuration as JSON, and words to anonymize."""
     printed = _pulumi_output("config", "--json", "--stack", stack)
     try:
         entries = json.loads(printed)

@@ -27,7 +27,10 @@ class PrivateWords:
 
 
 def harmless_configuration(raw: Mapping[str, object]) -> tuple[dict[str, object], PrivateWords]:
-    """Return the redacted configuration and its private words. Names and addresses still remain."""
+    """Return the redacted configuration, and the words that the caller must still anonymize.
+
+    The result still contains names and addresses.
+    """
     private = PrivateWords()
     shown = _harmless_mapping(normalize_mapping(raw, Configuration), Configuration, private)
     return shown, private

@@ -52,7 +52,7 @@ class DeclaredServers:
     foreign: tuple[str, ...] = ()  # they use another etcd
 
     def proposal_lines(self, *, has_lost: bool) -> Iterator[str]:
-        """Yield what will happen to the API servers, and what the user must do beforehand."""
+        """Yield lines that tell the user what a restore will do to the Kubernetes API servers."""
         if self.own:
             endpoints = ", without the endpoints of the lost members" if has_lost else ""
             yield f"API servers: {', '.join(self.own)} stop now, and start at the end{endpoints}."
@@ -108,7 +108,7 @@ class ClientsAfterRestore:
 
 
 def declared_servers(observation: Observation, desired: Desired) -> DeclaredServers:
-    """Return the configured API servers in the observation, grouped by what a restore can do."""
+    """Return the configured API servers in groups: using this cluster, unreachable, other etcd."""
     nodes = [host for target, host in observed_pairs(observation, desired) if target.is_kubeadm]
     return DeclaredServers(
         own=tuple(own_api_servers(observation, desired)),
@@ -126,7 +126,10 @@ async def finish_clients(
     *,
     is_restored: bool,
 ) -> ClientsAfterRestore:
-    """Wait for the API servers that the steps in `done` started, and update the other clients."""
+    """After a restore or its abort, wait for restarted API servers, and return the clients' state.
+
+    After a restore, also update the etcd endpoints on the client hosts.
+    """
     notes_for_people = notes_after_restore if is_restored else notes_after_abort
     by_hand = tuple(notes_for_people(snapshot, desired))
     if not desired.declared:
@@ -164,7 +167,7 @@ async def finish_clients(
 
 
 async def _update_clients(planner: Planner, desired: Desired, hosts: Hosts) -> list[str]:
-    """Apply a plan for clients. Return a failure as a note, as the data is already restored."""
+    """Apply a plan to client hosts after a restore, and return any error's message in a list."""
     try:
         await follow_plan(planner, desired, hosts)
     except StoppedError:
@@ -177,7 +180,7 @@ async def _update_clients(planner: Planner, desired: Desired, hosts: Hosts) -> l
 def _stopped_client_notes(
     clients: Collection[str], observation: Observation, desired: Desired
 ) -> Iterator[str]:
-    """Yield the remaining tasks for these clients' hosts, which the restore did not update."""
+    """Yield instructions for the hosts of these Patroni clients, which a restore leaves as is."""
     own = [host for one, host in observed_pairs(observation, desired) if one.client.name in clients]
     outdated = {step.members[0] for step in plan_plain_endpoints(observation, desired)}
     if names := [host.name for host in own if host.name in outdated]:

@@ -17,7 +17,10 @@ NO_CLIENTS = {GATEWAY, "etcdctl", "grep"}  # etcdctl is short-lived; clients.sh 
 
 
 async def connected_clients(desired: Desired, hosts: Hosts) -> tuple[str, ...]:
-    """Return the addresses of connected clients. Raise RefusalError if one cannot be blocked."""
+    """Return the IP addresses of the clients that are connected to any member.
+
+    Raise RefusalError if a program connects via 127.0.0.1, which the firewall cannot block.
+    """
     script = Script("clients", {"PORT": str(desired.client_port)})
     outputs = await asyncio.gather(*(hosts.run(name, script) for name in desired.names))
     addresses: set[str] = set()

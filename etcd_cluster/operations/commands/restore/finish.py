@@ -127,7 +127,7 @@ async def confirm_earlier_restore(
 
 
 def untried_members(observation: Observation, restored: Desired) -> tuple[str, ...]:
-    """Return the members that will start with a file set other than their last good one."""
+    """Return the members whose files in `restored` differ from those they last ran healthy with."""
     return tuple(
         target.name
         for target in restored.members
@@ -168,7 +168,10 @@ def _unfinished_error(
 def _other_file_set_options(
     stack: str, kept: Collection[str], untried: Collection[str]
 ) -> Iterator[FixOption]:
-    """Yield fixes that give members another file set. `untried` were never healthy with theirs."""
+    """Yield fixes for a restore whose members do not become healthy with their file sets.
+
+    `kept` members use their last working file set. `untried` ones use one that never worked yet.
+    """
     if untried:
         yield fix_option(
             ByHand(task="correct_configuration", words="correct the configuration"),

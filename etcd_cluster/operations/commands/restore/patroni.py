@@ -30,7 +30,10 @@ async def check_patroni(
     desired: Desired,
     hosts: Hosts,
 ) -> PatroniSigns:
-    """Raise RefusalError if Patroni may be running, or return the signs if told to ignore them."""
+    """Check that Patroni is stopped before a restore, and return any evidence that it is not.
+
+    Raise RefusalError if it may be running, unless --skip-patroni-check is given.
+    """
     begun = begun_restore(observation)
     is_too_late = begun is not None and is_finished_somewhere(observation, begun.token)
     if is_too_late or not may_have_patroni(snapshot, desired):
@@ -72,7 +75,7 @@ async def _search_hosts(observation: Observation, desired: Desired, hosts: Hosts
 def _unknown_places(
     connected: Collection[str], observation: Observation, desired: Desired
 ) -> Iterator[str]:
-    """Yield why Patroni may run on other hosts. It stays connected only while etcd serves."""
+    """Yield the reasons to suspect that Patroni runs on hosts that are not in the configuration."""
     known = {member.address for member in desired.members}
     known.update(host.login.address for client in desired.declared for host in client.hosts)
     if others := [address for address in connected if address not in known]:

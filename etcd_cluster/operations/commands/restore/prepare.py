@@ -246,7 +246,10 @@ def _check_snapshot(
 async def _check_file_sets(
     size: int, observation: Observation, restored: Desired, hosts: Hosts
 ) -> int:
-    """Return the quota that members start with. Raise RefusalError if clients could not write."""
+    """Return the database quota that members will have after the restore.
+
+    Raise RefusalError if the snapshot's `size` is too large for it, or a certificate has expired.
+    """
     last_good = await read_last_good(restored.names, hosts)
     quota = starting_quota(restored, last_good)
     expired = refuse_expired_certificates(observation, restored, last_good)
@@ -256,7 +259,10 @@ async def _check_file_sets(
 
 
 def _disagreeing_backup(source: SnapshotSource) -> Backup | None:
-    """Return an earlier backup with a higher revision, or a later one with a lower revision."""
+    """Return a backup whose revision and age, relative to the chosen backup, contradict, or None.
+
+    That is an earlier backup with a higher revision, or a later one with a lower revision.
+    """
     backup_ids = [backup.id for backup in source.store]
     if source.backup not in backup_ids:
         return None
@@ -272,7 +278,7 @@ def _disagreeing_backup(source: SnapshotSource) -> Backup | None:
 def _newer_backup(
     observation: Observation, source: SnapshotSource, revision: int, disagreeing: Backup | None
 ) -> Backup | None:
-    """Return the most recent backup if its revision is higher than the snapshot's."""
+    """Return the most recent backup if it is ahead of `revision` and is not `disagreeing`."""
     reported = observation.backups.newest if observation.backups else None
     last = source.store[0] if source.store else reported
     if last and last != disagreeing and _revision_of(last) > revision:

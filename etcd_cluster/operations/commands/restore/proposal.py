@@ -71,7 +71,10 @@ class Proposal:
 
     @property
     def questions(self) -> list[Question]:
-        """The prompts. They ask for the stack name: a rehearsal has production's cluster name."""
+        """The prompts that confirm the restore by asking for any lost members and the stack name.
+
+        The cluster name would not do, because a rehearsal stack shares it with production.
+        """
         text = f"Type the name of the stack ({self.stack}) to restore it: "
         stack = Question(text, (self.stack,), piped=(self.cluster,))
         if not self.lost:
@@ -98,7 +101,7 @@ class Proposal:
         return self._distance_to_members()
 
     def _distance_to_members(self) -> str:
-        """Describe how many changes are lost. Members that were rolled back reuse revisions."""
+        """Describe how many changes the restore loses, comparing snapshot and member revisions."""
         newest = max(sorted(self.member_revisions), key=lambda name: self.member_revisions[name])
         revision = self.member_revisions[newest]
         behind = revision - self.revision
@@ -123,7 +126,7 @@ class Proposal:
         return "No member that answers has a higher revision."
 
     def _other_backup_lines(self) -> Iterator[str]:
-        """Yield a line for each other backup that might lose less data."""
+        """Yield a line for each backup that might lose less data than the chosen snapshot."""
         if other := self.disagreeing:
             is_higher = (other.revision or 0) > self.revision
             order = "earlier, but has the higher" if is_higher else "later, but has the lower"

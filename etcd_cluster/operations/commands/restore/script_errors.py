@@ -7,7 +7,7 @@ from etcd_cluster.operations.state.fixes import Fix
 
 
 def with_fix(error: ScriptError, other_sources: Fix) -> OperationError:
-    """Return the error with its advice replaced by a typed fix, if one exists for its fault."""
+    """Return the script's error with restore-specific advice, or unchanged if there is none."""
     if error.fault is None:
         return error
     fix = _fix_in_restore(error.name, error.fault, other_sources)

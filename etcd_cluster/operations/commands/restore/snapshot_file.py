@@ -72,7 +72,7 @@ def open_snapshot(path: Path, limit: SizeLimit, *, no_checksum: bool = False) ->
 
 
 def another_source(what: str = "another file, a backup or a member", when: str = "") -> FixOption:
-    """Return the fix that tells the user to choose another source with --from."""
+    """Return the fix that tells the user to choose another snapshot or backup with --from."""
     return fix_option(ByHand(task="choose_source", words=f"name {what} with --from"), when=when)
 
 
@@ -100,7 +100,7 @@ def _unpack_file(file: IO[bytes], path: Path, limit: SizeLimit, files: ExitStack
 
 
 def _choice_text(inner: packings.Unpacked) -> str:
-    """Return a message listing the chosen and skipped files. One may be an encrypted snapshot."""
+    """Return a message naming the file chosen from an archive, and the files that were skipped."""
     text = f"taking {inner.name!r} from the archive"
     if inner.left_out:
         text += f". No snapshot was recognized in {packings.names_text(inner.left_out)}"
@@ -199,7 +199,10 @@ def _has_checksum_length(file: IO[bytes]) -> bool:
 
 
 def _write_temporary_file(parts: Iterable[bytes], files: ExitStack) -> IO[bytes]:
-    """Write `parts` to a temporary file. Raise OperationError, as OSError means a failed read."""
+    """Write `parts` to a new temporary file and return it. Raise OperationError if writing fails.
+
+    Callers treat OSError as a failure to read `parts`.
+    """
     try:
         file = files.enter_context(tempfile.TemporaryFile(buffering=0))  # noqa: SIM115
     except OSError as error:

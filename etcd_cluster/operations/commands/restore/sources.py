@@ -296,7 +296,7 @@ def _size_limit(observation: Observation) -> SizeLimit:
 
 
 def _options_without_store(observation: Observation, when: str = "") -> Fix:
-    """Return fixes that suggest a source other than the backup store."""
+    """Return fixes that suggest restoring from somewhere other than the backup store."""
     member = newest_member(observation)
     if not member:
         return (another_source("a snapshot file", when),)
@@ -307,7 +307,7 @@ def _options_without_store(observation: Observation, when: str = "") -> Fix:
 
 
 def _options_without_member(name: str, observation: Observation) -> Fix:
-    """Return fixes that suggest a source other than this member."""
+    """Return fixes that suggest restoring from somewhere other than this member's data."""
     others = Observation(hosts=tuple(host for host in observation.hosts if host.name != name))
     *fix_options, from_file = _options_without_store(others)
     if observation.backups:

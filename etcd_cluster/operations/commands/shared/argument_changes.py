@@ -19,7 +19,10 @@ from etcd_cluster.operations.state.fixes import Action, ByHand, RemoveKey, SetKe
 def argument_changes(
     runs: Mapping[str, str], other_runs: Mapping[str, str], *, image: bool
 ) -> list[Action]:
-    """Return the edits that change `runs` to `other_runs`, as `promote` would write to a file."""
+    """Return the configuration edits that make a cluster run the release and settings of another.
+
+    `runs` and `other_runs` are the values that the two clusters run, by configuration key.
+    """
     keys = differing_keys(effective_values(runs), effective_values(other_runs))
     actions = _release_changes(other_runs) if RELEASE in keys else []
     wanted = promoted_values(other_runs, ())
@@ -45,7 +48,7 @@ def _release_changes(other_runs: Mapping[str, str]) -> list[Action]:
 
 
 def _is_of_profile(key: str, runs: Mapping[str, str]) -> bool:
-    """Return whether the value comes from the profile, which is not copied, so the value stays."""
+    """Return whether the cluster's value for `key` equals the default that its `profile` sets."""
     if key not in PROFILE_KEYS:
         return False
     return effective_values(runs)[key] == profile_value(key, runs.get(PROFILE))

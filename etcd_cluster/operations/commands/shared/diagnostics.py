@@ -26,7 +26,7 @@ def inform(message: str) -> None:
 
 
 def show_step(action: str) -> None:
-    """Add a row for the step to Pulumi's table, whose message column is often off-screen."""
+    """Show `action` as its own row in Pulumi's progress table, as messages are often off-screen."""
     name = textwrap.shorten(action, STEP_WIDTH, placeholder=" ...")
     current_run().add_row(STEP_TYPE, name, "begun")
 

@@ -69,7 +69,10 @@ def read_edits(stack: str, desired: Desired) -> WaitingEdits:
 
 
 def edited_keys(spec: ClusterSpec, last: LastRun, desired: Desired) -> tuple[str, ...]:
-    """Return the configuration keys that differ from the last finished run or a later one. Pure."""
+    """Return the configuration keys that were edited since `pulumi up` applied them. Pure.
+
+    Compare `spec` with the last finished run (`last`) and the last started one (`desired`).
+    """
     now = configured_values(spec)
     rollout = RecordedInput.parse(desired.model_dump_json())
     edits = find_edits(applied_values(last, rollout, now), now)

@@ -54,7 +54,7 @@ def note_cluster(options: CommandOptions, desired: "Desired") -> None:
 def end_with_verdict(
     command: Subcommand[Any], run: CommandRun, error: OperationError | None = None
 ) -> int:
-    """Print the verdict if the command may have changed a cluster, and return its exit code."""
+    """Print the cluster's health if the command may have changed it, and return the exit code."""
     if run.desired is None or not _needs_verdict(command, run, error):
         return 0
     from etcd_cluster.operations.commands.shared.verdict import print_verdict  # noqa: PLC0415

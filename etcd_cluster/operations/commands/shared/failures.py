@@ -18,7 +18,7 @@ from etcd_cluster.operations.stack.pulumi_run import current_run, resource_urn
 
 
 def separate_progress_from_errors(options: CommandOptions, stdin: str, run: CommandRun) -> None:
-    """Redirect the messages of this process, if Pulumi has started it."""
+    """If Pulumi started this process, send progress to Pulumi's display instead of stderr."""
     is_engine_listening = True
 
     def show(line: str, is_last: bool) -> bool:

@@ -14,9 +14,10 @@ OTHER_STACK_HELP = (
 
 
 def whole_history(source: str, cluster: str, recorded: History) -> History:
-    """Return the cluster's recorded history, completed from the stack's state where necessary.
+    """Return the history of which settings and versions the cluster has run, and since when.
 
-    An outputs file has no state. Raise OperationError if the state is needed but unreadable.
+    Complete `recorded` from the state of the stack `source` where necessary, unless `source` is an
+    outputs file. Raise OperationError if the state is needed but unreadable.
     """
     if is_outputs_file(source) or not doubtful_keys(recorded):
         return recorded
@@ -26,5 +27,5 @@ def whole_history(source: str, cluster: str, recorded: History) -> History:
 
 
 def required_history(source: str, cluster: RecordedCluster) -> History:
-    """Return the complete history of the cluster. Raise OperationError if it has none."""
+    """Return since when the cluster has run each setting and version, or raise OperationError."""
     return whole_history(source, cluster.name, history_from_outputs(source, cluster.memory))

@@ -36,7 +36,7 @@ def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
 
 
 def print_place(options: CommandOptions, desired: Desired) -> None:
-    """Print the stack and hosts that a user's command will change: stacks can share names."""
+    """Print the stack, cluster and hosts that the command acts on, if it was given a stack."""
     if options.stack:
         hosts = ", ".join(f"{member.name} ({member.address})" for member in desired.members)
         print_progress(f"stack {options.stack}, cluster {desired.cluster}: {hosts}")

@@ -91,7 +91,7 @@ class OnHosts(HostsAction[Options]):
 
 
 def _count_silence(name: str, desired: Desired, connections: Connections) -> None:
-    """Shorten the wait for this member's host if it was unresponsive earlier.
+    """Shorten the SSH timeout for this member's host if it did not respond to an earlier command.
 
     This does not apply to the other members, which may have new machines by now.
     """
@@ -111,7 +111,7 @@ def _seconds_to_wait(options: CommandOptions, desired: Desired) -> float:
 def for_member(
     change: Callable[[str, Desired, Hosts], Awaitable[None]],
 ) -> Work[MemberOptions]:
-    """Wrap `change` as a work function that acts on the member argument and has no result."""
+    """Wrap `change` as a command function that passes it the member named on the command line."""
 
     async def work(options: MemberOptions, desired: Desired, hosts: Hosts) -> Answer:
         await change(options.member, desired, hosts)

@@ -32,7 +32,7 @@ def plugin_versions() -> dict[str, str]:
 
 
 def requirements_text() -> str:
-    """Return the content of a requirements.txt that installs WHEEL."""
+    """Return a requirements.txt that installs this package's wheel and pins the Pulumi packages."""
     lines = [
         f"./{WHEEL}",
         "# With other versions, a colleague would need other plugins, and get another preview.",
@@ -43,7 +43,7 @@ def requirements_text() -> str:
 
 
 def wheel_content() -> bytes:
-    """Build the wheel and return its bytes. The same installed files give the same bytes."""
+    """Build a reproducible wheel of this package from its installed files, and return its bytes."""
     packed = BytesIO()
     record = []
     with zipfile.ZipFile(packed, "w") as wheel:

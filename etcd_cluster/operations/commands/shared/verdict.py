@@ -19,7 +19,10 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 def print_verdict(command: str, desired: Desired, error: OperationError | None) -> int:
-    """Print the findings that `error` does not mention, then the verdict. Return its exit code."""
+    """Check the cluster after a command, print warnings and its health, and return the exit code.
+
+    Skip the warnings that `error` already reports. Return 0 if the check itself fails.
+    """
     try:
         verdict = asyncio.run(_read_verdict(desired))
     except (OperationError, KeyboardInterrupt) as failure:

@@ -177,7 +177,10 @@ def build_status(observation: Observation, desired: Desired) -> ClusterStatus:
 
 
 def with_edits(status: ClusterStatus, edits: WaitingEdits) -> ClusterStatus:
-    """Return the status with the pending edits. Configuration errors block a fix by `pulumi up`."""
+    """Return the status with the configuration edits that `pulumi up` has not applied yet.
+
+    If the configuration is invalid, fixes that run `pulumi up` say to revert the edits first.
+    """
     planned = status.preview
     if edits.errors:
         planned = copy_with(planned, fix=tuple(map(_after_correction, planned.fix)))
@@ -206,7 +209,7 @@ def _first_line(observation: Observation, desired: Desired) -> str:
 
 
 def _with_findings(planned: Preview, found: Sequence[ClusterFinding]) -> Preview:
-    """Return the preview with the fix of the first serious finding, if it has no usable fix."""
+    """Return `planned`, using the fix of a serious finding if it has no usable fix of its own."""
     troubles = [finding for finding in found if is_trouble(finding) and finding.fix]
     denial = next((finding for finding in troubles if finding.kind == "denied"), None)
     if denial and planned.fix in {

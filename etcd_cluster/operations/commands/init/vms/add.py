@@ -25,7 +25,7 @@ from etcd_cluster.operations.invocation import manual_page
 
 
 def vm_lines(request: InitRequest) -> Answer:
-    """Return the new entries for `members`. Print new hypervisors and advice to standard error."""
+    """Return the `members` entries for new VMs. Print new hypervisors and advice to stderr."""
     uris = hypervisors.requested_uris(request)
     stack = read_stack(request.stack)
     places = _read_places(uris, stack, request)

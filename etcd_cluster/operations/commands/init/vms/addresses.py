@@ -72,7 +72,7 @@ def with_typed_keys(hypervisor: NamedHypervisor, request: InitRequest) -> NamedH
 def declare_vms(
     places: Sequence[NamedHypervisor], typed: Sequence[Address], taken: set[Address]
 ) -> list[Keys]:
-    """Return a member configuration for each of `places`, with the given or a free address."""
+    """Return the configuration of one VM per entry in `places`, with a given or free IP address."""
     if typed and len(typed) != len(places):
         raise InvalidInputError(
             f"--addresses needs one address for each VM: {len(places)}, not {len(typed)}."

@@ -36,7 +36,7 @@ class NamedHypervisor:
 
     @property
     def network(self) -> VirtualNetwork | None:
-        """The network of its VMs; None for a bridge."""
+        """The libvirt network of this hypervisor's VMs, or None if they use a bridge."""
         return self.facts.networks.get(self.keys.get("network", ""))
 
 

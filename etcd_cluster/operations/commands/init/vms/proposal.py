@@ -116,7 +116,10 @@ def _place_vms(request: InitRequest, uris: Sequence[str]) -> tuple[list[NamedHyp
 
 
 def _pushed(source: Keys) -> Keys:
-    """Add `delivery: push` to a URL source: VMs that do not exist yet cannot try a download."""
+    """Return the release configuration, with `delivery: push` if it has a URL.
+
+    The VMs do not exist yet, so there is no way to test whether they can download it.
+    """
     return source | {"delivery": "push"} if "url" in source else source
 
 
@@ -133,7 +136,7 @@ def _preflight_findings(spec: ClusterSpec) -> Sequence[Finding]:
 
 
 def _choices(spec: ClusterSpec, named: Sequence[NamedHypervisor]) -> Iterator[tuple[str, str]]:
-    """Yield the label and the text of each report line about the VMs."""
+    """Yield (label, text) for each line about the VMs in the summary that `init` prints."""
     machine = spec.machine
     cpus = "1 CPU" if machine.vcpus == 1 else f"{machine.vcpus} CPUs"
     disks = f"disks of {machine.root_disk} and {machine.data_disk} GiB"

@@ -29,7 +29,7 @@ class VmRoutes:
 def find_routes(
     hypervisors: Sequence[NamedHypervisor], store: Destination | None, request: InitRequest
 ) -> VmRoutes:
-    """Log in to each hypervisor that must serve as a jump host, and return what worked."""
+    """Log in to the hypervisors needed as jump hosts, and return the SSH settings for the VMs."""
     uris = {one.name: one.keys["uri"] for one in hypervisors if _needs_jump(one)}
     jumps = {name: ssh_destination(uri) for name, uri in uris.items()}
     files = {file for uri in uris.values() for file in _key_files(uri)}

@@ -18,14 +18,14 @@ from etcd_cluster.operations.virsh import is_over_ssh
 
 
 def install_plugin() -> None:
-    """Download the plugin if it is missing. If that fails, the preflight prints a warning."""
+    """Install Pulumi's libvirt plugin if it is missing. The preflight reports a failure later."""
     if not find_plugin():
         print_progress("installing Pulumi's libvirt plugin")
         run_pulumi(*install_arguments())
 
 
 def ssh_destination(uri: str) -> Destination:
-    """Return where and how `ssh` logs in for this URI."""
+    """Return the SSH host, user and settings for connecting to this libvirt URI."""
     place = urlsplit(uri)
     return resolve_destination(
         f"{place.username}@{place.hostname}" if place.username else place.hostname or ""
@@ -33,7 +33,7 @@ def ssh_destination(uri: str) -> Destination:
 
 
 def complete_uri(uri: str) -> str:
-    """Return the URI with its user, and with a known_hosts file and a key if needed."""
+    """Return the libvirt URI, adding the SSH user, known_hosts file and key file where needed."""
     if not is_over_ssh(uri):
         return uri
     destination = ssh_destination(uri)
@@ -64,7 +64,10 @@ def _with_known_hosts(uri: str, destination: Destination) -> Iterator[str]:
 
 
 def _with_keys(uri: str, destination: Destination) -> Iterator[str]:
-    """Yield a URI for each key file. The plugin tries only the agent, or else the first file."""
+    """Yield a variant of the libvirt URI for each existing SSH key file of `destination`.
+
+    By itself, Pulumi's libvirt plugin tries only the SSH agent, or else the first key file.
+    """
     for file in destination.identity_files:
         if file.is_file():
             yield _with_parameters(uri, sshauth="privkey", keyfile=short_path(file))
