@@ -57,7 +57,7 @@ async def can_log_in(user: str, observation: Observation, desired: Desired, host
 
 
 def explain_denial(error: OperationError, step: Step, desired: Desired) -> OperationError:
-    """Add a cause and a fix to `error` if etcd denied a host's tools certificate."""
+    """Return a clearer error if etcd denied this tool's client certificate, otherwise `error`."""
     if not isinstance(error, ScriptError) or not is_denial(error.stderr):
         return error
     if isinstance(step, AccountStep):  # etcd reports the same error for a missing user
@@ -107,7 +107,10 @@ async def _enable(
 
 
 async def _host_with_root(accounts: Accounts, desired: Desired, hosts: Hosts) -> str:
-    """Return the first member with a root tools certificate, which can disable authentication."""
+    """Return the first member whose host has a client certificate with etcd's root role.
+
+    Only such a host can disable authentication again. Raise OperationError if there is none.
+    """
     for name in desired.names:
         certificate = await hosts.run(name, Script("tools_certificate"))
         if accounts.is_root(parse_common_name(certificate.encode())):

@@ -28,7 +28,7 @@ class PortWatch:
     async def unless_worse(
         self, planned: Plan | Refusal, observation: Observation
     ) -> Plan | Refusal:
-        """Return the plan, or refuse to interrupt another member if a port became blocked."""
+        """Return the plan, or refuse its next interruption if a client port has become blocked."""
         if isinstance(planned, Refusal) or not planned or not _interrupts(planned[0], observation):
             return planned
         if self._sound is None:

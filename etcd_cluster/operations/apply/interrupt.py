@@ -25,7 +25,7 @@ class Interrupts:
         self._began = hosts.clock()
 
     def between_steps(self) -> None:
-        """Raise StoppedError after an interrupt, or NotHealthyError after limits.whole."""
+        """Raise StoppedError after a signal, or NotHealthyError after the run's time limit."""
         if self.requested:
             raise StoppedError("the run was interrupted and stopped between two steps.", CONTINUE)
         if self._hosts.clock() - self._began > self._limit:

@@ -32,7 +32,7 @@ BUSY = "a backup, a drill or a defragmentation runs on its host"
 async def apply_maintenance_step(
     step: MaintenanceStep, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    """Apply a maintenance step, and return the new observation if it made one."""
+    """Apply a maintenance step. Return the cluster's new state if the step observed it."""
     name = step.members[0]
     match step:
         case SaveSnapshot():
@@ -73,7 +73,10 @@ async def _defragment(
 async def _wait_for_backups(
     name: str, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Wait until no host runs a maintenance job, then recheck that `name` can be spared."""
+    """Wait until no host runs a backup, restore test or defragmentation.
+
+    If a wait was needed, check again that the members other than `name` are healthy and one leads.
+    """
 
     async def busy_issues() -> tuple[HealthIssue, ...]:
         outputs = await asyncio.gather(
@@ -95,7 +98,7 @@ async def _wait_for_backups(
 
 
 async def _reboot(name: str, observation: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Reboot the host and wait for it, up to limits.whole: a server can boot very slowly."""
+    """Reboot the member's host and wait for it to return, for up to `limits.whole` seconds."""
     alone = without_members(observation, desired, frozenset(observation.reached) - {name})
 
     async def boot_issues() -> tuple[HealthIssue, ...]:

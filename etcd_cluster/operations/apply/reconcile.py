@@ -125,7 +125,7 @@ async def converge(
 def rollout_result(
     observation: Observation, desired: Desired, paused: tuple[str, ...] = ()
 ) -> RolloutOutput:
-    """Build the rollout's output: the cluster and member IDs, and the pending members."""
+    """Build the rollout's output: cluster and member IDs, and paused or unreachable members."""
     [cluster_id] = {identity.cluster_id for identity in observation.identities.values()}
     members = {name: identity.member_id for name, identity in observation.identities.items()}
     members |= {
@@ -284,7 +284,7 @@ async def _with_users(
     desired: Desired,
     hosts: Hosts,
 ) -> Observation:
-    """Add etcd's accounts to the observation, reusing `earlier` if the next step allows it."""
+    """Add etcd's users to the observation, reusing `earlier` if the next step allows it."""
     if earlier and earlier.accounts:
         assumed = copy_with(observation, authentication=earlier)
         if begins_unrelated(planner(assumed, desired)):
@@ -301,7 +301,7 @@ async def _apply_steps(
     *,
     done: list[Step],
 ) -> Observation | None:
-    """Apply the steps in order, and return the observation that the last one made, if any."""
+    """Apply the steps in order. Return the cluster's new state if the last step observed it."""
     after = None
     for step in steps:
         interrupts.between_steps()

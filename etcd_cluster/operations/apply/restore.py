@@ -58,7 +58,7 @@ RestoreStep = (
 async def apply_restore_step(
     step: RestoreStep, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    """Apply a restore step, and return the new observation if it made one."""
+    """Apply a restore step. Return the cluster's new state if the step observed it."""
     names = step.members
     match step:
         case PrepareRestore():
@@ -89,7 +89,7 @@ async def apply_restore_step(
 
 
 async def _end_locks(observation: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Delete the snapshot's stale lock and leader keys.
+    """Delete the stale lock and leader keys that a restored snapshot brought back into etcd.
 
     This is skipped once the restore is committed, because clients may have created new ones.
     """
@@ -182,7 +182,7 @@ async def _check_and_record(names: tuple[str, ...], desired: Desired, hosts: Hos
 
 
 def _issues_besides_alarms(observation: Observation, desired: Desired) -> tuple[HealthIssue, ...]:
-    """Return the health issues, ignoring alarms, which were inherited from the snapshot."""
+    """Return the health issues of a restored cluster, ignoring alarms from its snapshot."""
     return health_issues(observation.with_hosts(*map(_without_alarms, observation.hosts)), desired)
 
 

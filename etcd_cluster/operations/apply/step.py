@@ -60,7 +60,7 @@ from etcd_cluster.operations.state.rebuilds import rebuild_mark
 async def apply_step(
     step: Step, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    """Apply one step, and return the new observation if it made one.
+    """Apply one step of a plan. Return the cluster's new state if the step observed it.
 
     Raise OperationError if the step fails.
     """

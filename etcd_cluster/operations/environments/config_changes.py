@@ -32,7 +32,10 @@ SOURCES = ("directory", "archive", "url")
 
 
 def promoted_values(runs: Mapping[str, str], exceptions: tuple[str, ...]) -> dict[str, str]:
-    """Return the values to promote, with the other stack's profile expanded into its settings."""
+    """Return the values to copy from another stack, with its profile expanded into settings.
+
+    `runs` holds the values that it runs. If `exceptions` lists the profile, its values are omitted.
+    """
     of_profile = values.profile_settings(runs.get(PROFILE))
     skips_profile = is_excepted(PROFILE, exceptions)
     promoted = {}
@@ -48,7 +51,7 @@ def promoted_values(runs: Mapping[str, str], exceptions: tuple[str, ...]) -> dic
 def settings_changes(
     own: Draft, runs: Mapping[str, str], exceptions: tuple[str, ...], profile: str | None = None
 ) -> ConfigChanges:
-    """Return the changes to `settings` that promote the other stack's values.
+    """Return the edits to `settings` that copy another stack's settings into `own`.
 
     `runs` holds the values that the other stack runs. `profile` is this stack's profile.
     """
@@ -68,7 +71,10 @@ def settings_changes(
 
 
 def with_written_options(changes: ConfigChanges, settings: object) -> ConfigChanges:
-    """Extend `changes` to replace `settings.extra` options that the file spells differently."""
+    """Extend `changes` to rename the `settings.extra` options that they affect.
+
+    This applies where the stack's file uses another spelling than the canonical option name.
+    """
     extra = settings.get("extra") if isinstance(settings, Mapping) else None
     if not isinstance(extra, Mapping):
         return changes
@@ -88,9 +94,9 @@ def with_written_options(changes: ConfigChanges, settings: object) -> ConfigChan
 def release_changes(
     own: Draft, other: Draft, runs: Mapping[str, str], files: Files
 ) -> ConfigChanges:
-    """Return the changes to `release` that promote the other stack's release.
+    """Return the edits to `release` that give `own` the etcd release that another stack runs.
 
-    `other` is the configuration of the other stack, which may have changed since its last run.
+    `runs` holds that stack's running values. `other` is its configuration, which may be newer.
     """
     if _release_id(own.release, files) == runs[RELEASE]:
         return {}
@@ -155,7 +161,10 @@ def _leaves(key: str, value: object) -> Iterator[tuple[str, str]]:
 
 
 def _own_source(own: ReleaseSource | None, runs: Mapping[str, str]) -> tuple[str, str] | None:
-    """Return this stack's release source as (kind, location), with the new version substituted."""
+    """Return (kind, location) of the release in `runs`, by replacing the version in `own`.
+
+    Return None if the version is the same, or if no suitable location contains it.
+    """
     new_version = values.release_version(runs[RELEASE])
     own_version = str(getattr(own, "version", ""))  # a draft does not have values with errors
     if own_version in {"", new_version}:
@@ -171,7 +180,7 @@ def _own_source(own: ReleaseSource | None, runs: Mapping[str, str]) -> tuple[str
 def _other_source(
     other: ReleaseSource | None, runs: Mapping[str, str], files: Files
 ) -> tuple[str, str] | None:
-    """Return the other stack's configured release source, if it still runs that release."""
+    """Return (kind, location) of `other` if it is the release recorded in `runs`, else None."""
     if _release_id(other, files) != runs[RELEASE]:
         return None
     for kind in SOURCES:
@@ -189,7 +198,10 @@ def _release_id(release: ReleaseSource | None, files: Files) -> str:
 
 
 def image_changes(other: Draft, runs: Mapping[str, str], files: Files) -> ConfigChanges:
-    """Return the changes to `image` that promote the other stack's image."""
+    """Return the edits that copy the VM image from `other`, another stack's configuration.
+
+    Raise OperationError unless `runs`, the values that this other stack runs, has the same image.
+    """
     if other.image is None or not _is_running(other.image, runs, files):
         raise OperationError(
             "the configuration of the other stack does not have the image that its VMs run"

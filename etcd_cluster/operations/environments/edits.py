@@ -80,7 +80,7 @@ def outer_edits(edits: Iterable[Edit]) -> Iterator[Edit]:
 
 
 def configuration_record(values: Values) -> str:
-    """Serialize the values for the APPLIED output."""
+    """Serialize configuration values as JSON for the `applied_configuration` output."""
     entries = []
     for place, value in values.items():
         fields = {name: field for name, field in asdict(value).items() if field}
@@ -89,7 +89,7 @@ def configuration_record(values: Values) -> str:
 
 
 def recorded_values(last: LastRun) -> Values | None:
-    """Return the values of the last run, or None if a release before 0.5.0 made it."""
+    """Return the configuration that the last `pulumi up` recorded (None before release 0.5.0)."""
     entries = json.loads(last.applied_configuration or "{}").get("values")
     if entries is None:
         return None
@@ -97,7 +97,7 @@ def recorded_values(last: LastRun) -> Values | None:
 
 
 def applied_values(last: LastRun, rollout: RecordedInput, now: Values) -> Values:
-    """Return the values of the last run, using `now` for any that it did not record."""
+    """Return the configuration of the last `pulumi up`, using `now` for unrecorded values."""
     if (recorded := recorded_values(last)) is not None:
         return recorded
     return with_rollout_values(_with_recorded_settings(now, last.healthy_since or {}), rollout)
@@ -120,9 +120,9 @@ def _with_recorded_settings(values: Values, history: History) -> Values:
 
 
 def with_rollout_values(values: Values, rollout: RecordedInput) -> Values:
-    """Override `values` with the members, version, ports and networks of the rollout's input.
+    """Override `values` with the members, version, ports and networks of the last rollout.
 
-    Every release records these, even in a failed run.
+    Every release of this tool records these, even in a failed run.
     """
     if not rollout.members:
         return values

@@ -51,22 +51,22 @@ class Change:
 
 
 def is_gated(key: str, exceptions: Iterable[str] = ()) -> bool:
-    """Return whether changes of this key wait for the other stack."""
+    """Return whether a change to this configuration key must first run in another stack."""
     is_promoted = key in {RELEASE, PROFILE} or key.startswith(SETTINGS)
     return is_promoted and not is_excepted(key, exceptions)
 
 
 def is_excepted(key: str, exceptions: Iterable[str]) -> bool:
-    """Return whether the key, or a key above it, is one of the exceptions."""
+    """Return whether the dotted configuration key, or a parent of it, is in `exceptions`."""
     return any(f"{key}.".startswith(f"{exception}.") for exception in exceptions)
 
 
 def gated_changes(
     own: History, values: Mapping[str, str], exceptions: Iterable[str]
 ) -> list[Change]:
-    """Return the changes to effective values that must first run in the other stack.
+    """Return the changes in `values` that must run in another stack before this one.
 
-    Reverting to an earlier value of this stack is not gated.
+    `own` is this stack's history. Reverting to a value in it needs no wait.
     """
     own = effective_history(own)
     exceptions = tuple(exceptions)
@@ -96,7 +96,7 @@ def _changes_by_key(history: History, values: Mapping[str, str]) -> dict[str, Ch
 
 
 def _is_caused_by(change: Change, profile: Change) -> bool:
-    """Return whether the setting changes from the previous profile's value to the new one's."""
+    """Return whether `change` is just the effect of the switch of profiles in `profile`."""
     if change.key not in PROFILE_KEYS:
         return False
     is_previous = change.previous == profile_value(change.key, profile.previous)
@@ -104,16 +104,16 @@ def _is_caused_by(change: Change, profile: Change) -> bool:
 
 
 def describe_source(source: str) -> str:
-    """Return the name of the other stack for messages."""
+    """Return the display name of a promotion source: a stack name or a file of stack outputs."""
     return f"the stack of {source}" if is_outputs_file(source) else source
 
 
 def reasons_to_wait(
     changes: Iterable[Change], promotion: Promotion, history: History, now: datetime
 ) -> list[str]:
-    """Return one text for each change that must wait, with the reasons below it.
+    """Return a message with reasons for each change that may not be promoted yet.
 
-    `history` is the other stack's history.
+    `history` holds the values that the source stack of the promotion has run.
     """
     history = effective_history(history)
     texts = []
@@ -131,7 +131,10 @@ def reasons_to_wait(
 def reason_to_wait(
     change: Change, source: str, history: History, healthy_for: timedelta, now: datetime
 ) -> str:
-    """Return why the change must wait, given the other stack's history, or "" if it need not."""
+    """Return why `change` may not be promoted from the stack `source` yet, or "" if it may.
+
+    `history`, the history of `source`, must show that it ran the new value for `healthy_for`.
+    """
     other = describe_source(source)
     all_periods = periods(history, change.key)
     counted = _periods_that_count(all_periods, change.value)
@@ -162,7 +165,7 @@ def reason_to_wait(
 
 
 def _next_steps(source: str, healthy_for: timedelta) -> str:
-    """Return the end of the advice: what to do after changing the other stack."""
+    """Return the end of a sentence that tells the user what to do after changing `source`."""
     text = ""
     if is_outputs_file(source):
         text += f", write {source} again"
@@ -180,7 +183,7 @@ def _periods_that_count(all_periods: Sequence[Period], value: str) -> list[Perio
 
 
 def _is_taken_back(all_periods: Sequence[Period], index: int) -> bool:
-    """Return whether the stack reverted this value, which suggests that it was bad."""
+    """Return whether the value at `index` was followed by a return to an earlier value."""
     if index + 1 == len(all_periods):
         return False
     next_value = all_periods[index + 1].value
@@ -211,7 +214,7 @@ def _why_no_period_counts(
 
 
 def refusal_text(stack: str, source: str, reasons: Iterable[str], override: str) -> str:
-    """Return the message for changes that have to wait."""
+    """Return the error message for changes to `stack` that must first run in `source`."""
     other = describe_source(source)
     lines = [f"nothing was changed, because this change of {stack} has to wait for {other}:"]
     lines += [f"  - {reason}" for reason in reasons]

@@ -28,7 +28,10 @@ class Period(NamedTuple):
 
 
 def history_from_outputs(stack: str, last: LastRun) -> History:
-    """Return the history from the outputs of a stack or file, or raise OperationError."""
+    """Return the configuration history in a stack's `healthy_since` output.
+
+    `stack` is a stack name or an outputs file. Raise OperationError if it has no valid history.
+    """
     history = last.healthy_since
     if history and _is_valid(history):
         return history
@@ -69,14 +72,14 @@ def running_values(history: History) -> dict[str, str]:
 
 
 def changed_keys(history: History, values: Mapping[str, str]) -> tuple[str, ...]:
-    """Return the keys whose value differs from what the cluster runs now."""
+    """Return the configuration keys for which `values` differs from what the cluster runs now."""
     running = running_values(history)
     keys = sorted({*running, *values})
     return tuple(key for key in keys if running.get(key) != values.get(key))
 
 
 def with_health_check(history: History, values: Mapping[str, str], now: datetime) -> History:
-    """Return the history with the changed values recorded as healthy since `now`."""
+    """Return `history` with each changed entry of `values` recorded as healthy since `now`."""
     keys = changed_keys(history, values)
     if not keys:
         return history

@@ -28,7 +28,10 @@ PROFILE_LINES = {  # what etcd.yml has if the profile applies
 
 
 def doubtful_keys(history: History) -> list[str]:
-    """Return the keys for which the history does not show whether the profile's value applies."""
+    """Return the `kubernetes` profile's settings that a stack's history has no explicit value for.
+
+    Version 0.2.0 did not record them. The list is empty unless the stack uses that profile.
+    """
     runs = running_values(history)
     if runs.get(PROFILE) != KUBERNETES:
         return []
@@ -36,7 +39,10 @@ def doubtful_keys(history: History) -> list[str]:
 
 
 def completed_history(history: History, resources: Resources, now: datetime) -> History:
-    """Return the history, corrected where the members do not use the profile's value."""
+    """Return a stack's settings history, adding the values that version 0.2.0 did not record.
+
+    A value is added only if the etcd.yml in `resources` differs from the `kubernetes` profile.
+    """
     installs = [resource for resource in resources if CONFIG_MARK in _text_with_settings(resource)]
     completed = dict(history)
     for key in doubtful_keys(history):

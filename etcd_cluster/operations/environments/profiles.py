@@ -19,18 +19,18 @@ from etcd_cluster.operations.environments.values import (
 
 
 def profile_value(key: str, profile: str | None) -> str:
-    """Return the default value of a key in PROFILE_KEYS under this profile."""
+    """Return a setting's default: the value that `profile` gives it, or else etcd's default."""
     return profile_settings(profile).get(key) or effective_value(key, None) or NOT_SET
 
 
 def effective_values(values: Mapping[str, str]) -> dict[str, str]:
-    """Return `values` with any missing PROFILE_KEYS filled in from the profile."""
+    """Return `values`, adding defaults for the unset settings that a profile can control."""
     of_profile = {key: profile_value(key, values.get(PROFILE)) for key in PROFILE_KEYS}
     return {**of_profile, **values}
 
 
 def effective_history(history: History) -> History:
-    """Return the history with the effective value of each key in PROFILE_KEYS filled in."""
+    """Return `history` with explicit values for the settings that a profile can control."""
     if not history:
         return history
     effective = {key: _effective_times(history, key) for key in PROFILE_KEYS}

@@ -26,7 +26,7 @@ MACHINE_SIZES = ("vcpus", "memory", "root_disk", "data_disk")
 
 
 def comparable_values(spec: ClusterSpec) -> dict[str, str]:
-    """Return the values to compare between stacks, as text by key.
+    """Return the release, settings and VM values that are compared between stacks, as text.
 
     A setting is omitted if neither the profile nor the configuration sets it.
     """
@@ -44,7 +44,7 @@ def comparable_values(spec: ClusterSpec) -> dict[str, str]:
 
 
 def feature_values(spec: ClusterSpec) -> dict[str, str]:
-    """Return the feature switches that affect etcd's behavior but are never promoted."""
+    """Return whether authentication, the gateway and defrag are on, as "true" or "false" by key."""
     features = {
         "authentication": bool(spec.authentication),
         "clients.*.gateway": bool(spec.gateway_clients),
@@ -54,9 +54,10 @@ def feature_values(spec: ClusterSpec) -> dict[str, str]:
 
 
 def settings_values(model: BaseModel) -> dict[str, str]:
-    """Return the non-default etcd settings, and any PROFILE_KEYS that are set explicitly.
+    """Return the non-default etcd settings in `model`, as text by configuration key.
 
-    Attributes that a draft lacks are skipped.
+    An explicit default is included if a profile can control that setting. Missing attributes of a
+    partially parsed model are skipped.
     """
     texts = {}
     for place, value in model_values(model, ("settings",)):
@@ -91,7 +92,10 @@ def _has_vms(values: Mapping[str, str]) -> bool:
 
 
 def format_pair(key: str, first: str | None, second: str | None) -> tuple[str, str]:
-    """Format two values of a key for display, showing defaults and omitting needless digests."""
+    """Format two values of a configuration key for display, spelling out defaults.
+
+    Two releases with different versions are shown without their digests.
+    """
     if key == RELEASE and first and second and not is_same_version(first, second):
         return release_version(first), release_version(second)
     return _format_with_default(key, first), _format_with_default(key, second)
@@ -103,7 +107,7 @@ def is_same_version(first: str, second: str) -> bool:
 
 
 def release_version(release: str) -> str:
-    """Return the version in a value of RELEASE."""
+    """Return the version part of a release ID of the form `VERSION-DIGEST`."""
     return release.partition("-")[0]
 
 

@@ -36,10 +36,10 @@ def refuse_alarms(observation: Observation, desired: Desired) -> Refusal | None:
 
 
 def refuse_small_quota(observation: Observation, desired: Desired) -> Refusal | None:
-    """Return a refusal if the database already fills the desired quota.
+    """Return a refusal if a pending change would apply a quota that the database already fills.
 
     The resulting alarm would stop all writes. Health checks miss this, because etcd compares the
-    sizes only at the next write.
+    sizes only at the next write. An existing alarm disables this check.
     """
     size = max(database_sizes(observation).values(), default=0)
     quota = desired.preflight.quota

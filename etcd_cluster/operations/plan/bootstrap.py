@@ -48,7 +48,7 @@ def plan_bootstrap(observation: Observation, desired: Desired) -> Plan | Refusal
 
 
 def finish_bootstrap(observation: Observation, desired: Desired) -> Plan | Refusal:
-    """Plan the rest of an interrupted or failed bootstrap (data, but no recorded member)."""
+    """Plan the rest of a bootstrap that created data but did not record any member's identity."""
     if refusal := _refuse_broken_bootstrap(observation, desired) or refuse_alarms(
         observation, desired
     ):
@@ -91,12 +91,12 @@ def _start_and_record(observation: Observation, names: tuple[str, ...]) -> Plan:
 
 
 def _has_foreign_etcd(host: ObservedHost) -> bool:
-    """Return whether this host, which has no data, runs an etcd that we did not start."""
+    """Return whether this host, which has no data, runs an etcd that this tool did not start."""
     return host.status is not None or (host.unit.is_started and host.initial is None)
 
 
 def _has_bootstrap_settings(observation: Observation, desired: Desired) -> bool:
-    """Return whether all hosts have the same bootstrap, with the desired members and files."""
+    """Return whether all hosts are already configured to bootstrap the same, desired cluster."""
     [initial, *others] = {host.initial for host in observation.hosts}
     if others or initial is None:
         return False
@@ -135,7 +135,7 @@ def _refuse_broken_bootstrap(observation: Observation, desired: Desired) -> Refu
 
 
 def _options_to_keep_data(observation: Observation, desired: Desired) -> Fix:
-    """Return fix options that keep the data: clients can write before members are recorded."""
+    """Return the fix options that preserve what clients wrote during an unfinished bootstrap."""
     if fix := fix_before_new_cluster(observation, desired):
         return fix
     source = observation.reached.get(newest_member(observation))
@@ -145,5 +145,5 @@ def _options_to_keep_data(observation: Observation, desired: Desired) -> Fix:
 
 
 def _begun_members(observation: Observation) -> tuple[str, ...]:
-    """Return the members that have data, or that would create data once the others stop."""
+    """Return the members that have data, or that lost it during the unfinished bootstrap."""
     return names_of(host for host in observation.hosts if host.data or has_lost_first_data(host))

@@ -43,7 +43,10 @@ def _networks(desired: Desired) -> Networks:
 def with_firewall_step(
     plan: Plan | Refusal, observation: Observation, desired: Desired
 ) -> Plan | Refusal:
-    """Prepend an UpdateFirewall step to the plan if any host's firewall is outdated."""
+    """Prepend an UpdateFirewall step to the plan if any host's firewall is outdated.
+
+    Refusals, bootstraps and plans for an existing cluster without quorum are returned unchanged.
+    """
     if isinstance(plan, Refusal):
         return plan
     if plan and isinstance(plan[0], Bootstrap):

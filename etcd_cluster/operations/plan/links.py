@@ -33,14 +33,14 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def needs_links(planned: Plan | Refusal) -> bool:
-    """Return whether broken links could affect this plan, or the fix of this refusal."""
+    """Return whether broken connections between members could affect this plan or refusal."""
     if isinstance(planned, Refusal):
         return bool(planned.issues)
     return any(isinstance(step, Interruption | MoveLeader | WaitHealthy) for step in planned)
 
 
 def unless_links_block(planned: Plan | Refusal, observation: Observation) -> Plan | Refusal:
-    """Return the plan, or a refusal if broken links block one of its steps.
+    """Return the plan, or a refusal if broken connections between members block a step.
 
     Checking stops at the first repair step. The steps after it are checked in the next plan.
     """
@@ -75,9 +75,9 @@ def _without_links_of(name: str, observation: Observation) -> Observation:
 def refuse_interruption(
     name: str, observation: Observation, leader: str = "", *, returns: bool = True
 ) -> Refusal | None:
-    """Return a refusal if the leader would have a broken link while this member is stopped.
+    """Return a refusal if stopping `name` would leave a leader that cannot reach every member.
 
-    `leader` overrides the observed leader. If `returns` is false, links to this member are ignored.
+    `leader` overrides the observed leader. If `returns` is false, links to `name` are ignored.
     """
     leader = leader or leader_name(observation)
     ignored = set() if returns else {name}
@@ -96,7 +96,7 @@ def refuse_interruption(
 
 
 def _is_repair(step: Step, observation: Observation) -> bool:
-    """Return whether the step may be urgent and stops no member that is serving."""
+    """Return whether the step is a possibly urgent repair that stops no serving member."""
     if not isinstance(step, Interruption):
         return isinstance(step, UpdateFirewall | Start | SwitchFileSet | RenewCertificates)
     if isinstance(step, Roll) and not step.restarted:

@@ -34,8 +34,9 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
 def restore_options(observation: Observation, desired: Desired) -> Fix:
-    """Return the fix options that restore the cluster; none if it has quorum or never existed.
+    """Return the fix options that restore a cluster after a permanent loss of quorum.
 
+    There are none if it has quorum, never existed, or still has a majority's data on VM volumes.
     Always list them after the option that brings a majority back, which alone loses no data.
     """
     has_existed = desired.known_cluster or observation.has_member_files
@@ -168,7 +169,7 @@ def _restore_from_removed(observation: Observation, desired: Desired) -> Fix:
 def refuse_replacing_only_voter(
     observation: Observation, desired: Desired, name: str
 ) -> Refusal | None:
-    """Return a refusal if this is the only voter and its data was deleted while etcd runs."""
+    """Return a refusal if `name` is the only voter and its data was deleted while etcd runs."""
     entry = listed_entry(observation, desired, name)
     is_alone = entry is not None and list(voting_entries(observation.member_list)) == [entry]
     if not is_alone or observation[name].data:
@@ -205,9 +206,9 @@ def install_before_restore(observation: Observation, when: str = "") -> FixOptio
 
 
 def newest_member(observation: Observation) -> str:
-    """Return the name of the member with the newest data, judging by those that respond.
+    """Return the member with the newest readable data, or "" if no member has readable data.
 
-    Removed members are ignored. The result is empty if no member has readable data.
+    Members that do not respond rank last. Members that were removed from the cluster are ignored.
     """
     applied = {}
     for host in _hosts_with_readable_data(observation):

@@ -9,7 +9,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def with_boot_steps(planned: Plan | Refusal, observation: Observation) -> Plan | Refusal:
-    """Prepend the steps that enable disabled units and repair file ownership to the plan."""
+    """Prepend any steps that running members need to enable systemd units or fix file owners."""
     return planned if isinstance(planned, Refusal) else (*_boot_steps(observation), *planned)
 
 

@@ -25,7 +25,10 @@ from etcd_cluster.operations.state.unreachable import fix_before_new_cluster
 
 
 def refuse_unusable_data(observation: Observation) -> Refusal | None:
-    """Return a refusal if a host has data from before a restore, or an unmounted data disk."""
+    """Return a refusal if a host has data from before a restore, or may only look empty.
+
+    A host may only look empty if it has no member identity and its data disk is not mounted.
+    """
     return _refuse_previous_data(observation) or _refuse_unmounted(observation)
 
 
@@ -43,7 +46,7 @@ def refuse_other_stack(
 
 
 def _after_repairs(theirs: Observation, desired: Desired, move_data: FixOption) -> Fix:
-    """Return `move_data`, preceded by repair options if the other cluster has no quorum.
+    """Return `move_data`, after any options that give the cluster `theirs` its quorum back.
 
     Without quorum, there is no way to tell which member has the newest data.
     """
@@ -63,7 +66,7 @@ def _after_repairs(theirs: Observation, desired: Desired, move_data: FixOption) 
 
 
 def _unconfigured_members(theirs: Observation, desired: Desired) -> tuple[str, ...]:
-    """Return the members of the other cluster that are missing from the configuration."""
+    """Return the members of the cluster `theirs` that this stack's configuration lacks."""
     members = {name for host in theirs.hosts for name in host.peers}
     if len(members) <= len(theirs.hosts):
         return ()  # all its hosts were found, so only names differ

@@ -54,7 +54,10 @@ def plan(observation: Observation, desired: Desired) -> Plan | Refusal:
 
 
 def plan_reachable(observation: Observation, desired: Desired) -> Plan | Refusal:
-    """Plan like `plan`, but return no steps if only unreachable hosts remain to be handled."""
+    """Return the steps to the desired state, or a refusal.
+
+    Unlike `plan`, return no steps instead of a refusal if only unreachable hosts need work.
+    """
     planned = unless_links_block(_plan_cluster(observation, desired), observation)
     planned = with_client_steps(
         unless_disk_blocks(planned, observation, desired), observation, desired
@@ -66,7 +69,7 @@ def plan_reachable(observation: Observation, desired: Desired) -> Plan | Refusal
 
 
 def plan_until_recorded(observation: Observation, desired: Desired) -> Plan | Refusal:
-    """Plan the member steps until a cluster exists whose ID the stack can record."""
+    """Plan the creation of the cluster, stopping once a host has recorded the cluster's ID."""
     if observation.identities:
         return (
             refuse_any_change(observation, desired)
@@ -97,7 +100,10 @@ def plan_early_leave(
 def refuse_replaced(
     observation: Observation, desired: Desired, names: Collection[str], notes: MemberNotes
 ) -> Refusal | None:
-    """Return a refusal if these members may not leave their machines, as given in `desired`."""
+    """Return a refusal if it is unsafe to replace the machines of the members in `names`.
+
+    `desired` must describe their current machines.
+    """
     if loss := refuse_replaced_data(observation, desired, names):
         return loss
     for name in sorted(set(names).difference(notes.newcomers)):  # these never run `leave`

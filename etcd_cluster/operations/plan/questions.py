@@ -27,7 +27,7 @@ def reached_members(observation: Observation, desired: Desired) -> list[DesiredM
 
 
 def outdated_members(observation: Observation, desired: Desired) -> tuple[str, ...]:
-    """Return the names of the reachable members that are not on their desired file set."""
+    """Return the names of the reachable members that do not use their desired files yet."""
     reached = reached_members(observation, desired)
     return names_of(target for target in reached if is_outdated(observation[target.name], target))
 
@@ -50,12 +50,12 @@ def members_with_data(observation: Observation) -> tuple[str, ...]:
 
 
 def members_in_firewalls(observation: Observation) -> set[str]:
-    """Return all members listed in the firewalls of recorded members, configured or not."""
+    """Return the member names in the firewall rules of all hosts that have a member identity."""
     return {peer for name in observation.identities for peer in observation[name].peers}
 
 
 def repairable_voters(observation: Observation) -> list[ObservedHost]:
-    """Return the hosts of recorded members whose data is not known to be lost or damaged."""
+    """Return the hosts with a member identity whose data is not known to be lost or damaged."""
     return [
         host
         for host in observation.hosts

@@ -115,7 +115,7 @@ def nothing_to_plan_from(unchecked: Iterable[str]) -> Refusal:
 
 
 def cluster_lost(known_cluster: str, names: Iterable[str], restore: Fix) -> Refusal:
-    """Return the refusal for a known cluster to which no configured member belongs any more."""
+    """Return the refusal for a stack whose configured members are all outside its cluster."""
     return refusal(
         f"none of the configured members ({comma_list(names)}) "
         f"belongs to this stack's cluster, {known_cluster}. "
@@ -182,7 +182,10 @@ def foreign_cluster(
 
 
 def _options_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
-    """Return the options to take over a cluster whose state is lost, adding `left_out` first."""
+    """Return the `take_over` options for a user who has no copy of another stack's lost state.
+
+    `left_out` lists that cluster's unconfigured members. Adding them is offered first.
+    """
     if not left_out:
         return _with_condition("you have no copy", take_over)
     names = comma_list(left_out)
@@ -338,7 +341,7 @@ def _start_over_option(holders: Iterable[str]) -> FixOption:
 
 
 def two_clusters(memberships: Iterable[str], others: Iterable[str]) -> Refusal:
-    """Return the refusal for hosts with different cluster IDs. `others` are not in our cluster."""
+    """Return the refusal for hosts with different cluster IDs; `others` are the outsiders."""
     finish = ByHand(
         task="finish_restore_by_hand", words=f"restore and start all members ({RECOVERY_PAGE})"
     )
@@ -396,7 +399,7 @@ def copy_of_member(name: str, original: str) -> Refusal:
 
 
 def mixed_up_hosts(hosts: Collection[Unreachable]) -> Refusal | None:
-    """Return the refusal if the SSH settings of these members lead to the hosts of others."""
+    """Return a refusal if `hosts` is not empty: their SSH settings lead to another member."""
     if not hosts:
         return None
     reasons = ", and ".join(host.reason for host in hosts)
@@ -470,7 +473,7 @@ def no_quorum(size: int, issues: tuple[HealthIssue, ...], restore: Fix) -> Refus
 
 
 def release_change(wanted: str, problem: str, *fix: FixOption) -> Refusal:
-    """Return the refusal for a change to the etcd release `wanted`."""
+    """Return a refusal to upgrade or downgrade to the etcd version `wanted`."""
     return refusal(f"the members cannot change to etcd {wanted}: {problem}", *fix)
 
 

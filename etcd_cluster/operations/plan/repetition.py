@@ -22,7 +22,7 @@ def _effect(step: Step) -> tuple[type[Step], tuple[str, ...]]:
 
 
 def repeated_step_error(step: Step, done: Sequence[Step]) -> str:
-    """Return an error message if this run already did the step and it was undone, else ""."""
+    """Return an error message if a step that should be needed only once is in `done`, else ""."""
     effects = list(map(_effect, done))
     if not isinstance(step, LASTING) or _effect(step) not in effects:
         return ""

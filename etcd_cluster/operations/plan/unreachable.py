@@ -28,7 +28,10 @@ ALLOW_INTERRUPTION = "--allow-interruption"
 
 
 def can_skip_unreachable(observation: Observation, desired: Desired) -> bool:
-    """Return whether all unreachable members are voters and the others are a healthy quorum."""
+    """Return whether a run can continue without the unreachable members.
+
+    They must all be voters, the others must be a healthy quorum, and no member may be leaving.
+    """
     entries = [listed_entry(observation, desired, name) for name in observation.why_unreachable]
     if not all(entry and not entry.learner for entry in entries) or leaving_urls(
         observation, desired

@@ -17,7 +17,7 @@ NO_BACKUPS = "the cluster makes no more backups"
 def find_cautions(
     changes: Changes, recreated: Collection[str] = (), *, stops_service: bool = False
 ) -> tuple[str, ...]:
-    """Return one sentence for each risky change. `recreated` lists members with a new machine."""
+    """Return a warning for each risky change. `recreated` lists members with a new machine."""
     if changes.is_first_run:
         return tuple(changes.vm_cautions)
     found = [*_fewer_members(changes), *_rebuilds(changes), *changes.vm_cautions]

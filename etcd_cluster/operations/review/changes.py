@@ -78,7 +78,7 @@ class Changes:
 
 
 def removal_note(changes: Changes) -> str:
-    """Return a note that removed members and clients keep valid keys, or "" if none is removed."""
+    """Return a note that the private keys of removed members and clients still work, or ""."""
     removed = set()
     for edit in changes.edits:
         if edit.place[:-1] in {("members",), ("clients",)} and edit.before.is_group:
@@ -111,7 +111,7 @@ def with_secrets(values: Values, secrets: set[str]) -> dict[Place, ConfiguredVal
 
 
 def change_rows(changes: Changes) -> tuple[ChangeRow, ...]:
-    """Return a row for each edit, and for each other change that is not a step of the plan."""
+    """Return the rows of the preview's list of changes, or a cluster summary for a new stack."""
     if changes.is_first_run:
         return tuple(_summary_rows(changes))
     edited = [_edit_row(edit, changes) for edit in outer_edits(changes.edits)]

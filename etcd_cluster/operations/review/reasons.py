@@ -41,7 +41,7 @@ def with_reason(changes: Changes, desired: Desired, step: steps.Step) -> steps.S
 
 
 def _cause(step: steps.Step, changes: Changes, desired: Desired) -> str:
-    """Return the cause of a step, or "" if it only continues the previous step."""
+    """Return why a step is planned, such as an edited configuration key, or "" for no remark."""
     own_keys: list[Place] = [("members", name) for name in step.members]
     keys, otherwise = [], ""
     match step:

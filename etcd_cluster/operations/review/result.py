@@ -13,9 +13,10 @@ LONGEST = 3 * WIDTH  # characters in the list of keys, and in the list of steps
 
 
 def result_lines(cluster: str, changes: Changes, run: RolloutOutput, status: str) -> list[str]:
-    """Return the summary lines: always four, because Pulumi diffs them against the last run's.
+    """Return the four summary lines of a `pulumi up`: Changed, Done, Now and Attention.
 
-    `run.state` is None if the cluster was not checked. `status` is the command that checks it.
+    The number is fixed, because Pulumi diffs them against those of the last run. `status` is the
+    command that checks the cluster.
     """
     if changes.is_first_run:
         changed = "new stack"

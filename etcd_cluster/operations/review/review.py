@@ -39,7 +39,7 @@ class Review:
     is_warning: bool = False  # the plan is uncertain
 
     def with_changes(self, changes: Changes, cautions: Sequence[str]) -> Self:
-        """Return a copy with these changes, their remarks and the cautions."""
+        """Return a copy of the review that lists `changes`, notes about them, and `cautions`."""
         gap = "" if changes.is_whole else NOT_COMPARED
         notes = filter(None, (gap, removal_note(changes), *unused_notes(changes)))
         remarks = (*(wrap_line(note, width=WIDTH) for note in notes), *self.remarks)

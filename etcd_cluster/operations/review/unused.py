@@ -22,7 +22,7 @@ IGNORED_BY_ETCD: dict[Place, str] = {
 
 
 def unused_notes(changes: Changes) -> list[str]:
-    """Return notes on the new or edited keys that have no effect, one sentence per reason."""
+    """Return notes on new or edited configuration keys that have no effect, one per reason."""
     written = {edit.place: edit.after for edit in changes.edits}
     if changes.is_first_run:
         written = dict(changes.values)

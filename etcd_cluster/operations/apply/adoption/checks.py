@@ -25,7 +25,7 @@ REPLACE_MEMBER = ByHand(
 async def ask_former(
     name: str, former: FormerEtcd, arguments: str, desired: Desired, hosts: Hosts
 ) -> str:
-    """Run etcdctl with `arguments` against the former etcd, and return its output."""
+    """Run etcdctl against the etcd that is being adopted on this host, and return the output."""
     variables = {**_variables(name, former, desired), "ARGUMENTS": arguments}
     return await hosts.run(name, Script("adoption_request", variables))
 

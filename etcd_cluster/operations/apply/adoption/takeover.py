@@ -41,7 +41,7 @@ REMOVE_CAUSE = fix_option(
 async def apply_adoption_step(
     step: Step, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Apply one step of an adoption, or raise OperationError."""
+    """Apply one step of taking over an existing etcd cluster, or raise OperationError."""
     if isinstance(step, UpdatePeerUrls):
         await update_peer_urls(step, observation, desired, hosts)
         return
@@ -183,7 +183,7 @@ def _final_error(name: str, former: FormerEtcd, error: NotHealthyError) -> NotHe
 
 
 def _former_variables(former: FormerEtcd, desired: Desired) -> dict[str, str]:
-    """Return the variables for shell/adoption.sh."""
+    """Return the shell script variables that describe the etcd process being adopted."""
     process = former.process
     return {
         "TOKEN": adopted_token(desired.token_prefix, former.cluster_id),
@@ -202,7 +202,7 @@ def _former_variables(former: FormerEtcd, desired: Desired) -> dict[str, str]:
 
 
 def _return_variables(name: str, former: FormerEtcd, desired: Desired) -> dict[str, str]:
-    """Return the variables for shell/adoption_return.sh."""
+    """Return the shell script variables for undoing the takeover of this member."""
     return {
         **_former_variables(former, desired),
         **request_variables(former, desired, name, REQUEST_SECONDS),

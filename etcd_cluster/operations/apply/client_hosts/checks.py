@@ -29,7 +29,7 @@ class ClientFailedError(Exception):
 
 
 async def try_files(target: ClientTarget, endpoints: Sequence[str], hosts: Hosts) -> str:
-    """Connect from the client's host with the new files, and return the errors.
+    """Test the client's new TLS certificates from its host, and return the connection errors.
 
     The result is empty if at least one member accepts the connection.
     """

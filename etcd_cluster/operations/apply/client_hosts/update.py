@@ -141,9 +141,9 @@ class _ClientChange:
             raise OperationError(problem, bring_back, remove_host_option(self.target)) from None
 
     async def _try_files(self) -> None:
-        """Raise OperationError if no member accepts a connection with the new files.
+        """Raise OperationError if no member accepts the client's new TLS certificates.
 
-        /readyz cannot show this: it passes over an already open connection.
+        The API server's /readyz cannot show this: it passes over an already open connection.
         """
         if errors := await checks.try_files(self.target, self.step.endpoints, self.hosts):
             reach = ByHand(
@@ -187,7 +187,7 @@ class _ClientChange:
             await checks.wait_for_check(self.target, self.hosts)
 
     async def _roll_back(self, reason: str) -> OperationError:
-        """Restore the previous files, and return the error to raise for the step."""
+        """Restore the client's previous files on its host, and return the error to raise."""
         name = self.target.name
         print_progress(f"{name}: {reason}")
         if self.restore_password:
@@ -277,7 +277,7 @@ class _ClientChange:
         return with_flags(server.manifest, flags)
 
     def _record(self) -> ClientRecord:
-        """Return the host's new record, with the digests of the files that will be up to date."""
+        """Return the state to store on the client's host, with digests of its current files."""
         changed = set(changed_texts(self.before, self.target)).difference(self.step.files)
         texts = {name: text for name, text in self.target.texts.items() if name not in changed}
         digests = {name: text_digest(text) for name, text in texts.items()}

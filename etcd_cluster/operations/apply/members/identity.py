@@ -30,7 +30,7 @@ class _Recording(NamedTuple):
 async def record_members(
     names: tuple[str, ...], healthy: Observation, desired: Desired, hosts: Hosts
 ) -> Observation:
-    """Record the identities of healthy members, and return the updated observation."""
+    """Write the cluster and member IDs to these members' hosts; return the new observation."""
     recordings = {name: _prepare_recording(healthy[name], desired) for name in names}
     await run_on_hosts(hosts, names, lambda name: recordings[name].script)
     return healthy.with_hosts(*(recording.host for recording in recordings.values()))
@@ -39,7 +39,7 @@ async def record_members(
 async def record_new_member(
     name: str, healthy: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Record the identity of a healthy member that has joined the cluster."""
+    """Write the cluster and member IDs to the host of a healthy member that has just joined."""
     # Copy the restore origin from the others, in case this member outlives them all.
     origin = next(iter(healthy.origins), None)
     await hosts.run(name, _prepare_recording(healthy[name], desired, origin).script)
@@ -75,7 +75,7 @@ def _prepare_recording(
 
 
 def _last_good_file_set(host: ObservedHost, desired: Desired) -> str | None:
-    """Return the file set to record as the last good one of a healthy member.
+    """Return the ID of the files that a healthy member should roll back to if a change fails.
 
     An outdated member needs one too, because its next change may have to be rolled back.
     """

@@ -50,7 +50,7 @@ async def promote_learner(
 async def _refusal_reason(
     error: ScriptError, name: str, through: ObservedHost, hosts: Hosts
 ) -> str:
-    """Return the learner's progress, plus etcd's error if lag is not the reason."""
+    """Return why etcd did not promote a learner: its sync progress, plus any other error."""
     size = through.status.db_size // MIB if through.status else 0
     progress = progress_text(await received_mebibytes(name, hosts), size)
     if BEHIND in error.stderr:
@@ -61,9 +61,9 @@ async def _refusal_reason(
 
 
 def progress_text(received: str, size: int) -> str:
-    """Format the MiB that the learner has received, with the total unless it is reached.
+    """Format a learner's progress as "X of Y MiB received", omitting Y once X reaches it.
 
-    etcd grows its file ahead of the data, so the learner can have more than the size.
+    etcd grows its file ahead of the data, so the learner can have more than `size`.
     """
     if received.isdigit() and int(received) >= size:
         return f"{received} MiB received"
@@ -79,7 +79,7 @@ async def _count_restarts(name: str, desired: Desired, hosts: Hosts) -> int:
 async def _not_promoted_error(
     name: str, reason: str, desired: Desired, hosts: Hosts
 ) -> NotHealthyError:
-    """Build the error from the learner's host, because etcd reports only "not in sync"."""
+    """Build the error for a learner that could not be promoted, by inspecting its host."""
     observation = await observe(desired, hosts)
     if name in observation.reached and is_down(observation[name]):
         outlook = "etcd does not run"

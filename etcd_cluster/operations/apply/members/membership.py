@@ -101,7 +101,7 @@ def _best_voter(observation: Observation, desired: Desired, *, besides: str) -> 
 def _voter_to_ask(
     observation: Observation, desired: Desired, learner: str
 ) -> tuple[ObservedHost, str]:
-    """Return the host and the endpoint for requests about this learner."""
+    """Return a voter's host and endpoint through which to add or manage this learner."""
     through = _best_voter(observation, desired, besides=learner)
     return through, desired.member(through.name).loopback_client_url
 
@@ -149,7 +149,7 @@ def _member_of(entry: Entry) -> Member:
 async def _check_and_record(
     name: str, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Check the health of the cluster with the new member, and records that member.
+    """Wait until the cluster with the new member is healthy, then write that member's identity.
 
     Members that were down before are not checked: later steps repair them.
     """

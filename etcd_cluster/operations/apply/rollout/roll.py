@@ -68,9 +68,10 @@ async def roll_member(
 
 
 async def _record_running_file_set(host: ObservedHost, hosts: Hosts) -> ObservedHost:
-    """Mark the running file set as the last good one, and return the updated host.
+    """Mark the files that etcd runs with as the rollback target, and return the updated host.
 
-    A killed run can leave an older one marked, whose release may be unable to read the data.
+    Nothing changes if they are not the host's current files. A killed run can leave older ones
+    marked, whose release may be unable to read the data.
     """
     if host.current is None or host.running != host.current or host.last_good == host.current:
         return host

@@ -31,16 +31,19 @@ REASON = "clients of the gateway get its permissions without a password"
 
 
 def open_users(observed: ObservedAccounts | None, desired: Desired) -> list[str]:
-    """Return the users whose permissions every gateway client currently gets."""
+    """Return the etcd users whose permissions anyone can get through etcd's HTTP gateway.
+
+    The gateway acts as the user that matches the common name of a member's server certificate.
+    """
     if observed is None or not (observed.is_enabled and observed.has_gateway):
         return []
     return _served_users(observed, desired)
 
 
 def plan_served_deletions(observed: ObservedAccounts, desired: Desired) -> list[TakeRights]:
-    """Plan to delete the users that the gateway exposes, unless a client may need them.
+    """Plan to delete the etcd users whose permissions the HTTP gateway gives to all clients.
 
-    This also applies if the gateway is about to be enabled.
+    This also applies if the gateway is about to be enabled. Users that a client may need are kept.
     """
     if observed.accounts is None or not (observed.has_gateway or desired.gateway_users):
         return []
@@ -52,7 +55,10 @@ def plan_served_deletions(observed: ObservedAccounts, desired: Desired) -> list[
 
 
 def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | None:
-    """Return a refusal if enabling the gateway on adopted members would expose a needed user."""
+    """Return a refusal if enabling the HTTP gateway would expose a user that a client may need.
+
+    This applies only to adopted clusters. All gateway clients would get that user's permissions.
+    """
     if observed.has_gateway or not (desired.adopt and desired.gateway_users):
         return None
     needed = _needed_users(observed, desired)
@@ -81,7 +87,7 @@ def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | No
 def gateway_findings(
     observed: ObservedAccounts | None, desired: Desired
 ) -> Iterator[ClusterFinding]:
-    """Yield a finding if the gateway exposes the permissions of any user."""
+    """Yield a finding if etcd's HTTP gateway gives all its clients the permissions of a user."""
     if names := open_users(observed, desired):
         words = (
             f"every client of the gateway has the permissions of {comma_list(names)} "
@@ -91,7 +97,7 @@ def gateway_findings(
 
 
 def gateway_fix(observed: ObservedAccounts | None, desired: Desired) -> Fix:
-    """Return the fix for users that the gateway exposes; empty if there are none."""
+    """Return the fix if etcd's HTTP gateway gives all clients a user's permissions, else ()."""
     if observed is None or not open_users(observed, desired):
         return ()
     if desired.authentication is None:
@@ -105,9 +111,10 @@ def gateway_fix(observed: ObservedAccounts | None, desired: Desired) -> Fix:
 
 
 def _release_options(needed: list[str], desired: Desired) -> Iterator[FixOption]:
-    """Yield the option to mark these users as deletable, unless one of them is configured.
+    """Yield the fix option that lets this tool delete the `needed` etcd users.
 
-    A takeover still needs the user. Adding its role lets this program delete it afterwards.
+    There is none if one of them is configured. The takeover of a member still needs the user, so
+    the option only adds a role that marks it for deletion afterwards.
     """
     if _configured_names(desired).isdisjoint(needed):
         commands = [f"etcdctl role add {shlex.quote(own_role(name))}" for name in needed]

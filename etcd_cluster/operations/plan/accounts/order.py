@@ -78,7 +78,7 @@ def plan_restored_accounts(observation: Observation, desired: Desired) -> Plan |
 def _plan_changes(
     observed: ObservedAccounts, accounts: Accounts, desired: Desired, *, is_restore: bool
 ) -> tuple[Plan, Plan]:
-    """Return the steps that cannot lock a client out, and the steps that can."""
+    """Return the changes to etcd's users in two groups: safe, and able to lock a client out."""
     if not desired.authentication:
         return (DisableAuthentication(),) if observed.is_enabled else (), ()
     deletions = plan_served_deletions(observed, desired)

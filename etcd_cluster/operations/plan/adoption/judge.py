@@ -50,7 +50,7 @@ def judge_adoption(cluster: FormerCluster, desired: Desired, spec: ClusterSpec) 
 
 
 def refuse_member_names(formers: Iterable[FormerEtcd]) -> Refusal | None:
-    """Return a refusal if the cluster has member names that the configuration does not allow."""
+    """Return a refusal if the cluster to adopt has member names that this tool cannot use."""
     names = {name for former in formers for name, _, _ in former.members if name}
     invalid = sorted(name for name in names if not is_member_name(name))
     if not invalid:

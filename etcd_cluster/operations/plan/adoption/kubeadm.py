@@ -13,7 +13,7 @@ SAFE_RESET = "kubeadm reset --skip-phases=remove-etcd-member"
 
 
 def manifest_obstacles(process: FormerProcess) -> Iterator[tuple[str, str, str]]:
-    """Yield (task, problem, instruction) if copies of the manifest would keep the pod running."""
+    """Yield (task, problem, instruction) if a stray static pod manifest would also start etcd."""
     if process.manifest_copies:
         yield (
             "move_manifest_copies",

@@ -10,13 +10,13 @@ OLDEST_MINOR, NEXT_MINOR = "3.4", "3.5"  # taking over 3.4 also upgrades it to 3
 
 
 def minor_for_takeover(version: str) -> str:
-    """Return the minor version with which a member of this version is taken over."""
+    """Return the minor version of etcd to install when adopting a member that runs `version`."""
     minor = minor_version(version)
     return NEXT_MINOR if minor == OLDEST_MINOR else minor
 
 
 def describe_formers(formers: Mapping[str, FormerEtcd]) -> str:
-    """Describe the former etcd on each host: version, IDs, data paths and certificates."""
+    """Describe each etcd process to be adopted: version, IDs, data paths and certificates."""
     lines = []
     for name, former in formers.items():
         process = former.process
@@ -47,7 +47,7 @@ def _certificate_text(certificate: FormerCertificate) -> str:
 
 
 def describe_takeovers(formers: Mapping[str, FormerEtcd]) -> str:
-    """Describe the effects of the takeover on each host and on the whole cluster."""
+    """Describe how adopting these etcd processes affects each host and the whole cluster."""
     lines = [f"{name}: {'; '.join(_effects(former))}." for name, former in formers.items()]
     versions = {minor_version(former.version) for former in formers.values()}
     if OLDEST_MINOR in versions:

@@ -32,7 +32,7 @@ class Loss(NamedTuple):
     to_keep: str = ""  # empty: no configuration keeps it
 
     def __str__(self) -> str:
-        """Return the list item that describes this loss in a refusal."""
+        """Return a list item that names the feature an adoption would drop, and how to keep it."""
         advice = f"To keep it, {self.to_keep}." if self.to_keep else "It cannot be kept."
         return f"  - {self.name}: {self.meaning}. {advice}"
 
@@ -49,12 +49,18 @@ MEANINGS = {
 
 
 def refuse_losses(spec: ClusterSpec, formers: Mapping[str, FormerEtcd]) -> Refusal | None:
-    """Return a refusal unless each feature is kept by the configuration or in `adopt_without`."""
+    """Return a refusal if adopting these etcd processes would drop a feature that they have.
+
+    Features that the configuration keeps, or waives in `adopt_without`, are accepted.
+    """
     return _refuse(spec, _losses(spec, formers))
 
 
 def refuse_lost_names(spec: ClusterSpec, cluster: FormerCluster) -> Refusal | None:
-    """Return a refusal if replacing the former certificates would drop a name in them."""
+    """Return a refusal if new certificates would lack a name that the adopted ones contain.
+
+    Names that are waived in `adopt_without` are accepted.
+    """
     formers = {}
     for name, former in cluster.formers.items():
         if former.server:  # version 0.3.0 recorded no DNS names
@@ -123,7 +129,7 @@ def _metrics_losses(spec: ClusterSpec, former: FormerEtcd, member: Member) -> It
 def _name_losses(
     spec: ClusterSpec, former: FormerEtcd, formers: Mapping[str, FormerEtcd]
 ) -> Iterator[Loss]:
-    """Yield the names in the former server certificate that the new certificates would lack.
+    """Yield the names in an adopted member's server certificate that new ones would lack.
 
     Members often share one certificate, so a name is required only on the member it points to.
     """
@@ -146,7 +152,7 @@ def _next_names(spec: ClusterSpec, member: str) -> list[str]:
 
 
 def _option_losses(spec: ClusterSpec, options: Options) -> Iterator[Loss]:
-    """Yield the former options that the configuration does not keep.
+    """Yield the options of the etcd being adopted that the configuration does not keep.
 
     The values of unknown options are not printed, because they may be secret.
     """

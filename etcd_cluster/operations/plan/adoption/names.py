@@ -22,7 +22,7 @@ def served_names(former: FormerEtcd) -> list[str]:
 
 
 def is_valid_name(name: str) -> bool:
-    """Return whether this name is allowed in the certificates of a stack."""
+    """Return whether the configuration accepts this name for a member's server certificate."""
     try:
         parse_served_name(name)
     except Malformed:
@@ -31,7 +31,7 @@ def is_valid_name(name: str) -> bool:
 
 
 def name_owners(former: FormerEtcd) -> Mapping[str, str]:
-    """Map each name and address that belongs to exactly one listed member to that member."""
+    """Map each host name or address that only one member of the cluster uses to that member."""
     members: dict[str, set[str]] = {}
     for member, peer_urls, client_urls in former.members:
         names = [member.lower(), *map(host_of, split_urls(f"{peer_urls},{client_urls}"))]

@@ -83,12 +83,15 @@ def chosen_options(options: Options) -> dict[str, str]:
 
 
 def blocking_options(options: Options) -> list[str]:
-    """Return the options that must be removed from the former etcd before an adoption."""
+    """Return the etcd options in `options` that must be removed before a cluster is adopted."""
     chosen = chosen_options(options)
     return [name for name in BLOCKING if is_on(chosen.get(name, ""))]
 
 
 def offered_options(options: Options) -> list[str]:
-    """Return the options that the configuration must keep or give up, including unknown ones."""
+    """Return the options of an etcd being adopted that the user must either keep or waive.
+
+    Unknown options are included.
+    """
     names = chosen_options(options).keys() - {*BLOCKING, *REPLACED}
     return sorted(name for name in names if not name.startswith(WITHOUT_EFFECT))

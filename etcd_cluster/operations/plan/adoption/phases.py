@@ -16,9 +16,10 @@ PAGE = manual_page("adoption")
 def next_adoption_phase(
     last: Rotation, *, replace: bool, revoked: bool, new_clients: bool = False
 ) -> Rotation:
-    """Return the phase that follows `last`. Without `replace` or a revocation, it is `trust`.
+    """Return the next phase in replacing an adopted cluster's certificates, after `last`.
 
-    `new_clients` means that clients may be connected that the last `check` phase did not accept.
+    It stays `trust` unless `replace` or `last.revoked` is set. `new_clients` means that clients may
+    be connected that the last `check` phase did not accept.
     """
 
     def phase(name: Phase, *, revoked: bool = False, attempt: int = 0) -> Rotation:
@@ -37,7 +38,10 @@ def next_adoption_phase(
 
 
 def describe_adoption_phase(now: Rotation, quiet: str) -> str:
-    """Describe what this run does in a phase after `trust`. `quiet` is limits.quiet as text."""
+    """Describe what this run does in phase `now` of replacing an adopted cluster's certificates.
+
+    `now` must be later than `trust`. `quiet` is the duration `limits.quiet` as text.
+    """
     again = "After this run, run 'pulumi up' again for the next phase"
     match now.phase:
         case "check":
@@ -65,7 +69,7 @@ def describe_adoption_phase(now: Rotation, quiet: str) -> str:
 
 
 def former_certificates_warning(expires: datetime, folder: str, *, by_hand: bool) -> str:
-    """Return the warning that every run prints during the `trust` phase.
+    """Return the warning that an adopted cluster still uses its original certificates.
 
     `folder` contains the client files. `by_hand` means that some client has no configured hosts.
     """
@@ -81,7 +85,7 @@ def former_certificates_warning(expires: datetime, folder: str, *, by_hand: bool
 
 
 def adoption_verdict(obstacles: Collection[str], accepted: Collection[str], folder: str) -> str:
-    """Return the message that reports the result of the `check` phase."""
+    """Return the message on whether clients still need an adopted cluster's old certificates."""
     if obstacles:
         lines = "".join(f"\n  - {line}" for line in obstacles)
         return (

@@ -31,7 +31,7 @@ Keys = dict[str, Any]  # a part of the configuration
 
 
 def adoption_keys(formers: Collection[FormerEtcd], members: Mapping[str, Keys]) -> Keys:
-    """Return `members` and the other configuration keys that need no decision by the user."""
+    """Return the configuration for adopting a cluster: `members` and the keys derived from it."""
     shared = _shared_names(formers)
     named = dict(members)
     for former in formers:
@@ -53,7 +53,7 @@ def adoption_keys(formers: Collection[FormerEtcd], members: Mapping[str, Keys]) 
 
 
 def _settings(formers: Collection[FormerEtcd]) -> Keys:
-    """Return `settings` that match the former options, with the highest limit of any member."""
+    """Return `settings` that match the etcd processes to adopt, using the highest limits."""
     settings: Keys = {}
     for former in formers:
         settings |= differing_settings(former.process.options, with_profile(KUBERNETES, Settings()))

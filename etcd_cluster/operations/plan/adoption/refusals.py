@@ -336,7 +336,7 @@ def _refuse_two_minors(versions: Mapping[str, str]) -> Refusal | None:
 
 
 def refuse_release(desired: Desired, formers: Formers) -> Refusal | None:
-    """Return a refusal if the desired release cannot take over one of the former members."""
+    """Return a refusal if the desired etcd version cannot take over a member being adopted."""
     wanted = Version.parse(desired.members[0].revision.version)
     for name, former in formers.items():
         running = Version.parse(former.version.partition("-")[0])
@@ -379,14 +379,17 @@ def _refuse_unhealthy(observation: Observation, desired: Desired) -> Refusal | N
 
 
 def refuse_new_host(observation: Observation, desired: Desired, name: str) -> Refusal | None:
-    """Return a refusal if a member must join on a host that has no former certificates."""
+    """Return a refusal if a member would join on a new host while adopted certificates are used.
+
+    Only hosts that were taken over have the certificates from before the adoption.
+    """
     if not desired.adopt or own_takeover(observation[name], desired):
         return None
     return no_former_certificates((name,))
 
 
 def no_former_certificates(names: tuple[str, ...]) -> Refusal:
-    """Return the refusal for members that cannot join while the former certificates are in use."""
+    """Return the refusal for members that cannot join until adopted certificates are replaced."""
     later = f"Then replace the certificates ({PAGE}). Members can join after the phase 'sign'."
     return refusal(
         f"{comma_list(names)} cannot join: {ONLY_TAKEN_OVER}.",
@@ -398,7 +401,7 @@ def no_former_certificates(names: tuple[str, ...]) -> Refusal:
 def refuse_restore_on_new_hosts(
     observation: Observation, desired: Desired, names: Iterable[str]
 ) -> Refusal | None:
-    """Return a refusal if a restore needs former certificates on a host that has none."""
+    """Return a refusal if a restore involves a host without the adopted cluster's certificates."""
     new = tuple(
         name for name in names if desired.adopt and not own_takeover(observation[name], desired)
     )

@@ -33,7 +33,7 @@ def _size(text: str) -> str:
 
 
 def _duration(text: str) -> str:
-    """Add a unit to a duration in nanoseconds, as a config file has it. Flags have a unit."""
+    """Convert a bare number of nanoseconds to milliseconds with a unit. Keep any other text."""
     return f"{int(text) // 10**6}ms" if text.isdigit() else text
 
 
@@ -60,7 +60,7 @@ KEYS: Mapping[str, tuple[str, Callable[[str], object]]] = {
 
 
 def former_settings(options: Options) -> dict[str, tuple[str, object]]:
-    """Map each option that `settings` can express to its key and value there."""
+    """Map each etcd option that `settings` supports to its (key, value) in `settings`."""
     options = chosen_options(options)
     keys = dict(KEYS)
     keys[RETENTION] = ("auto_compaction", partial(_compaction, options))
@@ -75,7 +75,7 @@ def former_settings(options: Options) -> dict[str, tuple[str, object]]:
 
 
 def former_extra(options: Options, minor: str) -> dict[str, tuple[str, str]]:
-    """Map each option that `settings.extra` can keep to its name and value there."""
+    """Map each etcd option that `settings.extra` supports to its (name, value) there."""
     chosen = chosen_options(options)
     extra = {}
     for offered in offered_options(options):
@@ -89,7 +89,7 @@ def former_extra(options: Options, minor: str) -> dict[str, tuple[str, str]]:
 
 
 def differing_settings(options: Options, settings: Settings) -> dict[str, object]:
-    """Return the keys and values that `settings` needs to match the former options."""
+    """Return the keys and values to change in `settings` so that it matches these etcd options."""
     values = dict(former_settings(options).values())
     parsed = _parse(values)
     return {
@@ -103,7 +103,7 @@ def has_no_quota(options: Options) -> bool:
 
 
 def lowered_limits(options: Options, settings: Settings) -> dict[str, object]:
-    """Return the limits that `settings` would lower, with their former values."""
+    """Return the limits that are lower in `settings` than in `options`, with the higher values."""
     former = {**_etcd_defaults(), **differing_settings(options, Settings())}
     limits = {key: former[key] for key in LIMITS}
     parsed = _parse(limits)

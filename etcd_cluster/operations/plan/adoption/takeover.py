@@ -26,7 +26,7 @@ INTERRUPTED = "its takeover was interrupted"
 
 
 def plan_adoption(observation: Observation, desired: Desired) -> Plan | Refusal:
-    """Plan the takeover of all remaining members. The normal plan follows afterwards."""
+    """Plan to take over the members of an existing cluster that are not adopted yet, or refuse."""
     if unfinished := _plan_unfinished(observation, desired):
         return unfinished
     if refusals := takeover_refusals(observation, desired):
@@ -52,7 +52,7 @@ def plan_adoption(observation: Observation, desired: Desired) -> Plan | Refusal:
 
 
 def refusals_before_installation(observation: Observation, desired: Desired) -> list[Refusal]:
-    """Return the refusals that the plan will report once Pulumi has installed the release."""
+    """Return the reasons to refuse an adoption that are known before etcd is installed."""
     if not members_to_take_over(observation, desired):
         return []
     if unfinished := _plan_unfinished(observation, desired):

@@ -45,9 +45,10 @@ class ComparedConfig:
 
 
 def compare_configs(observation: Observation, desired: Desired) -> list[ComparedConfig]:
-    """Return one comparison per Kubernetes cluster, and per client whose nodes all fail to read.
+    """Compare each Kubernetes cluster's kubeadm-config ConfigMap with its API servers.
 
-    Nodes can differ in paths and DNS names. The ConfigMap is current if it matches any one node.
+    Nodes can differ in paths and DNS names. The ConfigMap is current if it matches any one node. A
+    client on whose nodes it is unreadable gets one result that reports the problem.
     """
     nodes = sorted(_compare_on_nodes(observation, desired), key=_rank)
     readers = {node.target.client.name for node in nodes if not node.config.problem}
@@ -64,7 +65,7 @@ def _rank(node: ComparedConfig) -> tuple[bool, bool]:
 
 
 def _compare_on_nodes(observation: Observation, desired: Desired) -> Iterator[ComparedConfig]:
-    """Yield a comparison for each node that uses this stack's files, or will after its step."""
+    """Compare kubeadm's ConfigMap with each API server that uses, or will use, this cluster."""
     urls = configured_urls(desired)
     steps = plan_updates(observation, desired, urls).steps
     restarting = {step.members[0] for step in steps if step.reload and not step.keeps_certificates}
@@ -106,7 +107,7 @@ def _difference(
 
 
 def plan_kubeadm_configs(observation: Observation, desired: Desired) -> Plan:
-    """Plan the updates of outdated ConfigMaps, which follow the steps on the nodes."""
+    """Plan to update outdated kubeadm-config ConfigMaps, where `update_kubeadm_config` is set."""
     return tuple(
         UpdateKubeadmConfig(
             members=(node.target.name,), endpoints=node.endpoints, reason=node.difference
@@ -117,7 +118,7 @@ def plan_kubeadm_configs(observation: Observation, desired: Desired) -> Plan:
 
 
 def config_problem(node: ComparedConfig) -> ClientProblem | None:
-    """Return the problem with this ConfigMap that the user must fix, if any."""
+    """Return the problem with a kubeadm-config ConfigMap that the user must fix, if any."""
     client = node.target.client
     if client.update_kubeadm_config and node.config.problem:
         words = f"this ConfigMap cannot be read on {node.target.host.name}: {node.config.problem}"
@@ -139,12 +140,12 @@ def config_problem(node: ComparedConfig) -> ClientProblem | None:
 
 
 def config_problems(observation: Observation, desired: Desired) -> list[ClientProblem]:
-    """Return the problems with all ConfigMaps that the user must fix."""
+    """Return the problems with kubeadm-config ConfigMaps that the user must fix."""
     return list(filter(None, map(config_problem, compare_configs(observation, desired))))
 
 
 def config_fix(target: ClientTarget) -> Fix:
-    """Return the fix options for a node that cannot read or write the ConfigMap."""
+    """Return the fix options for a node that cannot access the kubeadm-config ConfigMap."""
     repair = ByHand(task="repair_node", words=f"repair this on {target.host.name}")
     remove = RemoveKey(key=client_key(target.client.name, "update_kubeadm_config"))
     return fix_option(repair, UP), fix_option(
@@ -155,7 +156,10 @@ def config_fix(target: ClientTarget) -> Fix:
 def config_map_reminders(
     done: Collection[Step], observation: Observation, desired: Desired
 ) -> list[str]:
-    """Return reminders to edit the ConfigMap if these steps changed an API server's flags."""
+    """Return reminders to check kubeadm's ConfigMap if `done` changed an API server's flags.
+
+    There is no reminder for a ConfigMap that this run has already compared.
+    """
     updates = [step for step in done if isinstance(step, UpdateClient)]
     changed = [step.members[0] for step in updates if MANIFEST in step.files]
     return uncompared_reminders(changed, observation, desired)
@@ -164,7 +168,7 @@ def config_map_reminders(
 def uncompared_reminders(
     names: Collection[str], observation: Observation, desired: Desired
 ) -> list[str]:
-    """Return reminders to edit the ConfigMaps of these API servers, if they were not compared."""
+    """Return reminders to edit kubeadm's ConfigMap for these API servers, if it was not read."""
     compared = compare_configs(observation, desired)
     readers = {node.target.client.name for node in compared if not node.config.problem}
     reminders = {}

@@ -94,7 +94,10 @@ def _with_host_steps(planned: Plan, observation: Observation, desired: Desired) 
 def with_endpoint_steps(
     planned: Plan | Refusal, observation: Observation, desired: Desired
 ) -> Plan | Refusal:
-    """Prepend to a `leave` plan the steps that remove the member from the clients' endpoints."""
+    """Prepend steps that drop the members that the plan removes from all client endpoints.
+
+    Return a refusal instead if a client that cannot be updated would lose its last endpoint.
+    """
     if isinstance(planned, Refusal) or not (
         leaving := _serving_entries(planned, observation, desired)
     ):
@@ -120,7 +123,10 @@ def client_problems(observation: Observation, desired: Desired) -> list[ClientPr
 
 
 def hosts_without_files(observation: Observation, desired: Desired) -> list[ClientProblem]:
-    """Return the problems of hosts that lack new files and may be locked out by a CA removal."""
+    """Return the problems of client hosts that could not get their new certificate files.
+
+    Removing the previous CA may lock these hosts out.
+    """
     lacking = {
         host.name
         for target, host in observed_pairs(observation, desired)
@@ -176,7 +182,10 @@ def _with_ending_names(observation: Observation, desired: Desired) -> set[str]:
 
 
 def _refuse_lost_names(observation: Observation, desired: Desired) -> Refusal | None:
-    """Return a refusal if new certificates would break all endpoints of a host we cannot update."""
+    """Return a refusal if new certificates drop all DNS names that a client host uses.
+
+    This concerns only hosts whose endpoints cannot be updated now.
+    """
     for problem in client_problems(observation, desired):
         known = _last_endpoints(problem.name, observation, desired)
         ending = ending_endpoints(known, observation, desired)
@@ -269,7 +278,7 @@ def _refuse_removal(
     observation: Observation,
     desired: Desired,
 ) -> Refusal | None:
-    """Return a refusal if the removal would break all endpoints of a host we cannot update."""
+    """Return a refusal if a client host that cannot be updated knows only `leaving` members."""
     if desired.revokes_clients:
         return None
     for problem in problems:

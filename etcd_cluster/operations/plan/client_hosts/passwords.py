@@ -81,7 +81,7 @@ def _refuse_lock_out(step: Step, observation: Observation, desired: Desired) -> 
 def _refuse_for_host(
     step: Step, target: ClientTarget, problem: ClientProblem, desired: Desired
 ) -> Refusal | None:
-    """Return a refusal if the step needs files that no earlier run delivered to this host."""
+    """Return a refusal if the step would lock out a client host that lacks its new credentials."""
     last = target.last_delivered(desired)
     login = last.login if last else ""
     has_certificate = last and last.certificate == text_digest(target.texts[CERTIFICATE])
@@ -105,7 +105,7 @@ def _updates_of(client: str, steps: Plan, desired: Desired) -> list[UpdateClient
 
 
 def _without(step: Step, steps: Plan, desired: Desired) -> Plan:
-    """Remove this step, the delivery of its files and all later member steps from the plan."""
+    """Return `steps` without `step`, its password deliveries and any later steps on members."""
     held: Collection[Step] = [step]
     if isinstance(step, ChangePassword):
         held = [step, *filter(_has_password, _updates_of(step.user, steps, desired))]

@@ -18,7 +18,7 @@ from etcd_cluster.operations.state.observed import Entry, Observation
 def describe_leaving(
     observation: Observation, desired: Desired, joining: Collection[str]
 ) -> list[str]:
-    """Describe the endpoint changes that `leave` makes for existing members in `joining`."""
+    """Describe which clients temporarily lose the endpoints of members that leave and rejoin."""
     texts = []
     for entry in _leaving_entries(observation, desired, joining):
         urls = endpoints_of(entry, observation, desired)
@@ -33,7 +33,7 @@ def describe_leaving(
 def with_steps_after_leaving(
     planned: Plan, observation: Observation, desired: Desired, joining: Collection[str]
 ) -> Plan | Refusal:
-    """Add client steps to the plan, assuming that `leave` removed these members' endpoints."""
+    """Add client updates to the plan, assuming that clients dropped the `joining` members."""
     leaving = _leaving_entries(observation, desired, joining)
     for entry in leaving:
         removal = RemoveMember(members=(entry.name,), peer_url=entry.peer_url)

@@ -48,11 +48,11 @@ class ClientProblem(Record):
 
     @property
     def headline(self) -> str:
-        """The host and the problem, as a sentence."""
+        """The client host's name and its problem, as a sentence."""
         return with_period(f"{self.name}: {self.words}")
 
     def __str__(self) -> str:
-        """Return the host, the problem and the fix."""
+        """Return the client host's name, its problem and the fix as one message."""
         return problem_with_fix(f"{self.name}: {self.words}", self.fix)
 
 
@@ -187,7 +187,7 @@ def no_kubelet(target: ClientTarget) -> ClientProblem:
 
 
 def not_working(target: ClientTarget, reason: str) -> ClientProblem:
-    """Return the problem for a broken client that this run has no files to repair."""
+    """Return the problem for a failing client that new files from this run would not repair."""
     return ClientProblem(
         name=target.name,
         words=reason,
@@ -196,7 +196,7 @@ def not_working(target: ClientTarget, reason: str) -> ClientProblem:
 
 
 def changed_files(target: ClientTarget) -> ClientProblem:
-    """Return the problem for files edited on the host, with which a reload could fail."""
+    """Return the problem for a client host whose files were edited, so that a reload may fail."""
     return ClientProblem(
         name=target.name,
         words="its files were changed on the host, and this step cannot repair them",
@@ -207,7 +207,7 @@ def changed_files(target: ClientTarget) -> ClientProblem:
 def last_ready(
     target: ClientTarget, others: Collection[tuple[ClientTarget, ObservedClientHost]]
 ) -> ClientProblem:
-    """Return the problem for the last ready API server. `others` are those that are not ready."""
+    """Return the problem for an API server that cannot restart because `others` are not ready."""
     repairs = [
         repair_action(other, "host" if host.unreachable else "client") for other, host in others
     ]
@@ -256,7 +256,7 @@ def refuse_missing_password(problem: ClientProblem) -> Refusal:
 
 
 def refuse_password_change(client: str, key: str, problem: ClientProblem) -> Refusal:
-    """Refuse to change a password that a host still needs. `key` is the edited client key."""
+    """Refuse to change a client's password because one of its hosts cannot get new credentials."""
     revert = RevertKeys(keys=(client_key(client, key),))
     return refusal(
         f"the password of {client} is not changed: {problem.name} would be locked out "

@@ -42,7 +42,8 @@ def plan_start(
 ) -> tuple[StartApiServers, ...]:
     """Plan to start the API servers that a restore stopped, if there are any.
 
-    This includes those that switch to this cluster, which a lost stack may have stopped.
+    This includes those that `switch_to` moves to this cluster: a restore by another stack, whose
+    state is lost, may have stopped them.
     """
     stopped = []
     for target, host in observed_pairs(observation, desired):

@@ -155,7 +155,7 @@ def _has_changed_files(host: ObservedClientHost) -> bool:
 
 
 def _has_record(target: ClientTarget, host: ObservedClientHost) -> bool:
-    """Return whether the configured check has passed with these files."""
+    """Return whether the client's `check` command has passed with the files now on its host."""
     digests = {name: host.digest(name) for name in target.texts}
     has_files = digests.items() <= host.record.files.items()
     return has_files and host.record.check == text_digest(target.client.check)
@@ -164,7 +164,7 @@ def _has_record(target: ClientTarget, host: ObservedClientHost) -> bool:
 def _endpoint_files(
     target: ClientTarget, host: ObservedClientHost, endpoints: Sequence[str]
 ) -> tuple[str, ...]:
-    """Return the file that holds the endpoints, if it must be written. Their order is ignored."""
+    """Return the client's file that lists the etcd endpoints if it needs rewriting, else ()."""
     differs = set(host.endpoints) != set(endpoints)
     if not target.is_kubeadm:
         if not target.texts and not host.endpoints:

@@ -52,7 +52,7 @@ def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding
 
 
 def is_trouble(finding: ClusterFinding) -> bool:
-    """Return whether the finding is a problem that affects the verdict, not just a notice."""
+    """Return whether the finding means that the cluster needs attention, unlike a mere notice."""
     return finding.kind in get_args(Trouble)
 
 

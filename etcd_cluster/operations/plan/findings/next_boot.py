@@ -15,7 +15,7 @@ FSTAB = "/etc/fstab"
 
 
 def changed_files(observation: Observation) -> Iterator[ClusterFinding]:
-    """Yield a finding for each host with edited files. The plan handles missing files."""
+    """Yield a finding for each running member whose installed files were edited on its host."""
     for name, inspection in observation.inspections.items():
         host = observation.reached.get(name)
         if not host or not inspection.changed or not host.status:  # already in its health issue

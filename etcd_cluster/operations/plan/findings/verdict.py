@@ -58,7 +58,7 @@ class Verdict:
 
 
 def judge_cluster(observation: Observation, desired: Desired) -> Verdict:
-    """Return the verdict on a cluster whose hosts were inspected."""
+    """Return the cluster's health summary, member issues, findings and pending plan."""
     issues = _issues_by_member(observation, desired)
     found = findings(observation, desired)
     planned = preview(observation, desired)

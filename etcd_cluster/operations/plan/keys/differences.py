@@ -59,13 +59,13 @@ class KeyComparison:
     _position: int = 0
 
     def skip(self) -> None:
-        """Record that other keys lie between the previous key and the next one."""
+        """Note a gap of uncompared etcd keys, so that its neighbors do not count as adjacent."""
         self._position += 1
 
     def add(
         self, source: KeyValue, live: KeyValue | None, parts: kubernetes.ObjectKey | None
     ) -> None:
-        """Compare a source key with its live counterpart, and record the result."""
+        """Compare an etcd key from a backup with the same key in the cluster; store the result."""
         state = key_state(source, live)
         self._position += 1
         self.counts[_group_of(source.key, parts)][state] += 1
@@ -79,22 +79,25 @@ class KeyComparison:
 
     @property
     def totals(self) -> dict[KeyState, int]:
-        """The number of keys in each state."""
+        """The number of compared etcd keys that are missing, changed, the same or leased."""
         return {state: sum(group[state] for group in self.counts.values()) for state in STATES}
 
     @property
     def differing_groups(self) -> dict[KeyGroup, Counter[KeyState]]:
-        """The groups with missing or changed keys, sorted."""
+        """The counts by state for each group of etcd keys that has missing or changed keys."""
         groups = sorted(self.counts.items())
         return {group: counts for group, counts in groups if counts["missing"] or counts["changed"]}
 
     def to_write(self, *, overwrites: bool) -> list[Difference]:
-        """Return the missing keys, and also the changed ones if `overwrites` is set."""
+        """Return the etcd keys to restore: missing ones, plus changed ones if `overwrites`."""
         return [one for one in self.differences if overwrites or one.state == "missing"]
 
 
 def key_state(source: KeyValue, live: KeyValue | None) -> KeyState:
-    """Classify a source key. Leased keys belong to running clients and are never written."""
+    """Return whether a backed-up etcd key is missing, changed or the same in the live cluster.
+
+    It is "leased" if either copy has a lease. Such keys belong to clients and are never written.
+    """
     if source.lease or (live and live.lease):
         return "leased"
     if live is None:

@@ -17,7 +17,10 @@ def backups_before(backup_id: str, history: Sequence[Backup]) -> tuple[Backup, .
 
 
 def earlier_option(earlier: Sequence[Backup], choice: Sequence[str], stack: str) -> FixOption:
-    """Return the fix option to try an earlier backup. `choice` has the key selection options."""
+    """Return the fix option to look for deleted etcd keys in an earlier backup.
+
+    `choice` contains the command-line options that select the keys.
+    """
     when = "the keys were deleted before this source was made"
     if not earlier:
         return fix_option(

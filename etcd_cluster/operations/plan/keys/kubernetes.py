@@ -63,7 +63,7 @@ class ObjectKey(NamedTuple):
 
     @property
     def resource(self) -> bytes:
-        """The prefix of all keys of its kind."""
+        """The etcd key prefix shared by all Kubernetes objects of this kind."""
         return self.root + self.kind + b"/"
 
     @property
@@ -107,7 +107,7 @@ def namespace_key(root: bytes, name: bytes) -> bytes:
 
 
 def parse_object_key(key: bytes, roots: Iterable[bytes]) -> ObjectKey | None:
-    """Parse a key below the longest matching root. Return None if it is not a Kubernetes key."""
+    """Parse a Kubernetes object's etcd key under the longest matching prefix, or return None."""
     for root in sorted(roots, key=len, reverse=True):
         if key.startswith(root) and (parts := KEY.fullmatch(key, len(root))):
             return ObjectKey(root, parts[1], parts[2] or b"", parts[3])
@@ -115,7 +115,7 @@ def parse_object_key(key: bytes, roots: Iterable[bytes]) -> ObjectKey | None:
 
 
 def possible_roots(key: bytes) -> list[bytes]:
-    """Return the roots under which this would be a valid object key, shortest first."""
+    """Return the prefixes after which `key` parses as a Kubernetes object key, shortest first."""
     if not key.startswith(b"/"):
         return []
     ends = [slash.end() for slash in re.finditer(b"/", key)]
@@ -151,7 +151,7 @@ def encryption_of(value: bytes) -> bytes:
 
 
 def stored_object(parts: ObjectKey, value: bytes, live: KeyValue | None) -> StoredObject:
-    """Build a StoredObject from an object's source value and its live counterpart."""
+    """Describe a Kubernetes object from its backed-up `value` and its entry in the cluster."""
     version = ""
     if parts.definition:
         version = str(_json_field(value, "apiVersion") or "").rpartition("/")[2]

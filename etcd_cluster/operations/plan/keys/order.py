@@ -64,7 +64,7 @@ def restored_owners(writes: Sequence[Difference]) -> dict[bytes, list[bytes]]:
 
 
 def _ties(writes: Sequence[Difference], owners: Relations) -> Iterator[tuple[bytes, bytes]]:
-    """Yield the pairs of keys that belong in the same transaction."""
+    """Yield the pairs of etcd keys that must be restored in the same transaction."""
     objects = objects_of(writes)
     for key, stored in objects.items():
         for owner in owners.get(key, ()):
@@ -98,7 +98,7 @@ def _stage(write: Difference) -> int:
 
 
 def _family_rank(family: Sequence[Difference]) -> tuple[int, int, bytes]:
-    """Return a family's sort key: its last stage, or that of the namespace or CRD in it."""
+    """Return the sort key that sets when a group of related Kubernetes objects is restored."""
     first = family[0]
     deciding = first if first.kind in CONTAINERS else family[-1]
     return _stage(deciding), _stage(first), first.key

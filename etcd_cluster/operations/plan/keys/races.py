@@ -30,7 +30,10 @@ Races = Iterator[tuple[bytes, str]]  # a key, and the rest of a sentence about i
 
 
 def find_races(transactions: Sequence[Transaction]) -> dict[bytes, str]:
-    """Describe one race per affected Kubernetes cluster, keyed by its controllers' Lease key."""
+    """Return how kube-controller-manager could interfere with these restore transactions.
+
+    The result has one reason per affected Kubernetes cluster, keyed by its controllers' Lease key.
+    """
     writes = writes_of(transactions)
     objects = objects_of(writes)
     owners = restored_owners(list(filter(_is_absent, writes)))
@@ -53,7 +56,7 @@ def _is_absent(write: Difference) -> bool:
 
 
 def _owner_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
-    """Yield the races between objects and their owners.
+    """Yield (key, reason) for restored objects that Kubernetes may delete as having no owner.
 
     The garbage collector watches each kind separately, so it can see a dependent before its owner
     even if both are written together. It then checks the owners of that owner, and trusts its
@@ -88,9 +91,10 @@ def _claim_races(objects: Objects, turns: Turns) -> Races:
 
 
 def _unreadable_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
-    """Yield races for unreadable objects, whose owners are unknown.
+    """Yield (key, reason) for Kubernetes objects that are risky to restore, being unreadable.
 
-    They are safe if everything is written at once and nothing suggests a chain of owners.
+    Their owners are unknown. They are safe if everything is written at once and nothing suggests a
+    chain of owners.
     """
     unreadable = [key for key, stored in objects.items() if not stored.is_readable]
     kinds = {objects[key].parts.kind for key in unreadable}

@@ -123,7 +123,7 @@ def refuse_replaced_claims(differences: Sequence[Difference]) -> Refusal | None:
 
 
 def refuse_objects(writes: Sequence[Difference], live: LiveObjects) -> Refusal | None:
-    """Return the first refusal for objects that would harm Kubernetes or be deleted again."""
+    """Return a refusal if restoring these objects would harm Kubernetes or be undone by it."""
     forms = sorted({stored.form for stored in objects_of(writes).values()})
     refusals = (
         *_namespace_refusals(_needed_namespaces(writes), live),

@@ -88,9 +88,10 @@ def plan_reboot(
     done: Sequence[Step],
     danger: Refusal | None = None,
 ) -> Plan | Refusal:
-    """Plan to reboot these members' hosts, or return `danger`, a refusal from the inspection.
+    """Plan to reboot these members' hosts one at a time, or refuse.
 
-    One of them may be unhealthy if all other members are healthy. It is then rebooted first.
+    `danger` is a refusal from the earlier inspection of the hosts, if any. One of the members may
+    be unhealthy if all others are healthy. It is then rebooted first.
     """
     remaining = remaining_members(Reboot, names, done)
     unhealthy = unhealthy_members(observation, desired)

@@ -32,7 +32,7 @@ from etcd_cluster.operations.state.observed import Observation
 def refuse_departed(
     observation: Observation, desired: Desired, then: Action = UP
 ) -> Refusal | None:
-    """Return a refusal if members that were removed from the configuration are still needed."""
+    """Return a refusal if hosts removed from the configuration may hold data that is needed."""
     if observation.departed is None:
         return None
     if holders := _data_holders(observation.departed, desired):

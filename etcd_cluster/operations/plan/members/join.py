@@ -49,9 +49,9 @@ JoinRule = Callable[[Observation, Desired, str], Refusal | None] | None
 def plan_join(
     observation: Observation, desired: Desired, name: str, rule: JoinRule = None
 ) -> Plan | Refusal:
-    """Plan the steps that make the member a recorded voter.
+    """Plan the steps that make the member a voter with its identity on its host, or refuse.
 
-    The plan is empty if it already is one, or if no member was ever recorded. A failed member is
+    The plan is empty if it already is one, or if no host has an identity yet. A failed member is
     removed before its replacement is added. Members join one at a time, and each step is planned
     only if the other members keep their quorum.
     """
@@ -103,9 +103,9 @@ def _has_joined(host: ObservedHost, entry: Entry) -> bool:
 
 
 def _is_initial_member(host: ObservedHost) -> bool:
-    """Return whether the host has data from the bootstrap but is not recorded yet.
+    """Return whether the host has data from the bootstrap but no member identity file yet.
 
-    One step records all initial members at once.
+    One step writes the identities of all initial members at once.
     """
     is_from_bootstrap = host.initial is not None and host.initial.state == "new"
     return host.data and host.identity is None and is_from_bootstrap

@@ -51,10 +51,10 @@ def plan_leave(
 def can_skip_leave(
     observation: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
 ) -> bool:
-    """Return whether `leave` can be skipped because Pulumi deletes no data of this member.
+    """Return whether a member's machine can be replaced without removing the member first.
 
-    The join of its successor then removes it. Without quorum, the stack must not forget an
-    unreachable host, which may come back with its data.
+    That requires that Pulumi deletes none of its data. The join of its successor then removes it.
+    Without quorum, the stack must not forget an unreachable host, which may return with its data.
     """
     if name in observation.reached:
         return not observation[name].has_member_files
@@ -91,7 +91,7 @@ def _is_cluster_seen(observation: Observation, name: str) -> bool:
 
 
 def _was_removed(observation: Observation, name: str) -> bool:
-    """Return whether the host of an unlisted member still has this cluster's token."""
+    """Return whether a host outside etcd's member list has this cluster's bootstrap token."""
     host = observation.reached.get(name)
     if host is None or host.token is None:
         return False

@@ -48,7 +48,7 @@ def plan_joins(
 
 
 def _join_order(observation: Observation, desired: Desired, names: tuple[str, ...]) -> list[str]:
-    """Return the members in join order: first those already added, even if not in `names`."""
+    """Return `names` in join order, preceded by members that etcd already lists, learners first."""
     entries = {name: listed_entry(observation, desired, name) for name in observation.reached}
     # etcd allows one learner at a time.
     ranked = sorted((not entry.learner, name) for name, entry in entries.items() if entry)

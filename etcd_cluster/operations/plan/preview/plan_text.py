@@ -20,7 +20,7 @@ class PlanText:
 
     @property
     def entries(self) -> list[str]:
-        """The steps, and then the effect."""
+        """The text of each step, then any effect on availability; never an empty list."""
         return list(filter(None, (*self.steps, self.effect))) or [NOTHING_TO_CHANGE]
 
     @property
@@ -31,7 +31,7 @@ class PlanText:
 
     @property
     def lines(self) -> list[str]:
-        """One line for each entry."""
+        """The plan as printable lines: one per step, then any effect on availability."""
         first, *others = self.steps or (NOTHING_TO_CHANGE,)
         further = [*(f"then {step}" for step in others), self.effect]
         return [LABEL + first, *(" " * len(LABEL) + text for text in further if text)]
@@ -41,7 +41,7 @@ NO_STEPS = PlanText()
 
 
 def with_first_files(steps: tuple[str, ...], clients: Sequence[str]) -> PlanText:
-    """Return the plan text for machines yet to be created, plus the delivery of client files."""
+    """Return `steps` as plan text, plus a step that delivers files to `clients`, if any."""
     if clients:
         steps += (f"write the files of these clients on their hosts: {', '.join(clients)}",)
     return PlanText(steps)

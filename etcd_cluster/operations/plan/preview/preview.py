@@ -193,7 +193,7 @@ def _preview_unreachable(
 def _plan_with_clients(
     observation: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Plan | Refusal:
-    """Plan the rollout, assuming that `leave` removed replaced members from client endpoints."""
+    """Plan member and client changes, assuming that clients dropped the replaced members."""
     if not recreated and not joining:
         return _plan_after_replacements(observation, desired, joining)
     planned = _plan_after_replacements(observation, without_client_hosts(desired), joining)
@@ -206,7 +206,7 @@ def _plan_with_clients(
 def _plan_after_replacements(
     observation: Observation, desired: Desired, joining: Collection[str]
 ) -> Plan | Refusal:
-    """Plan for the reachable members, assuming that Pulumi has done its replacements."""
+    """Plan for the reachable members, assuming that Pulumi has already replaced any machines."""
     reached = with_only(desired, observation.reached)
     # A member that joins again gets new data first, so its previous errors do not count.
     rejoining = [copy_with(host, journal="") for host in observation.hosts if host.name in joining]
@@ -289,7 +289,7 @@ def _issues_for_a_person(
 
 
 def _describe_fixes(issues: Iterable[HealthIssue]) -> str:
-    """Return one line per fix option. The problems are omitted, since the state shows them."""
+    """Return one line per fix option of these health issues, prefixed with the member's name."""
     return "".join(f"{issue.member}: {way_out}\n" for issue in issues for way_out in issue.fix)
 
 

@@ -75,7 +75,7 @@ def only_voters(observation: Observation, desired: Desired) -> Desired:
 
 
 def _listed_members(observation: Observation, desired: Desired, *, learner: bool) -> frozenset[str]:
-    """Return the configured members that etcd lists as learners, or else those listed as voters."""
+    """Return the configured members that etcd lists as learners (if `learner`) or as voters."""
     urls = {entry.peer_url for entry in observation.member_list if entry.learner == learner}
     return frozenset(member.name for member in desired.voters if member.peer_url in urls)
 

@@ -47,7 +47,7 @@ def abort_participants(
 def plan_abort(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan the abort of an unfinished restore; no steps if there is none.
 
-    `desired` must contain only the participants.
+    `desired` must contain only the members that take part in that restore.
     """
     if observation.unreachable:
         return refuse_unreachable_hosts(observation, desired)

@@ -17,7 +17,10 @@ OTHER_LOGINS = "every client with a password"
 
 
 def gateway_clients(desired: Desired) -> set[str]:
-    """Return the gateway clients. Without authentication, only those with hosts are known."""
+    """Return the names of the configured clients that use etcd's HTTP gateway.
+
+    Without authentication, only those with configured hosts are known.
+    """
     declared = {client.name for client in desired.declared if PASSWORD in client.files}
     return {*declared, *desired.gateway_users}
 

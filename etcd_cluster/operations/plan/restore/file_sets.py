@@ -24,7 +24,10 @@ def with_healthy_file_sets(
     last_good: Mapping[str, LastGood],
     snapshot_minor: str,
 ) -> Desired:
-    """Return the desired state with each member's last good file set, where it still works."""
+    """Return `desired` with each member set to its last healthy files, if those can still work.
+
+    A member that already serves with its desired files keeps them.
+    """
     members = []
     for target in desired.members:
         host = observation[target.name]
@@ -42,9 +45,9 @@ def with_healthy_file_sets(
 
 
 def _with_previous_tools(restored: Desired, last_good: Mapping[str, LastGood]) -> Desired:
-    """Add root users for the tools certificates of file sets that predate root tools.
+    """Add etcd users with full access for members that restart with older tool certificates.
 
-    The next `pulumi up` removes the need for them.
+    Those certificates do not identify as root. The next `pulumi up` replaces them.
     """
     if not restored.authentication:
         return restored
@@ -57,7 +60,7 @@ def _with_previous_tools(restored: Desired, last_good: Mapping[str, LastGood]) -
 
 
 def not_as_configured(restored: Desired, desired: Desired) -> tuple[str, ...]:
-    """Return the members whose file set in `restored` differs from that in `desired`."""
+    """Return the members that start with other files after a restore than `desired` specifies."""
     return names_of(
         member
         for member in restored.members
@@ -71,7 +74,7 @@ def can_read(file_set: FileSet, snapshot_minor: str) -> bool:
 
 
 def _is_serving_desired(host: ObservedHost, target: DesiredMember) -> bool:
-    """Return whether the member serves on its desired file set, even if that is not recorded."""
+    """Return whether the member runs with its desired files, responds and has quorum."""
     return not is_outdated(host, target) and host.status is not None and host.has_quorum
 
 

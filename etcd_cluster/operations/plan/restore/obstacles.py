@@ -28,7 +28,7 @@ def refuse_masked_units(observation: Observation, desired: Desired) -> Refusal |
 def refuse_expired_certificates(
     observation: Observation, restored: Desired, last_good: Mapping[str, LastGood]
 ) -> Refusal | None:
-    """Return a refusal if a member would start with expired certificates.
+    """Return a refusal if a member would start with expired certificates after a restore.
 
     The configured file set contains them too, until `pulumi up` renews them.
     """

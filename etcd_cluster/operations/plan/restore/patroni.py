@@ -35,7 +35,7 @@ class PatroniSigns:
     unchecked: tuple[str, ...] = ()  # each with its reason
 
     def lines(self) -> list[str]:
-        """Return a sentence per sign of Patroni; none if it is known to be stopped."""
+        """Return sentences on where Patroni runs or was not checked; none if it is stopped."""
         running = [f"Patroni runs on {', '.join(self.running)}."] if self.running else []
         return [*running, *(f"Not checked: {reason}." for reason in self.unchecked)]
 

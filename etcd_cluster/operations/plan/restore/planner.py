@@ -50,10 +50,10 @@ LEAST_BUMP = 10**9  # revisions that etcd skips: more than a cluster writes in a
 def plan_restore(
     observation: Observation, desired: Desired, snapshot: Snapshot | None = None
 ) -> Plan | Refusal:
-    """Plan a restore. `desired` must contain only the participants.
+    """Plan to restore a snapshot on the members in `desired`, or refuse.
 
     If a restore is unfinished, return its remaining steps and ignore `snapshot`. Otherwise, the
-    plan is empty without a snapshot.
+    plan is empty without a snapshot, or if it is already restored and no repeat was requested.
     """
     if observation.unreachable:
         return refuse_unreachable_hosts(observation, desired)
@@ -169,7 +169,7 @@ def _needs_start(host: ObservedHost) -> bool:
 
 
 def _with_last_steps(steps: Plan, observation: Observation, desired: Desired) -> Plan | Refusal:
-    """Append the steps that set up the configured users and only then open the client ports."""
+    """Append a restore's final steps: set up the configured users, then open the client ports."""
     finish = FinishRestore(members=desired.names)
     if steps:  # so the observation does not have the users of the snapshot
         return (*steps, CompareAccounts(), finish) if desired.authentication else (*steps, finish)
@@ -178,7 +178,7 @@ def _with_last_steps(steps: Plan, observation: Observation, desired: Desired) ->
 
 
 def _has_passed_check(observation: Observation, desired: Desired) -> bool:
-    """Return whether the CheckRestored step has nothing left to do."""
+    """Return whether all restored members are healthy, alarm-free and marked as such on disk."""
     is_recorded = all(host.last_good == host.current for host in observation.hosts)
     return (
         is_recorded and not cluster_alarms(observation) and not health_issues(observation, desired)

@@ -29,7 +29,7 @@ GROWTH = 256 * KIB  # the restore and the first start write to the database too
 
 
 def starting_quota(restored: Desired, last_good: Mapping[str, LastGood]) -> int:
-    """Return the lowest starting quota of any member (0 if unknown): one alarm stops writes."""
+    """Return the lowest database quota that any member starts with after a restore, or 0."""
     quotas = []
     for member in restored.members:
         previous = last_good.get(member.name)
@@ -59,7 +59,7 @@ def refuse_full_database(
 
 
 def quota_warning(size: int, quota: int, desired: Desired) -> str:
-    """Return the warning shown before the confirmation, or "" if the quota is large enough."""
+    """Return a warning if a restored database of `size` bytes nears or exceeds `quota`, or ""."""
     if not quota or size < NEAR_QUOTA * quota:
         return ""
     note = "Do this after the restore."

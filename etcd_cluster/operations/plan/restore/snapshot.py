@@ -46,7 +46,7 @@ def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool
 def refuse_unreadable_rest(
     observation: Observation, restored: Desired, minor: str
 ) -> Refusal | None:
-    """Return a refusal if the release, edited since the restore started, cannot read its data."""
+    """Return a refusal if the configured etcd is too old for an unfinished restore's data."""
     planned = plan_restore(observation, restored)
     starts_members = not isinstance(planned, Refusal) and CheckRestored in map(type, planned)
     too_old = refuse_later_data(minor, restored, has_quorum=False)

@@ -101,7 +101,7 @@ def original_members(begun: RestoreRecord) -> set[str]:
 
 
 def restore_participants(observation: Observation, token: str) -> set[str]:
-    """Return the members whose hosts have this restore's record or a restored identity."""
+    """Return the members whose hosts have prepared or completed the restore with this token."""
     return {host.name for host in observation.hosts if _has_part(host, token)}
 
 
@@ -126,7 +126,10 @@ def is_committed(observation: Observation) -> bool:
 
 
 def undo_state(host: ObservedHost) -> Undo:
-    """Return the host's abort state: whether an abort is possible, and how far it has got."""
+    """Return whether the restore on this host can be aborted, or how far its abort has got.
+
+    The result is "" if the host has no unfinished restore.
+    """
     return host.restore.undo if host.restore else ""
 
 

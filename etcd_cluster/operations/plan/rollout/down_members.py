@@ -44,9 +44,7 @@ def down_and_outdated(observation: Observation, desired: Desired) -> list[str]:
 
 
 def plan_start_outdated(observation: Observation, down: Collection[str]) -> Plan:
-    """Plan to start these members without a health check.
-
-    They cannot become healthy before the others are back.
+    """Plan to start the members in `down` without a health check, which needs all of them back.
 
     An interrupted run may have left a member on a file set that was never healthy. This may be why
     the member is down, so it switches to the desired file set. A stopped member starts with the
@@ -122,7 +120,7 @@ def _has_member_data(observation: Observation, desired: Desired, name: str) -> b
 
 
 def _has_untested_file_set(host: ObservedHost) -> bool:
-    """Return whether neither the current nor the running file set is the last good one."""
+    """Return whether neither the member's active nor its running files are marked as healthy."""
     return host.last_good is None or host.last_good not in {host.current, host.running}
 
 

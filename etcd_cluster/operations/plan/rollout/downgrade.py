@@ -73,10 +73,10 @@ def steps_after_restarts(observation: Observation, desired: Desired) -> Plan:
 
 
 def _are_data_migrated(observation: Observation, wanted: str) -> bool:
-    """Return whether the data has the running minor version, or no step must wait for that.
+    """Return whether etcd's storage version has caught up with its running minor version.
 
-    Another minor version can start only on data of the running version. The data of new members
-    reaches this version within seconds, so only a version change waits for it.
+    Another minor version can start only on data of the running version. Members that were created
+    with `wanted` count as migrated, because their data reaches it within seconds.
     """
     running = _running_minors(observation)
     if running <= WITHOUT_DATA_VERSION or _data_minors(observation) <= running:

@@ -249,7 +249,10 @@ def _plan_file_sets(observation: Observation, desired: Desired) -> Plan:
 def _interrupted_members(
     observation: Observation, desired: Desired, among: Collection[str]
 ) -> set[str]:
-    """Return the members left on a new file set by an interrupted run. Only Roll reverts them."""
+    """Return the members in `among` that an interrupted run left on new, unchecked files.
+
+    Only members with earlier files to roll back to are included. Only a Roll step reverts them.
+    """
     targets = [target for target in reached_members(observation, desired) if target.name in among]
     hosts = [
         observation[one.name]
@@ -260,7 +263,7 @@ def _interrupted_members(
 
 
 def _plan_rollbacks(observation: Observation, desired: Desired) -> Plan:
-    """Plan Roll steps for members that keep failing after an interrupted change.
+    """Plan to retry or roll back members that keep failing after an interrupted change.
 
     A membership change waits for healthy members, so this repair must not wait for that change.
     """
@@ -278,7 +281,7 @@ def _plan_rollbacks(observation: Observation, desired: Desired) -> Plan:
 
 
 def _is_recorded(host: ObservedHost) -> bool:
-    """Return whether the RecordMembers step has written both of its files on this host."""
+    """Return whether the host has a member identity and the initial cluster state `existing`."""
     is_existing = host.initial is not None and host.initial.state == "existing"
     return host.identity is not None and is_existing
 

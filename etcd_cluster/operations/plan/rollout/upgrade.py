@@ -171,7 +171,7 @@ def _is_later_minor(version: Version | None, other: Version | None) -> bool:
 
 
 def _member_hosts(observation: Observation) -> list[ObservedHost]:
-    """Return the hosts of recorded members, except those whose member was removed."""
+    """Return the hosts that have a member identity, except those whose member was removed."""
     listed_ids = {entry.id for entry in observation.member_list}
     return [
         observation[name]

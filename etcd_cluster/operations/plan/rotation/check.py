@@ -42,7 +42,7 @@ class Trial:
 
 
 def refused_clients(member: str, rejections: Iterable[Rejection]) -> set[RefusedClient]:
-    """Return the (client, reason) pairs in a member's rejections."""
+    """Return (client, reason) for each of the connections that this member rejected."""
     return {(client_name(rejection.source, member), rejection.reason) for rejection in rejections}
 
 
@@ -52,11 +52,11 @@ def accepted_clients(trials: Iterable[Trial]) -> set[str]:
 
 
 def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
-    """Return whether the member with these clients must also be tried without the previous CA.
+    """Return whether a CA rotation must also test this member without the previous CA.
 
-    The check passes only after all members were tried, because a client may know only one of them
-    and share its address with others. After a failure, a member restarts only if that can identify
-    additional clients.
+    `connected` lists its clients. The check passes only after all members were tried, because a
+    client may know only one of them and share its address with others. After a failure, a member
+    restarts only if that can identify additional clients.
     """
     if not all(trial.has_journal for trial in trials):
         return False
@@ -119,7 +119,10 @@ def _no_journal_text(member: str) -> str:
 
 
 def failure_text(cluster: str, generation: int, lines: Iterable[str], folder: str) -> str:
-    """Return the message for a failed check. `folder` contains the client files."""
+    """Return the message that clients may still need the previous CA, so it is kept.
+
+    `lines` gives the reasons. `folder` contains the new client files.
+    """
     indented = "".join(f"\n  - {line}" for line in lines)
     return (
         f"the check failed, so all members of {cluster} "
@@ -133,7 +136,7 @@ def failure_text(cluster: str, generation: int, lines: Iterable[str], folder: st
 
 
 def postponed_text(cluster: str, problems: Iterable[str]) -> str:
-    """Return the message for a check that is postponed because client hosts lack new files."""
+    """Return the message that a CA rotation waits because client hosts lack their new files."""
     lines = "".join(f"\n{problem}" for problem in problems)
     return (
         f"the check has not started, and all members of {cluster} keep the previous CAs, "
@@ -144,7 +147,7 @@ def postponed_text(cluster: str, problems: Iterable[str]) -> str:
 
 
 def success_text(generation: int, accepted: Collection[str]) -> str:
-    """Return the message for a check that passed."""
+    """Return the message that no client needs the previous CA generation any more."""
     clients = "No client connected"
     if accepted:
         clients = f"These clients connected: {', '.join(sorted(accepted))}"

@@ -10,7 +10,7 @@ from etcd_cluster.operations.state.authorities import Rotation
 def next_phase(
     last: Rotation, generation: int, *, revoked: bool, new_clients: bool = False
 ) -> Rotation | str:
-    """Return the phase that follows `last`, or the reason why this generation is refused.
+    """Return the CA rotation phase that follows `last`, or why `generation` is not allowed.
 
     `new_clients` means that clients may be connected that the last `check` phase did not accept.
     """
@@ -31,11 +31,11 @@ def next_phase(
 
 
 def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
-    """Return the completed `trust` phase, or the state before it if a cancellation started.
+    """Return the CA rotation state to continue from, given `last`, a completed `trust` phase.
 
-    `begun` is the phase that the last run started. After an unfinished cancellation, some members
-    may trust only the previous CA. The new attempt has another number, so `trust` counts again only
-    once that attempt is complete.
+    `begun` is the phase that the last run started. If that was a cancellation, some members may
+    trust only the previous CA, so the result is the state before `trust`. It has a new attempt
+    number, so `trust` counts again only once that attempt is complete.
     """
     if begun == last or begun.phase == "sign":
         return last
