@@ -7,7 +7,6 @@ from tests.engine.workstations import LOCAL
 
 LAST_WORDS = "This disk has no system"
 ONE_VM = f"etcd-cluster init {LOCAL} --members 1"
-FINDING = "warning: hypervisor "  # a finding that is an error makes the command fail
 
 
 def write_image(folder: Path) -> Path:

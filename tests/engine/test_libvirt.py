@@ -22,6 +22,8 @@ from tests.engine.stack import PROJECT, SECONDS, Stack
 from tests.engine.workstations import DESTROY, LOCAL, UP, LabHypervisor, Workstation, installed, logged_in, started
 from tests.released import SIXTH, VERSIONS, checkout
 
+FINDING = "warning: hypervisor "  # a finding that is an error makes the command fail
+
 
 @pytest.fixture(scope="module")
 def installation(the_lab: None) -> Iterator[Path]:  # noqa: ARG001

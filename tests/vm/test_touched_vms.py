@@ -40,7 +40,7 @@ def use_kernel_of_the_lab(user: Workstation) -> None:
     dev = yaml.safe_load((PROJECT / "Pulumi.dev.yaml").read_text())["config"]
     shutil.copytree(PROJECT / ".cache/image", user.folder / ".cache/image", ignore=shutil.ignore_patterns("root-*"))
     with user.edited() as config:
-        config |= {key: dev[f"etcd-cluster:{key}"] for key in ("image", "machine", "allow")}
+        config |= {key: dev[f"etcd-cluster:{key}"] for key in ("image", "machine", "settings", "allow")}
 
 
 def follow_commands(user: Workstation, output: str) -> None:

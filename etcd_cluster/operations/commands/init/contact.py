@@ -165,9 +165,9 @@ async def _certified_key(host: Destination, tunnel: Tunnel) -> str:
     lines += [f"@revoked * {one.key}\n" for one in known if one.is_revoked]
     verified = _VerifiedKey()
     with suppress(OSError, asyncssh.Error):  # without a key, the login is refused
-        async with _connection_options(host, tunnel) as fix_option:
+        async with _connection_options(host, tunnel) as route:
             connection = await asyncssh.connect(
-                **fix_option,
+                **route,
                 username=host.user,
                 known_hosts="".join(lines).encode(),
                 host_key_alias=principal,
@@ -216,10 +216,8 @@ async def _addresses(hostname: str) -> list[str]:
 async def _scan(host: Destination, algorithms: Sequence[str], tunnel: Tunnel) -> str:
     """Return the host key for the first of `algorithms` that the host supports."""
     try:
-        async with _connection_options(host, tunnel) as fix_option:
-            key = await asyncssh.get_server_host_key(
-                **fix_option, server_host_key_algs=list(algorithms)
-            )
+        async with _connection_options(host, tunnel) as route:
+            key = await asyncssh.get_server_host_key(**route, server_host_key_algs=list(algorithms))
     except TimeoutError:
         raise UnreachableError(host.typed, f"no answer within {ANSWER:g} s") from None
     except socket.gaierror:
