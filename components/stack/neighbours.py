@@ -78,8 +78,8 @@ def _host_uses(spec: ClusterSpec) -> Iterator[HostUse]:
         if isinstance(member, SshMember):
             # With another port or jump host, the same address can be another host.
             route = spec.ssh.route_of(member)
-            fix_option = route.jump.address if route.jump else route.proxy_command
-            login = (member.ssh_address or member.address, member.port, fix_option)
+            first_hop = route.jump.address if route.jump else route.proxy_command
+            login = (member.ssh_address or member.address, member.port, first_hop)
             yield HostUse(cluster=spec.name, member=name, key="host_key", value=member.host_key)
         yield HostUse(cluster=spec.name, member=name, key="address", value=login)
 

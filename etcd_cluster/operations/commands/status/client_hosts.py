@@ -84,7 +84,7 @@ class KubeadmConfigStatus(Record):
 def kubeadm_config_statuses(
     observation: Observation, desired: Desired
 ) -> tuple[KubeadmConfigStatus, ...]:
-    """Return the status of each kubeadm-config ConfigMap that a ready API server can provide."""
+    """Return whether each Kubernetes cluster's kubeadm-config is current, or why it is unknown."""
     nodes = compare_configs(observation, desired)
     return tuple(_config_status(node, is_only=len(nodes) == 1) for node in nodes)
 
