@@ -64,7 +64,8 @@ class Settings(Strict):
         default=2 * SIZES["GiB"],
         description=(
             "The database size at which etcd refuses writes (quota-backend-bytes). "
-            "A member needs this much memory, and twice this much disk space. "
+            "A member needs this much memory. On disk, it needs twice this much, plus the "
+            "write-ahead log (`max_wals` files of 64MiB). "
             "More than 8GiB requires `large_quota` in `allow`."
         ),
     )
