@@ -41,7 +41,7 @@ Edit config/, not this file. -->
 
 The configuration of a stack is in `Pulumi.<stack>.yaml`, under the namespace `{NAMESPACE}`.
 A key that is not listed here is an error.
-All errors in the file are reported at once, before Pulumi changes anything.
+Errors in the file are reported together, before Pulumi changes anything.
 
 For complete examples, see `Pulumi.dev.yaml` and `Pulumi.hosts.yaml` in the repository.
 
