@@ -53,7 +53,7 @@ class CompareOptions(CommandOptions):
 
 
 def compare_stacks(options: CompareOptions, _stdin: str) -> Answer:
-    """Return the differences between two stacks, as a table or as JSON."""
+    """Return the differences between two stacks as a table or JSON, with exit code 4 if any."""
     stack, other = in_one_organization(options.stack, options.other)
     if stack == other:
         raise InvalidInputError(f"--stack and --with name the same stack, {options.stack}")

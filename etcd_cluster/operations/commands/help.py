@@ -40,7 +40,7 @@ class HelpOptions(CommandOptions):
 
 
 def show_help(options: HelpOptions, _stdin: str) -> Answer:
-    """Return the requested page, the --help of a command without a page, or the list of pages."""
+    """Return the requested manual page, else that command's --help. Without a topic, list all."""
     pages = manual_pages()
     topic = topic_name(" ".join(options.words))
     if not topic:
@@ -53,7 +53,7 @@ def show_help(options: HelpOptions, _stdin: str) -> Answer:
 
 
 def manual_pages() -> dict[str, Path]:
-    """Return the file of each topic. Raise OperationError if the manual is not installed."""
+    """Return the manual's files by topic. Raise OperationError if the manual is not installed."""
     for folder in MANUAL_FOLDERS:
         if folder.is_dir():
             pages = {path.stem: path for path in folder.glob("*.md")}

@@ -51,7 +51,7 @@ async def show_logs(options: LogsOptions, _desired: Desired, hosts: Hosts) -> An
 
 
 async def read_journal(name: str, lines: int, hosts: Hosts) -> str:
-    """Return the last lines that the member has logged. Warn if journald keeps no messages."""
+    """Return the last `lines` lines of the member's journal. Warn if journald stores nothing."""
     printed = await hosts.run(name, Script("logs", {"LINES_ASKED": str(lines)}))
     if printed.startswith(DISCARDED):
         problem = f"{name}: the journal gets no new lines, because journald has Storage=none"

@@ -36,7 +36,7 @@ class PlanOptions(CommandOptions):
 
 
 async def show_plan(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """Return the steps to reach the last `pulumi up`'s desired state, and configuration edits."""
+    """Return the steps that `converge` would apply, and list unapplied configuration edits."""
     observation, edits = await asyncio.gather(
         _observe(desired, hosts), asyncio.to_thread(read_edits, options.stack, desired)
     )

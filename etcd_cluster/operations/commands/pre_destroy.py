@@ -86,7 +86,7 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
 
 
 def _read_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
-    """Return the cluster being destroyed, or warn and return None if its stack does not show it.
+    """Return the stack's cluster that owns these client `files`, or else warn and return None.
 
     This is not a refusal, because the recorded stack name is wrong after `pulumi stack rename`.
     """

@@ -73,7 +73,7 @@ class PromoteOptions(CommandOptions):
 
 
 def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
-    """Copy what the --from stack runs into this stack's configuration file, and return the diff."""
+    """Write the --from stack's release and settings to the --to stack's file. Return the diff."""
     stack, source = in_one_organization(options.stack, options.source)
     if stack == source:
         raise InvalidInputError(f"--from and --to name the same stack, {stack}")
@@ -206,7 +206,7 @@ def _next_profile(own: RecordedCluster, configuration: Mapping[str, object]) -> 
 
 
 def _encrypted_places(written: Mapping[str, object], *, image: bool) -> dict[str, str]:
-    """Return the path of the first encrypted value under each configuration key to be promoted."""
+    """Map `release`, `settings` and optionally `image` to their first encrypted subkey, if any."""
     keys = (*PROMOTED, "image") if image else PROMOTED
     places = {key: next(_secure_places(key, written.get(f"{NAMESPACE}:{key}")), "") for key in keys}
     return {key: place for key, place in places.items() if place}

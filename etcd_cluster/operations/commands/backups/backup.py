@@ -76,7 +76,7 @@ async def make_backup(options: BackupOptions, desired: Desired, hosts: Hosts) ->
 def _choose_member(
     typed: str | None, names: Sequence[str], observation: Observation, desired: Desired
 ) -> str:
-    """Return the member that makes the backup, or raise an error if it cannot make one."""
+    """Return `typed`, or else the first of `names`. Raise an error if it cannot make a backup."""
     if typed is None:
         if is_healthy_voter(observation[names[0]]):
             return names[0]

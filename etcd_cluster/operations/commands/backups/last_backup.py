@@ -61,10 +61,11 @@ class LastBackupOptions(CommandOptions):
 
 
 async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """Save a snapshot in `.recovery` and a backup in the backup store.
+    """Before a destroy, save a local snapshot, a backup in the store, and the recovery page.
 
-    Raise RefusalError if data would be lost unnecessarily. Never restart a member: without quorum,
-    a restarted member cannot save a snapshot.
+    Do nothing if no host makes backups. Raise RefusalError if neither copy was saved although a
+    member responds or --required is set, unless the variable named by WAIVER allows this. Never
+    restart a member: without quorum, a restarted member cannot save a snapshot.
     """
     observation = await observe(desired, hosts)
     names = snapshot_members(observation, desired)
@@ -94,7 +95,7 @@ async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: 
 
 
 def snapshot_members(observation: Observation, desired: Desired) -> list[str]:
-    """Return the stack's members that can save a snapshot: newest data first, corrupt data last."""
+    """Return the stack's members whose etcd responds: newest data first, corrupt data last."""
     foreign = observation.foreign_hosts(desired.token_prefix, desired.known_cluster)
     statuses = observation.statuses
     names = statuses.keys() - set(foreign)
@@ -163,7 +164,7 @@ async def _save_in_store(names: list[str], observation: Observation, hosts: Host
 
 
 def _save_page(path: Path, desired: Desired) -> str:
-    """Save the recovery page, because the backup password is about to be deleted with the stack."""
+    """Write the backup password and restore instructions to `path`, and return a message."""
     text = desired.recovery_page.get_secret_value()
     recovery_files.save_page(path, text)
     # After `pulumi stack rename` without `pulumi up`, the page is still under the previous name.

@@ -93,7 +93,7 @@ def _backup_row(backup: Backup, observation: Observation) -> tuple[str, ...]:
 
 
 def _last_drill(backup: Backup, observation: Observation) -> Drill | None:
-    """Return the latest drill of this backup on any host. Each host reports only its last drill."""
+    """Return this backup's latest test restore, or None. Each host reports only its last one."""
     drills = []
     for host in observation.hosts:
         drill = host.backups.drill if host.backups else None

@@ -51,7 +51,7 @@ async def run_program(
 
 
 async def _follow_program(session: Session, name: str, program: str, hosts: Hosts) -> ProgramResult:
-    """Print the script's progress until it exits, and return its result."""
+    """Print the progress of a backup script on a host until it exits, and return its result."""
     started_at = reported_at = hosts.clock()
     pause = FIRST
     last_line = ""

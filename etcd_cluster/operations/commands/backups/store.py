@@ -41,7 +41,7 @@ async def observe_with_backups(desired: Desired, hosts: Hosts) -> tuple[Observat
 
 
 def is_store_read_only(observation: Observation) -> bool:
-    """Return whether `backup.read_only` is set on any host."""
+    """Return whether `backup.read_only` is set on any reachable host."""
     return any(host.backups and host.backups.read_only for host in observation.hosts)
 
 
@@ -76,7 +76,10 @@ def _no_backups_error(desired: Desired, observation: Observation) -> OperationEr
 
 
 async def stored_backups(names: Sequence[str], hosts: Hosts, login: str = "") -> list[Backup]:
-    """Return all backups, most recent first, from the first host that can read the backup store."""
+    """Return all backups, newest first, from the first host in `names` that can read the store.
+
+    Raise OperationError if none can. If set, `login` replaces the hosts' store credentials.
+    """
     problems: dict[str, str] = {}
     for name in names:
         try:

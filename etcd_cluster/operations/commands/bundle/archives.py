@@ -39,7 +39,7 @@ class BundleArchive:
 
 
 def pulumi_archive(mirror: str | None, platform: str) -> BundleArchive:
-    """Return the archive of the Pulumi CLI that matches the installed SDK."""
+    """Return the source and checksum of the Pulumi CLI archive that matches the installed SDK."""
     version = metadata.version("pulumi")
     place = mirror or GITHUB.format(project="pulumi", version=version)
     name = f"pulumi-v{version}-{platform.replace('amd64', 'x64')}.tar.gz"
@@ -53,7 +53,7 @@ def pulumi_archive(mirror: str | None, platform: str) -> BundleArchive:
 
 
 def plugin_archive(mirror: str | None, platform: str, plugin: str, version: str) -> BundleArchive:
-    """Return the archive of a Pulumi plugin. A mirror keeps plugins next to the Pulumi CLI."""
+    """Return the name and source of a Pulumi plugin's archive, in `mirror` or else on GitHub."""
     place = mirror or GITHUB.format(project=f"pulumi-{plugin}", version=version)
     name = f"pulumi-resource-{plugin}-v{version}-{platform}.tar.gz"
     return BundleArchive(name=f"pulumi/{name}", source=_below(place, name), option=PULUMI_OPTION)
@@ -62,9 +62,9 @@ def plugin_archive(mirror: str | None, platform: str, plugin: str, version: str)
 def release_archive(
     publisher: software.Publisher, typed: str | None, architecture: str
 ) -> BundleArchive:
-    """Return the archive of an etcd or restic release.
+    """Return the name, source and checksum of the etcd or restic archive that `typed` selects.
 
-    The file must keep its published name, because `init` finds it by that name.
+    Raise InvalidInputError if the file was renamed, because `init` finds it by its published name.
     """
     software.require_source(publisher, typed)
     keys: Keys = software.find_file(publisher, typed, architecture)
@@ -112,7 +112,7 @@ def _source_error(error: DownloadError | FileNotFoundError, option: str) -> Oper
 
 
 def fetch_archive(archive: BundleArchive, folder: Path) -> None:
-    """Download or copy the archive to a temporary file, verify it, then rename it."""
+    """Download or copy the archive into `folder` and verify it, unless a valid copy is there."""
     file = folder / archive.name
     if file.exists() and _is_whole(file, archive.sha256):
         print_progress(f"{file.name} already exists")

@@ -69,7 +69,7 @@ def _architecture(text: str) -> str:
 
 
 def _parse_platform(text: str) -> str:
-    """Return the platform as in PLATFORMS. Also accept the spellings of `uname -sm` and Docker."""
+    """Normalize a platform such as "Linux x86_64" to "linux-amd64", or raise ArgumentTypeError."""
     system, *rest = re.split(r"[-_/\s]+", text.strip().lower(), maxsplit=1)
     platform = f"{system.replace('macos', 'darwin')}-{_architecture(''.join(rest))}"
     if platform not in PLATFORMS:

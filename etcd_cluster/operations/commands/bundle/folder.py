@@ -33,7 +33,7 @@ class BundleRequest(CommandOptions):
 
 
 def write_bundle(request: BundleRequest) -> dict[str, str]:
-    """Write the bundle and return each file's checksum. Reuse valid archives of an earlier run."""
+    """Write the offline bundle, reusing valid archives, and return each file's SHA-256 by path."""
     folder = request.folder
     wheels.require_pip()
     wheels.require_other_source(folder, request.wheels)

@@ -46,7 +46,7 @@ def require_pip() -> None:
 
 
 def require_other_source(folder: Path, source: str | None) -> None:
-    """Raise RefusalError if `source` is in the bundle's wheels directory, which gets emptied."""
+    """Raise RefusalError if `source` is inside `folder`/wheels, which `bundle` will empty."""
     wheels = (folder / own_package.WHEEL).parent
     if source and Path(source).expanduser().resolve().is_relative_to(wheels.resolve()):
         raise RefusalError(
@@ -105,9 +105,9 @@ def _source_options(source: str | None) -> list[str]:
 
 @contextmanager
 def _trust_options() -> Iterator[list[str]]:
-    """Yield pip options to trust this machine's CAs. Before 24.2, pip ignores them by default.
+    """Yield pip options to trust this machine's CAs, or none if pip has its own CA setting.
 
-    Those versions read neither the system trust store nor SSL_CERT_FILE.
+    Before 24.2, pip reads neither the system trust store nor SSL_CERT_FILE.
     """
     files = authority_files()
     if not files or _has_own_authorities():
@@ -128,7 +128,7 @@ def _has_own_authorities() -> bool:
 
 
 def _run_with_progress(argv: list[str], folder: Path, errors: int | None = None) -> int:
-    """Run pip and return its exit code. Print each package once, even if pip retries it."""
+    """Run pip, print the name of each package that it downloads once, and return its exit code."""
     printed = set()
     with subprocess.Popen(
         argv, cwd=folder, stdout=subprocess.PIPE, stderr=errors, text=True

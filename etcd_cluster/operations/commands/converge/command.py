@@ -45,7 +45,7 @@ class ConvergeOptions(InterruptionOptions):
 
 
 async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """Apply all planned steps, and return the result as JSON."""
+    """Change the cluster until it matches `desired`, and return the result as JSON."""
     forget_no_cluster(lock_name(desired))
     if options.bootstrap:
         observation = await follow_plan(plan_until_recorded, without_client_hosts(desired), hosts)
@@ -77,9 +77,10 @@ async def _check_unchanged(stack: str, desired: Desired, hosts: Hosts) -> None:
 
 
 def with_departed(desired: Desired) -> Desired:
-    """Return `desired` with `departed` set to the members that are no longer configured.
+    """Return `desired` with `departed` set to the recorded members that are no longer configured.
 
-    They must be stopped before removal. The stack is read only if such a member may exist.
+    They must be stopped before removal. The stack is read only if the last rollout may have had
+    additional members.
     """
     previous_names = RolloutOutput.parse(previous_output()).members
     has_all = previous_names is not None and set(previous_names).issubset(desired.names)

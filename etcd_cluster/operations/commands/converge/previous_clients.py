@@ -67,7 +67,8 @@ async def with_previous_clients(
 ) -> RolloutOutput:
     """Test which clients work without the previous CA, and return `result` with the outcome.
 
-    Do this only in the `check` phase of a CA rotation, and only after a complete rollout.
+    The test restarts members. It runs only in the `check` phase of a CA rotation, after a complete
+    rollout. Otherwise, `result` is returned unchanged.
     """
     rotation = desired.renewal
     if rotation is None or rotation.phase != "check" or result.waiting or result.left_out:
@@ -92,7 +93,10 @@ async def with_previous_clients(
 async def _try_members(
     observation: Observation, desired: Desired, quiet: float, hosts: Hosts
 ) -> list[Trial]:
-    """Restart members one by one without the previous CA, and return each one's client results."""
+    """Restart members in turn without the previous CA. Return each one's client test results.
+
+    Each member then gets the CA back. After a failure, members with no new clients are skipped.
+    """
     names = sorted(observation.reached, key=lambda name: (observation[name].is_leader, name))
     names += sorted(observation.why_unreachable)  # their trial fails, so the check cannot pass
     interrupts = Interrupts(hosts, desired.limits.whole + quiet + FURTHER * len(names))
@@ -160,7 +164,7 @@ def _undecided_clients(trial: Trial) -> set[str]:
 
 
 async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
-    """Wait until all members are healthy, then move leadership away from this member."""
+    """Wait for a healthy cluster and move leadership off `name`. Refuse if it cannot restart."""
     observation = await wait_healthy(desired, hosts, "step", stable_seconds=0)
     observation = await with_links(observation, desired, hosts)
     if refusal := refuse_interruption(name, observation):
@@ -255,7 +259,7 @@ async def _read_journal(name: str, desired: Desired, hosts: Hosts) -> set[Reject
 
 
 def _trial_script(name: str, file_set: FileSet) -> Script:
-    """Return the script `name`, set up to use a temporary copy of the member's `file_set`."""
+    """Return the CA test script `name`, set up to work on a temporary copy of `file_set`."""
     trial = copy_with(
         file_set, credentials=f"{file_set.credentials}-new", restart=f"{file_set.restart}-new"
     )

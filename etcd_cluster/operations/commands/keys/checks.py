@@ -43,7 +43,7 @@ async def _containers_after(
 ) -> dict[bytes, KeyValue]:
     """Return the Kubernetes namespaces and CRDs at `keys` as they will be after the restore.
 
-    A live one that is terminating takes precedence, even if --overwrite would replace it.
+    Those in `restored` are read from the snapshot, unless the live object is terminating.
     """
     live = await source.live.read_keys(keys)
     terminating = {key: entry for key, entry in live.items() if kubernetes.is_terminating(entry)}

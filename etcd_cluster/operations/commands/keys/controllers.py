@@ -21,7 +21,7 @@ class ControllerWatch:
     leases: Mapping[bytes, KeyValue] = field(default_factory=dict)
 
     async def require_stopped(self) -> None:
-        """Watch the Leases of kube-controller-manager, and raise RefusalError if it is running."""
+        """Raise RefusalError if kube-controller-manager renews its Lease within a waiting time."""
         self.leases = await self.live.read_keys(list(self.reasons))
         if not self.leases:
             return
@@ -34,7 +34,7 @@ class ControllerWatch:
             await self.require_still_stopped()
 
     async def require_still_stopped(self) -> None:
-        """Raise RefusalError if a kube-controller-manager Lease changed after the first check."""
+        """Raise RefusalError if kube-controller-manager renewed a Lease since require_stopped."""
         for key, lease in (await self.live.read_keys(list(self.reasons))).items():
             if lease != self.leases.get(key):
                 raise races.refuse_running_controllers(self.reasons[key]).error()

@@ -84,7 +84,7 @@ class KeyOptions(CommandOptions):
 
     @property
     def revision(self) -> int | None:
-        """The revision in --from, or None for a snapshot. Eight bare digits are a backup ID."""
+        """The etcd revision in --from, or None if it names none. Eight digits are a backup ID."""
         typed = REVISION.fullmatch(self.source.strip().lower())
         if typed is None or (not typed[1] and len(typed[2]) == SHORT_ID_LENGTH):
             return None
@@ -106,7 +106,7 @@ class KeyOptions(CommandOptions):
 
     @property
     def root(self) -> bytes | None:
-        """The value of --etcd-prefix with leading and trailing slashes, as API servers use it."""
+        """The value of --etcd-prefix in the form b"/registry/", or None if it is not given."""
         if self.etcd_prefix is None:
             return None
         return os.fsencode(posixpath.join("/", self.etcd_prefix.strip("/"), ""))
@@ -125,10 +125,10 @@ class KeyOptions(CommandOptions):
 
     @property
     def is_whole(self) -> bool:
-        """Whether no key prefix or namespace was given to limit the comparison."""
+        """Whether all etcd keys are selected, because no prefix or namespace was given."""
         return not (self.prefixes or self.namespaces)
 
     @property
     def left_out(self) -> tuple[bytes, ...]:
-        """The prefixes that --without excludes."""
+        """The etcd key prefixes that --without excludes."""
         return tuple(map(os.fsencode, self.without))

@@ -86,7 +86,7 @@ class RestoreKeysOptions(KeyOptions):
 
 
 async def restore_keys(options: RestoreKeysOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """Restore the selected keys, or undo an earlier run, and return a summary."""
+    """Restore the selected etcd keys, or revert a restore with --undo, and return a summary."""
     if not options.yes and is_unattended():
         raise no_terminal_refusal()
     if options.undo is not None:
@@ -125,7 +125,7 @@ async def _put_back(
     undo: UndoFile,
     desired: Desired,
 ) -> KeyOutcome:
-    """Check the writes, ask for confirmation, write the keys, then verify them."""
+    """Restore the missing etcd keys (with --overwrite, also changed ones) after confirmation."""
     hosts = source.live.hosts
     transactions = plan_transactions(comparison.to_write(overwrites=options.overwrite))
     writes = writes_of(transactions)

@@ -19,7 +19,7 @@ class Roots:
         self._tried = set(self._roots)
 
     def parse_key(self, key: bytes) -> ObjectKey | None:
-        """Parse an etcd key as a Kubernetes object. Return None unless its root prefix is known."""
+        """Parse an etcd key as a Kubernetes object, or return None if not below a known root."""
         return kubernetes.parse_object_key(key, self._roots)
 
     async def parse(self, entry: KeyValue) -> ObjectKey | None:
@@ -40,7 +40,7 @@ class Roots:
                 self._roots.add(folder + b"/")
 
     async def _is_namespace(self, entry: KeyValue) -> bool:
-        """Return whether this is a Namespace, not an object in a namespace called `namespaces`."""
+        """Return whether the etcd entry is a Kubernetes Namespace, not just named like one."""
         parts = self.parse_key(entry.key)
         if parts and parts.definition:
             return False

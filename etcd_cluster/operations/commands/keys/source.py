@@ -55,7 +55,7 @@ class OpenSource:
 
 
 async def observe_serving(desired: Desired, hosts: Hosts) -> Observation:
-    """Return an observation. Raise RefusalError unless the stack's own cluster is serving."""
+    """Observe the cluster. Raise RefusalError if it is foreign, mid-restore or without quorum."""
     observation = await observe(desired, hosts)
     refusal = (
         refuse_foreign(observation, desired)
@@ -114,7 +114,7 @@ async def kept_open(session: Session) -> AsyncIterator[None]:
 async def open_source(
     options: KeyOptions, desired: Desired, hosts: Hosts
 ) -> AsyncIterator[OpenSource]:
-    """Open and yield the snapshot or revision that --from selects, or raise OperationError."""
+    """Yield the live etcd keys together with those of the --from snapshot or revision."""
     observation = await observe_serving(desired, hosts)
     if options.revision is not None:
         async with open_live(observation, desired, hosts) as live:

@@ -26,7 +26,7 @@ from etcd_cluster.operations.state.keys import KeyValue, KeyWrite
 async def write_keys(
     transactions: Sequence[Transaction], source: KeyStore, writer: KeyWriter, *, overwrites: bool
 ) -> None:
-    """Apply the transactions in order, with the values from `source`."""
+    """Copy the transactions' etcd keys from `source`: missing ones, and changed if `overwrites`."""
     progress = KeyProgress(source.hosts, "wrote", len(writes_of(transactions)))
     for page in _pages(transactions):
         values = await source.read_ranges(ranges_of(writes_of(page)))

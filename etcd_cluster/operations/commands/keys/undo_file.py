@@ -29,7 +29,7 @@ class UndoEntry(NamedTuple):
 
     @property
     def request_size(self) -> int:
-        """The number of bytes that this undo entry adds to an etcd request or response."""
+        """The estimated bytes that undoing this write adds to an etcd request or response."""
         return 2 * len(self.key) + self.size + len(self.previous or b"")
 
 
@@ -80,7 +80,10 @@ class UndoFile:
 
 
 def read_undo_file(path: Path) -> tuple[str, list[UndoEntry]]:
-    """Return the cluster ID and the entries of an undo file, most recent write first."""
+    """Return an undo file's cluster ID, and each key's last write unless it failed, newest first.
+
+    Raise InvalidInputError if the file is unreadable or invalid.
+    """
     entries: dict[bytes, UndoEntry] = {}
     try:
         head, *lines = _whole_lines(path)

@@ -37,9 +37,12 @@ class KeyWriter:
     async def write(
         self, groups: Sequence[Sequence[bytes]], decide: Decide, *, are_missing: bool = False
     ) -> None:
-        """Write to etcd what `decide` returns for each key, in order, retrying on conflicts.
+        """Write to etcd what `decide(key, live entry)` returns for each key, skipping None.
 
-        The keys of a group share a transaction, unless that group fails even on its own.
+        All keys are tried in one transaction. If it fails twice, split it: between `groups` first,
+        then within a group. A key that still conflicts after ATTEMPTS tries is not written, and is
+        added to `busy`. With `are_missing`, the first try assumes that no key exists. Raise
+        OperationError if a single value is too large for etcd.
         """
         keys = list(chain.from_iterable(groups))
         for attempt in range(ATTEMPTS):
@@ -77,9 +80,9 @@ class KeyWriter:
         return True
 
     async def read_back(self, keys: Iterable[bytes], current: Mapping[bytes, KeyValue]) -> None:
-        """Raise OperationError unless etcd has stored the values that were written to these keys.
+        """Raise OperationError unless etcd stored the values that this writer wrote to `keys`.
 
-        If a key has a different value in `current`, read it at the revision of its write.
+        If the live entry in `current` differs, check the key at the revision of its write instead.
         """
         differing = defaultdict(list)
         for key in keys:

@@ -37,7 +37,7 @@ class FreeSpaceOptions(InterruptionOptions, MaintenanceOptions):
 
 
 async def free_space(options: FreeSpaceOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """Free database space, and return sizes and key usage. Exit with code 3 if an alarm remains."""
+    """Compact and defragment etcd, and report its sizes. Exit with code 3 if an alarm remains."""
     desired = options.with_consent(desired)
     done: list[Step] = []
     planner = partial(plan_free_space, names=desired.names, done=done)

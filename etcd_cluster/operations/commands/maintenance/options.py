@@ -32,7 +32,7 @@ class ChosenMembersOptions(MaintenanceOptions):
         parser.add_argument("members", nargs="*", metavar="MEMBER", help=text)
 
     def with_member_names(self, spelling: Spelling, /) -> Self:
-        """Return a copy with unique member names, spelled as configured. Accept commas too."""
+        """Return a copy with `members` split at commas, deduplicated and spelled as configured."""
         names: set[str] = set()
         for argument in self.members:
             names.update(map(spelling, argument.strip(",").split(",")))

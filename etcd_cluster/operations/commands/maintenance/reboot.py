@@ -74,7 +74,7 @@ def _loses_quorum(desired: Desired) -> bool:
 def _advise_remaining_hosts(
     error: OperationError, names: Sequence[str], done: Sequence[Step], desired: Desired
 ) -> None:
-    """Limit the error's fix to the remaining hosts, so that no host is rebooted twice."""
+    """Change `error` in place so that its advice reboots only the hosts not yet rebooted."""
     remaining = remaining_members(Reboot, names, done)
     if len(remaining) in {0, len(names)}:
         return

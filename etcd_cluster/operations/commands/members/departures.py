@@ -30,7 +30,7 @@ async def check_departures(
     """Return the members in `replaced` that must leave etcd first, as their old hosts have data.
 
     Raise RefusalError if removing or replacing a host is unsafe. `roster` lists the machines of the
-    last run, and `successors` the new ones that may already exist.
+    last `pulumi up`, and `successors` their replacements that may already exist.
     """
     await _check_not_mixed_up(successors, roster)
     began = time.time()

@@ -43,10 +43,11 @@ class HealthBefore(Record):
 async def wait_for_member(
     name: str, desired: Desired, hosts: Hosts, notes: MemberNotes = NO_NOTES
 ) -> str:
-    """Wait until this member and all previously healthy members are healthy.
+    """Wait until the member on a new machine, and all previously healthy members, are healthy.
 
-    Return the machine's identity as JSON, or raise NotHealthyError. The member on a new machine
-    must have joined, unless the stack has no cluster yet: the bootstrap runs after all guards.
+    Return the machine's identity as JSON, or raise NotHealthyError. Do not wait if the machine is
+    unchanged, or if all members use existing hosts. The member must have joined, unless the stack
+    has no cluster yet: the bootstrap runs after all guards.
     """
     machine = desired.target(name).host_identity
     result = json.dumps({"host_identity": machine})
@@ -116,7 +117,7 @@ def awaited_issues(
 
 
 def _stage_issue(host: ObservedHost) -> HealthIssue:
-    """Return an issue that describes how far a member without quorum has progressed.
+    """Return a health issue saying whether etcd is not installed, not started or without quorum.
 
     A change of the text resets the timeout, so an etcd crash must not change it.
     """
@@ -185,9 +186,9 @@ async def _guard_member(
 
 
 def _read_roster(desired: Desired, own: str) -> tuple[Desired, MemberNotes]:
-    """Return all members that the stack's state records, and its notes about them.
+    """Return all members in the stack's state, and its notes about the member named `own`.
 
-    The member named `own` is taken from `desired` instead, whose SSH credentials are newer.
+    That member is taken from `desired` instead, whose SSH credentials are newer.
     """
     roster, notes = read_member_roster(desired, own)
     others = [member for member in roster.members if member.name != own]

@@ -35,7 +35,7 @@ class OnMachine(HostsAction[MemberOptions]):
 
 
 def require_all_members(notes: MemberNotes) -> None:
-    """Raise OperationError if the other members could not be read from the stack."""
+    """Raise OperationError if `notes` records that reading the stack's member list failed."""
     if notes.export_error:
         raise OperationError(notes.export_error)
 
@@ -43,7 +43,7 @@ def require_all_members(notes: MemberNotes) -> None:
 async def read_healthy_urls(
     observation: Observation, desired: Desired, hosts: Hosts
 ) -> frozenset[str]:
-    """Return the client URLs of all healthy members, as checked from a member with quorum."""
+    """Return the client URLs of all healthy members. Empty if no observed member has quorum."""
     names = [host.name for host in observation.hosts if host.status and host.has_quorum]
     if not names:
         return frozenset()

@@ -40,7 +40,7 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 async def stop_member(
     name: str, desired: Desired, hosts: Hosts, notes: MemberNotes = NO_NOTES
 ) -> None:
-    """Stop the member unless its host is gone. Raise RefusalError if the cluster needs it."""
+    """Stop the member's etcd if it is reachable. Raise RefusalError if stopping it is unsafe."""
     for surprises in count(1):
         try:
             await _try_to_stop(name, desired, hosts, notes)
@@ -124,7 +124,7 @@ async def _with_links_of(
 
 
 def _why_not_this_member(name: str, observation: Observation, desired: Desired) -> str:
-    """Return why the etcd on the host is not this member, or an empty string if it is."""
+    """Return a message if the host runs another member or cluster than `name`'s, otherwise ""."""
     if name in observation.foreign_hosts(desired.token_prefix, desired.known_cluster):
         return f"{name} {FOREIGN}"
     current = _current_name(name, observation, desired)

@@ -64,7 +64,7 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
 
 
 async def _has_only_new_key(name: str, desired: Desired) -> bool:
-    """Return whether the host has the newly configured host key and still holds our member."""
+    """Return whether the member's host only changed its SSH host key to the configured one."""
     spec = await asyncio.to_thread(read_current_spec, desired)
     recorded = desired.target(name)
     member = with_configured_host_key(recorded, spec) if spec else recorded

@@ -15,9 +15,9 @@ from etcd_cluster.operations.state.names import group_by_text
 
 
 def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> str:
-    """Wait for booting hosts, check them, and return the findings as JSON.
+    """Wait for `member`'s host (None: all hosts) to boot, check it, and return findings as JSON.
 
-    Raise RefusalError if a finding stops the run.
+    Raise RefusalError if a finding is fatal.
     """
     findings = run_preflight(desired, member, again=again)
     _report_warnings(desired, findings, [member] if member else desired.names)
@@ -25,7 +25,7 @@ def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> st
 
 
 def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict[str, SharedResult]:
-    """Return the preflight result of each member that passes without waiting for any host."""
+    """Check the hosts without waiting for any to boot, and return the passed results by member."""
     results = results_without_waiting(desired, member, again=again)
     if results:
         first = next(iter(results.values()))  # every result contains the findings of all hosts
@@ -34,7 +34,7 @@ def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict
 
 
 def _report_warnings(desired: Desired, findings: str, names: Collection[str]) -> None:
-    """Report the non-fatal findings for these hosts, as lines that a terminal can wrap."""
+    """Print the warnings in the JSON `findings` for the hosts in `names`, once per Pulumi run."""
     problems = [finding for finding in json.loads(findings) if finding["level"] != "ok"]
     if new_names := _unreported(desired, {one["host"] for one in problems}.intersection(names)):
         lines = group_by_text(

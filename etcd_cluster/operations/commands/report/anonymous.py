@@ -46,7 +46,7 @@ class Placeholders(dict[str, str]):
         self._counts: Counter[str] = Counter()
 
     def add(self, kind: str, value: str) -> None:
-        """Give the value the next placeholder of its kind, unless it has one."""
+        """Assign `value` a numbered placeholder such as host-2, unless it already has one."""
         if value not in self:
             self._counts[kind] += 1
             self[value] = f"{kind}-{self._counts[kind]}"
@@ -84,7 +84,7 @@ def anonymize_text(
 
 
 def _texts_pattern(texts: Iterable[str]) -> re.Pattern[str]:
-    """Return a regex that matches any of `texts`. One with punctuation also matches as a prefix."""
+    """Return a regex for any of `texts`. A text with punctuation may be the start of a match."""
     choices = [
         re.escape(text) + ("(?![A-Za-z0-9])" if text.isalnum() else r"""[^\s"'\\,;)]*""")
         for text in sorted(texts, key=len, reverse=True)

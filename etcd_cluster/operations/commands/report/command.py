@@ -124,9 +124,10 @@ def _login_texts(desired: Desired) -> set[str]:
 
 
 def _recorded_names(desired: Desired, accounts: Accounts) -> set[str]:
-    """Return the names to anonymize from the last run and from etcd's accounts.
+    """Return the cluster, host, client, user and role names that a bug report must anonymize.
 
-    The configuration is not enough: it can be newer, and it hides keys that contain a secret.
+    They come from the last `pulumi up` and from etcd. The configuration is not enough: it can be
+    newer, and it hides keys that contain a secret.
     """
     names = {desired.cluster, *desired.names, *desired.clients}
     names.update(member.name for member in desired.departed)

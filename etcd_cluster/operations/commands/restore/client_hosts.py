@@ -100,7 +100,7 @@ class ClientsAfterRestore:
 
     @property
     def as_json(self) -> dict[str, object]:
-        """The fields for the JSON output. Empty if there is nothing to report."""
+        """The API servers' readiness and the remaining tasks as JSON fields, or {} if none."""
         if not self.started and not self.notes:
             return {}
         servers = {name: {"ready": not why, "problem": why} for name, why in self.started.items()}
@@ -167,7 +167,7 @@ async def finish_clients(
 
 
 async def _update_clients(planner: Planner, desired: Desired, hosts: Hosts) -> list[str]:
-    """Apply a plan to client hosts after a restore, and return any error's message in a list."""
+    """Apply a plan to the client hosts. Return [] on success, or a list with the error message."""
     try:
         await follow_plan(planner, desired, hosts)
     except StoppedError:
@@ -180,7 +180,7 @@ async def _update_clients(planner: Planner, desired: Desired, hosts: Hosts) -> l
 def _stopped_client_notes(
     clients: Collection[str], observation: Observation, desired: Desired
 ) -> Iterator[str]:
-    """Yield instructions for the hosts of these Patroni clients, which a restore leaves as is."""
+    """Yield the tasks that remain after a restore on the hosts of these Patroni clients."""
     own = [host for one, host in observed_pairs(observation, desired) if one.client.name in clients]
     outdated = {step.members[0] for step in plan_plain_endpoints(observation, desired)}
     if names := [host.name for host in own if host.name in outdated]:

@@ -19,7 +19,7 @@ NO_CLIENTS = {GATEWAY, "etcdctl", "grep"}  # etcdctl is short-lived; clients.sh 
 async def connected_clients(desired: Desired, hosts: Hosts) -> tuple[str, ...]:
     """Return the IP addresses of the clients that are connected to any member.
 
-    Raise RefusalError if a program connects via 127.0.0.1, which the firewall cannot block.
+    Raise RefusalError if one uses 127.0.0.1, which the firewall cannot block during a restore.
     """
     script = Script("clients", {"PORT": str(desired.client_port)})
     outputs = await asyncio.gather(*(hosts.run(name, script) for name in desired.names))
@@ -43,7 +43,7 @@ def client_addresses(printed: str, port: int) -> set[str]:
 
 
 def loopback_programs(printed: str, port: int) -> set[str]:
-    """Return the programs in the output of clients.sh that bypass the firewall via 127.0.0.1."""
+    """Return the clients that reach etcd's `port` at 127.0.0.1, from the output of clients.sh."""
     programs = set(PROGRAM.findall(printed))
     for socket in parse_sockets(printed):
         if socket.program and socket.leads_to(port) and socket.peer_address == LOOPBACK:

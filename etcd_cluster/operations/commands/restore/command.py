@@ -76,7 +76,7 @@ def restore_under_lock(options: RestoreOptions, stdin: str) -> Answer:
 
 
 def restore_cluster(options: RestoreOptions, desired: Desired) -> Answer:
-    """Prepare, confirm and run the restore. Raise OperationError if nothing was restored."""
+    """Prepare, confirm and run a restore, or finish or abort an interrupted one."""
     print_progress(f"checking the hosts of {desired.cluster}")
     first_part = partial(_restore_until_question, options, desired)
     prepared = _run_connected(desired, first_part)
@@ -109,7 +109,7 @@ def _run_connected(desired: Desired, work: Callable[[Hosts], Awaitable[Result]])
 async def _restore_until_question(
     options: RestoreOptions, desired: Desired, hosts: Hosts
 ) -> PreparedRestore | Answer:
-    """Return the prepared restore if it needs confirmation. Otherwise return the final result."""
+    """Prepare a restore and return it for confirmation. If no prompt is needed, run to the end."""
     if desired.departed:
         observation = await observe_roster(desired, hosts)
         everyone = with_departed_hosts(observation)
@@ -153,7 +153,7 @@ async def _restore_until_question(
 def _lost_members(
     typed: tuple[str, ...], observation: Observation, desired: Desired
 ) -> tuple[str, ...]:
-    """Return the --lost names as the cluster spells them, or raise InvalidInputError if unknown."""
+    """Return the names given to --lost, spelled as in the cluster, or raise InvalidInputError."""
     names = set(desired.names)
     for host in observation.hosts:
         names.update(host.peers)

@@ -58,7 +58,7 @@ class PreparedRestore:
 
 
 async def begin_restore(options: RestoreOptions, prepared: PreparedRestore, hosts: Hosts) -> Answer:
-    """Run a prepared restore to completion, unless another run has changed the cluster since."""
+    """Run a prepared restore to completion. Refuse if another run has replaced the cluster."""
 
     def plan_steps(observation: Observation, desired: Desired) -> Plan | Refusal:
         if _is_outdated(prepared, observation):
@@ -113,7 +113,7 @@ async def finish_restore(
 async def confirm_earlier_restore(
     options: RestoreOptions, desired: Desired, observation: Observation, hosts: Hosts
 ) -> Answer:
-    """Test a cluster that was already restored from this snapshot, and report no change."""
+    """Test a write and a read, and report that the requested snapshot is already restored."""
     text = (
         f"{desired.cluster} was restored from this snapshot already, so nothing was changed. "
         "To lose what was written since then, add --again"
@@ -136,7 +136,7 @@ def untried_members(observation: Observation, restored: Desired) -> tuple[str, .
 
 
 def _is_outdated(prepared: PreparedRestore, observation: Observation) -> bool:
-    """Return whether another run restored or changed the cluster after the user was asked."""
+    """Return whether another restore has started, or the cluster ID changed, since `prepared`."""
     begun = {host.restore_token for host in observation.hosts if host.restore_token}
     finished = {identity.token for identity in observation.identities.values()}
     if prepared.proposal.snapshot.token in begun | finished:
@@ -188,7 +188,7 @@ def _other_file_set_options(
 
 
 async def _test_as_client(observation: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Write and read a key at each member's client URL. Even a healthy member can reject this."""
+    """Write and read a test key at each member's client URL, or raise OperationError."""
 
     def test_script(name: str) -> Script:
         values = {"ENDPOINT": desired.member(name).client_url, "KEY": f"{TEST_KEY}/{name}"}

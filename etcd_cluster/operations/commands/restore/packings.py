@@ -71,7 +71,7 @@ def packing_of(start: bytes) -> str:
 
 
 def names_text(names: Sequence[str]) -> str:
-    """Return the first few file names as a comma-separated list for a message."""
+    """Return the first MOST_NAMES names, quoted and comma-separated, plus a count of the rest."""
     more = f" and {len(names) - MOST_NAMES} more" if len(names) > MOST_NAMES else ""
     return ", ".join(map(repr, names[:MOST_NAMES])) + more
 
@@ -102,7 +102,7 @@ def open_packed(file: IO[bytes], kind: str, layers: int = MOST_LAYERS) -> Iterat
 
 @contextmanager
 def _open_zstd(file: IO[bytes]) -> Iterator[IO[bytes]]:
-    """Yield the output of the zstd command, because Python supports zstd only from 3.14.
+    """Yield the content of a zstd file, using the zstd command, as Python needs 3.14 for this.
 
     Without --long, zstd rejects windows larger than 128 MiB.
     """
@@ -162,7 +162,7 @@ def _list_zip(file: IO[bytes]) -> Iterator[Files]:
 
 
 def _find_snapshot(files: Files, layers: int) -> tuple[str, Opener]:
-    """Return the name and opener of the only file in an archive that could be the snapshot.
+    """Return the archive's only possible etcd snapshot, or raise UnsupportedPackingError.
 
     Entry names are never used as paths. Backups often also contain certificates, sometimes packed.
     """
@@ -182,7 +182,7 @@ def _find_snapshot(files: Files, layers: int) -> tuple[str, Opener]:
 
 
 def _can_be_snapshot(file: IO[bytes], layers: int) -> bool:
-    """Return whether the file could be or contain a snapshot. If in doubt, a packed file counts."""
+    """Return whether the file may be or contain an etcd snapshot. True for unreadable archives."""
     start = file.read(START)
     kind = packing_of(start)
     if not kind:

@@ -71,7 +71,7 @@ from etcd_cluster.operations.state.restores import Origin
 async def prepare_restore(
     options: RestoreOptions, desired: Desired, observation: Observation, hosts: Hosts
 ) -> PreparedRestore | Answer:
-    """Prepare the restore on all hosts. Return an Answer if this snapshot was already restored."""
+    """Stage the snapshot on all hosts while etcd runs. Return an Answer if already restored."""
     _check_hosts(observation, desired)
     if options.disable_auth and (contradiction := refuse_disabling(desired)):
         raise contradiction.error()
@@ -259,9 +259,9 @@ async def _check_file_sets(
 
 
 def _disagreeing_backup(source: SnapshotSource) -> Backup | None:
-    """Return a backup whose revision and age, relative to the chosen backup, contradict, or None.
+    """Return a backup that is older than the chosen one but has a higher revision, or the reverse.
 
-    That is an earlier backup with a higher revision, or a later one with a lower revision.
+    Return None if there is none, or if `source` is not a backup.
     """
     backup_ids = [backup.id for backup in source.store]
     if source.backup not in backup_ids:
@@ -278,7 +278,7 @@ def _disagreeing_backup(source: SnapshotSource) -> Backup | None:
 def _newer_backup(
     observation: Observation, source: SnapshotSource, revision: int, disagreeing: Backup | None
 ) -> Backup | None:
-    """Return the most recent backup if it is ahead of `revision` and is not `disagreeing`."""
+    """Return the newest backup if it is past `revision` and is not `disagreeing`, else None."""
     reported = observation.backups.newest if observation.backups else None
     last = source.store[0] if source.store else reported
     if last and last != disagreeing and _revision_of(last) > revision:

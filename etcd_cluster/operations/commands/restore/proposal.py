@@ -53,7 +53,7 @@ class Proposal:
     releases: Mapping[str, tuple[str, str]] = field(default_factory=dict)
 
     def __str__(self) -> str:
-        """Return the text that the user reads before confirming."""
+        """Return the summary of the restore that the user reads before confirming it."""
         lines = [
             f"Restore of {self.cluster} in the stack {self.stack} from {self.snapshot.source}.",
             self._loss_line(),

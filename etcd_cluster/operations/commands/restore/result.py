@@ -43,7 +43,7 @@ class RestoreResult:
     clients: ClientsAfterRestore = field(default_factory=ClientsAfterRestore)
 
     def __str__(self) -> str:
-        """Return the result as text for the user."""
+        """Return the outcome of the restore and the remaining tasks, as text for the user."""
         names = ", ".join(self.members)
         lines = [
             f"{self.cluster} is restored on {names}, at revision {self.revision}.",
@@ -69,7 +69,7 @@ class RestoreResult:
 
     @property
     def fix(self) -> Fix:
-        """The options for dealing with the members that the restore skipped."""
+        """The advice on how to re-add or remove members that were left out of the restore."""
         still_configured = tuple(name for name in self.lost if name not in self.unconfigured)
         if still_configured:
             place = "the endpoints of every client without `hosts`"

@@ -132,7 +132,7 @@ def _too_large_refusal(path: Path, limit: SizeLimit) -> RefusalError:
 def _copy_with_checksum(
     file: IO[bytes], path: Path, files: ExitStack, *, allowed: bool
 ) -> IO[bytes]:
-    """Return a temporary copy of the database with a checksum appended, as in an etcd snapshot."""
+    """Return a temporary copy of an etcd database plus a checksum. Refuse unless `allowed`."""
     if not allowed:
         _used_length(file, path)  # the option would not help a damaged file
         raise _no_checksum_refusal(path)

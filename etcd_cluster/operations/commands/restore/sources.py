@@ -91,7 +91,10 @@ async def choose_source(
     *,
     no_checksum: bool = False,
 ) -> SnapshotSource:
-    """Return the snapshot that --from selects. Raise OperationError if it does not exist."""
+    """Return the snapshot for `typed`: a member, "latest", a backup ID or a local file.
+
+    A member first saves a new snapshot to this machine. Raise OperationError if there is none.
+    """
     typed = typed.strip()
     if not typed:  # for example, from an unset shell variable
         latest = fix_option(Again(add=("--from", LATEST)), when="you want the newest backup")
@@ -120,7 +123,6 @@ async def deliver_snapshot(
 
 
 def _find_file(typed: str, desired: Desired) -> Path:
-    """Return the path of the local file. Raise InvalidInputError if there is no such file."""
     try:
         path = Path(typed).expanduser()
         # From Python 3.14 on, is_file() hides every error, also "Permission denied".
@@ -281,7 +283,6 @@ async def _from_member(
 
 
 def _from_file(path: Path, limit: SizeLimit, *, no_checksum: bool = False) -> SnapshotSource:
-    """Open the snapshot in this file. Raise OperationError if the file contains none."""
     changed_at = datetime.fromtimestamp(path.stat().st_mtime, UTC)
     file = open_snapshot(path, limit, no_checksum=no_checksum)
     kind = "a file without a checksum" if file.was_sealed else "a file"
@@ -290,7 +291,7 @@ def _from_file(path: Path, limit: SizeLimit, *, no_checksum: bool = False) -> Sn
 
 
 def _size_limit(observation: Observation) -> SizeLimit:
-    """Return the snapshot size limit, which the host with the least free space determines."""
+    """Return the size limit for a snapshot: the least free space of any host, at most 100 GiB."""
     limits = [SizeLimit(host.disk_free, host.name) for host in observation.hosts if host.disk_size]
     return min([SizeLimit(), *limits], key=lambda limit: limit.free)
 

@@ -26,12 +26,12 @@ def inform(message: str) -> None:
 
 
 def show_step(action: str) -> None:
-    """Show `action` as its own row in Pulumi's progress table, as messages are often off-screen."""
+    """Add a row named `action` to Pulumi's progress table."""
     name = textwrap.shorten(action, STEP_WIDTH, placeholder=" ...")
     current_run().add_row(STEP_TYPE, name, "begun")
 
 
 def report_to_engine(message: str, severity: str) -> bool:
-    """Send a message for the stack to Pulumi, and return whether it arrived."""
+    """Show a message in Pulumi's diagnostics, and return whether Pulumi received it."""
     label = "" if severity == "INFO" else f"{severity.lower()}: "
     return current_run().report(wrap_for_pulumi(bounded_text(message), label), severity)

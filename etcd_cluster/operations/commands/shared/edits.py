@@ -51,7 +51,10 @@ class WaitingEdits:
 
 
 def read_edits(stack: str, desired: Desired) -> WaitingEdits:
-    """Return the configuration edits that `pulumi up` has not applied yet."""
+    """Return the configuration edits that `pulumi up` has not applied, or why they are unknown.
+
+    The result is empty if `stack` is empty, or if the cluster is defined in program code.
+    """
     if not stack or is_in_program(desired):
         return WaitingEdits()
     try:

@@ -45,7 +45,7 @@ def tracked_run() -> Iterator[CommandRun]:
 
 
 def note_cluster(options: CommandOptions, desired: "Desired") -> None:
-    """Record the cluster that the running command may change."""
+    """Remember `desired` for the health check at the end of the command, except in a dry run."""
     if (run := _RUN.get()) and not options.dry_run:
         run.desired = desired
         run.is_typed = bool(options.stack)
@@ -54,7 +54,10 @@ def note_cluster(options: CommandOptions, desired: "Desired") -> None:
 def end_with_verdict(
     command: Subcommand[Any], run: CommandRun, error: OperationError | None = None
 ) -> int:
-    """Print the cluster's health if the command may have changed it, and return the exit code."""
+    """Print the cluster's health if the command may have changed it, and return an exit code.
+
+    The code is 4 if this check finds a closed client port, otherwise 0.
+    """
     if run.desired is None or not _needs_verdict(command, run, error):
         return 0
     from etcd_cluster.operations.commands.shared.verdict import print_verdict  # noqa: PLC0415

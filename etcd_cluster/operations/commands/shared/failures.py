@@ -45,10 +45,10 @@ def separate_progress_from_errors(options: CommandOptions, stdin: str, run: Comm
 
 
 def own_urn(options: CommandOptions, stdin: str) -> str:
-    """Return the URN of the resource that runs this command, or "" if it does not apply a plan.
+    """Return the URN of the resource that runs `converge`, `join` or `leave`; "" for others.
 
-    The URN is wrong for a cluster nested in a user's component. Pulumi then shows the progress in
-    a separate row with the same name.
+    The URN is wrong for a cluster nested in a user's component. Pulumi then shows the progress in a
+    separate row with the same name.
     """
     from etcd_cluster.operations.stack import recorded  # noqa: PLC0415  slow to import
 

@@ -19,8 +19,9 @@ from etcd_cluster.operations.state.subject import cluster_to_name
 def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
     """Return the options, with member names spelled as configured, and the desired state.
 
-    Also make this cluster the subject of all later advice. Raise OperationError if the desired
-    state cannot be read, or lacks a member that the options name.
+    Read it from the --stack stack, or else from `stdin`, and remember the cluster for the commands
+    that later messages suggest. Raise OperationError if the desired state cannot be read, or lacks
+    a member that the options name.
     """
     has_neighbours = False
     if options.stack:

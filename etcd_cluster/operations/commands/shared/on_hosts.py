@@ -39,7 +39,7 @@ class HostsAction(ABC, Generic[Options]):
     runs_on_delete: bool = False
 
     def __call__(self, options: Options, stdin: str) -> Answer:
-        """Run the action and return its answer. Raise OperationError if it fails."""
+        """Read the desired state, lock the stack if required, and run the command on the hosts."""
         if current_run().shows_table:
             STEP_DISPLAYS.add(show_step)
         options, desired = read_input(options, stdin)

@@ -28,14 +28,14 @@ def read_own_cluster(source: str, typed: str) -> RecordedCluster:
 
 
 def read_counterpart(source: str, own: RecordedCluster) -> RecordedCluster:
-    """Return the cluster in a stack or an outputs file that corresponds to `own`."""
+    """Return the cluster to compare with `own`, from the stack or outputs file `source`."""
     if is_outputs_file(source):
         return clusters.counterpart(source, _clusters_in_file(source), own)
     return counterpart_among(source, export.read_resources(source, secrets=False), own)
 
 
 def counterpart_among(source: str, resources: Resources, own: RecordedCluster) -> RecordedCluster:
-    """Return the cluster among the resources of stack `source` that corresponds to `own`."""
+    """Return the cluster to compare with `own`, from the resources of another stack, `source`."""
     candidates = clusters.recorded_clusters(resources) or {"": clusters.no_cluster(resources)}
     return clusters.counterpart(source, candidates, own)
 

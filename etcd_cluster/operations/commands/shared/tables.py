@@ -26,7 +26,7 @@ def draw_table(
     notes: Iterable[str] = (),
     width: int | None = None,
 ) -> str:
-    """Return the title, the table and the notes below it as plain text.
+    """Return the title, the table (omitted if there are no rows) and the notes as plain text.
 
     Everything is wrapped to 100 columns. A caller that sets `width` wraps title and notes itself.
     """

@@ -56,7 +56,7 @@ def _save_script(host: ObservedHost, desired: Desired) -> Script:
 
 
 async def send_snapshot(file: IO[bytes], sha256: str, name: str, hosts: Hosts, path: str) -> None:
-    """Copy the file to `path` on the member's host, unless it is already there.
+    """Copy the file to `path` on the member's host, unless an identical one is already there.
 
     The same open file can be sent to several hosts concurrently.
     """

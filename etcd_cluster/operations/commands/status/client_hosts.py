@@ -49,7 +49,7 @@ class ClientHostStatus(Record):
         return client_host_name(self.client, self.host)
 
     def __str__(self) -> str:
-        """Return the status as one line, without `problem`."""
+        """Return one line on the state of the client's files, endpoints and certificate."""
         parts = ["not checked" if self.is_unreadable else "unreachable"]
         if self.files_current is not None:
             outdated = ", ".join(self.outdated_files) or "not checked"
@@ -74,7 +74,7 @@ class KubeadmConfigStatus(Record):
     fix: Fix
 
     def __str__(self) -> str:
-        """Return the status as one line, without `problem`."""
+        """Return one line that says whether the ConfigMap is current, and if not, why."""
         if self.current:
             return f"{self.name}: current"
         state = "not checked" if self.current is None else "OUTDATED"

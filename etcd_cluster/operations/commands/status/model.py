@@ -132,7 +132,7 @@ class ClusterStatus(Record):
 
 
 async def read_status(desired: Desired, hosts: Hosts) -> ClusterStatus:
-    """Observe all hosts and return the status."""
+    """Observe all hosts, and return the cluster's health and its differences from `desired`."""
     return build_status(await observe_for_status(desired, hosts), desired)
 
 
@@ -209,7 +209,7 @@ def _first_line(observation: Observation, desired: Desired) -> str:
 
 
 def _with_findings(planned: Preview, found: Sequence[ClusterFinding]) -> Preview:
-    """Return `planned`, using the fix of a serious finding if it has no usable fix of its own."""
+    """Return `planned` with a serious finding's advice, if it has none or `pulumi up` is denied."""
     troubles = [finding for finding in found if is_trouble(finding) and finding.fix]
     denial = next((finding for finding in troubles if finding.kind == "denied"), None)
     if denial and planned.fix in {
@@ -272,7 +272,7 @@ def _unconfigured_status(entry: Entry, observation: Observation) -> MemberStatus
 def _with_host_values(
     member: MemberStatus, host: ObservedHost, target: DesiredMember, inspection: Inspection
 ) -> MemberStatus:
-    """Return `member` with the values that every reachable host reports."""
+    """Return `member` with its host's unit state, file sets, quota, uptime and certificates."""
     return copy_with(
         member,
         unit=f"{host.unit.active}/{host.unit.sub}",

@@ -16,7 +16,7 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """Check the cluster, and return its status as a table or as JSON."""
+    """Return the cluster's status as a table or JSON, with exit code 4 if it needs attention."""
     if options.watch:
         return await watch_status(options, desired, wide=options.wide)
     status, edits = await asyncio.gather(

@@ -91,7 +91,7 @@ def member_row(member: MemberStatus) -> tuple[str, ...]:
 
 
 def status_notes(status: ClusterStatus) -> list[str]:
-    """Return the lines below the table: all issues, and the plan."""
+    """Return the lines below the status table: issues, clients, backups, plan and edits."""
     return [
         *_health_notes(status),
         *_lock_notes(status.members),
