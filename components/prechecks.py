@@ -77,7 +77,7 @@ def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, Rot
 
 
 def options_after_checks(run: PreparedRun, opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
-    """Return component options that make it wait for the checks that need Outputs.
+    """Start the checks that need Outputs, and return `opts` extended to wait for them.
 
     Every resource waits for its parent, so nothing changes if a check fails. The state records no
     dependency for this.

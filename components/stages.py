@@ -43,7 +43,7 @@ class ClusterStages:
         self._memory = run.memory
 
     def create_sentinel(self, resource_name: str) -> None:
-        """Record the cluster's name. Stop here if a company still has to sign the CAs."""
+        """Store the cluster's name. Stop `pulumi up` if the company CA must sign its CAs first."""
         self._sentinel = protection.create_sentinel(resource_name, self._memory, self._child())
         if self._run.signatures.is_awaited:
             request_first_signatures(self._spec, self._child())
@@ -124,7 +124,7 @@ class ClusterStages:
         record_phase(memory, self._run.phases, self._rollout)
 
     def create_destroy_safeguards(self) -> None:
-        """Create the resources that `pulumi destroy` deletes first, in reverse order."""
+        """Create the resources that guard `pulumi destroy`, back up, and remove client files."""
         spec, hosts = self._spec, self._hosts
         everything: protection.Resources = [self._sentinel, hosts, hosts.complete, self.pki]
         everything += [*self._members.values(), self._rollout]

@@ -45,7 +45,10 @@ class Adoption:
             _refuse_configuration(late.spec)
 
     def phases(self, spec: ClusterSpec) -> RotationPhases:
-        """Return the last completed phase of a CA rotation or adoption, and this run's phase."""
+        """Return the last completed phase of a CA rotation or adoption, and this run's phase.
+
+        Print the phase. Raise RunError if the CA generation or a new member is not allowed now.
+        """
         completed = rotation.completed_phase(self._memory.last)
         if self._adopts and not self._memory.last.cluster_id:
             generation = spec.certificates.authority.generation
@@ -72,7 +75,10 @@ class Adoption:
         return RotationPhases(completed=completed, now=now)
 
     def effective(self, spec: ClusterSpec, now: Rotation) -> ClusterSpec:
-        """Return the spec with `adopt` and `restored_cluster` set only while they apply."""
+        """Return the spec with `adopt` and `restored_cluster` adjusted to the stack's state.
+
+        `adopt` is set while members use the adopted certificates. A new stack restores nothing.
+        """
         adopted = spec.adopt or (self._recorded.cluster_id if self._recorded else None)
         return replace(
             spec,
@@ -91,7 +97,7 @@ class Adoption:
             await look.check_names(self._late, self._memory)
 
     def record(self, spec: ClusterSpec, now: Rotation, opts: pulumi.ResourceOptions) -> None:
-        """Store the adopted cluster's details in the state, and warn about its certificates."""
+        """Store the adopted cluster's details, if any, and warn about its old certificates."""
         if not self._adopts:
             return
         # A Stash keeps its first value, but hosts can change until their takeover has succeeded.
@@ -112,14 +118,14 @@ class Adoption:
             adopted.apply(lambda value: messages.warn(warning(value.expires)))
 
     def authorities(self, plane: Plane) -> pulumi.Output[list[str]]:
-        """Return the adopted cluster's CA certificates (PEM), or an empty list."""
+        """Return the adopted cluster's peer or client CAs (PEM), or [] without an adoption."""
         if not self._adopts:
             return pulumi.Output.from_input([])
         return self._adopted().apply(lambda value: list(value.authorities[plane]))
 
     @property
     def backup_password(self) -> pulumi.Output[str]:
-        """The password that the backups had before the adoption; empty if there were none."""
+        """The adopted cluster's backup password; empty without an adoption or backups."""
         if self.is_takeover:
             return pulumi.Output.secret(self._found_output().apply(lambda both: both[1]))
         return pulumi.Output.secret(self._memory.recorded(STASH, PASSWORD).stashed)
@@ -178,7 +184,7 @@ class Adoption:
 
 
 def _has_moved(member: SshMember, recorded_machine: str) -> bool:
-    """Return whether the member is on a different machine than the recorded one.
+    """Return whether the member is on a different machine than `recorded_machine`.
 
     An unresolved Output counts as not moved. The planner refuses such a member later.
     """

@@ -53,7 +53,7 @@ async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
 
 
 async def check_names(late: LateSpec, memory: Memory) -> None:
-    """Raise RunError if this stack's certificates lack a name that the adopted ones contain."""
+    """Raise RunError if the new certificates would lack a name of the adopted cluster's ones."""
     desired = await _desired(late, memory)
     if desired is None:
         return  # `pulumi up` will know the SSH credentials

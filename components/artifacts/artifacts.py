@@ -83,7 +83,7 @@ def download_file(url: str, sha256: str, target: Path) -> Path:
 
 
 def pack_directory(directory: Path, checksums: Mapping[str, str], target: Path) -> Path:
-    """Pack the files listed in `checksums` into a compressed archive, and return its path.
+    """Pack the files listed in `checksums` into `target`, unless it exists, and return it.
 
     Raise ArtifactError if a file has the wrong checksum. The archive is reproducible, because it is
     an input of the upload resources.
@@ -104,7 +104,10 @@ def pack_directory(directory: Path, checksums: Mapping[str, str], target: Path) 
 
 
 def unpack_for_hosts(checked: Upload, cache: Path) -> Upload:
-    """Return the file in a format that all hosts can read. Raise ArtifactError if it is corrupt."""
+    """Unpack a bzip2, xz or Debian file into `cache`, and return the file to upload.
+
+    Other files are returned unchanged. Raise ArtifactError if the file is corrupt.
+    """
     folder = cache / f"unpacked-{checked.sha256}"
     for file in folder.glob("[0-9a-f]*"):
         if file_sha256(file) == file.name:
@@ -138,7 +141,10 @@ def _add_executable(archive: tarfile.TarFile, path: Path) -> None:
 
 
 def _create_atomically(target: Path, create: Callable[[Path], object]) -> Path:
-    """Create the file under a temporary name, then rename it, so that concurrent runs are safe."""
+    """Let `create` write a temporary file, then rename it to `target` and return that path.
+
+    This makes concurrent runs safe.
+    """
     target.parent.mkdir(parents=True, exist_ok=True)
     new = target.with_name(f".{target.name}.{os.getpid()}")
     try:

@@ -12,7 +12,7 @@ XZ = b"\xfd7zXZ\0"
 
 
 def unpacked_content(file: Path) -> bytes | None:
-    """Return the binary or tar archive inside the file, or None if hosts can use the file as is.
+    """Unpack a bzip2, xz or Debian file. Return None if the file is to be uploaded as it is.
 
     Raise ValueError if the file is corrupt. The result is an input of the upload resources, so it
     is not compressed again: compression could produce different bytes on another machine.

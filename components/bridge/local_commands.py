@@ -25,7 +25,7 @@ NOTHING = "true"
 
 
 def command_line(verb: str, *arguments: str) -> str:
-    """Return the command line that runs an operation.
+    """Return the shell command line that runs this tool's subcommand `verb`.
 
     It uses `exec`, because Pulumi kills only the shell when it is interrupted.
     """
@@ -38,14 +38,14 @@ def _is_in_checkout() -> bool:
 
 @cache
 def interpreter() -> tuple[str, ...]:
-    """Return the interpreter of local commands: /bin/sh with start.sh, stripped of comments."""
+    """Return the `interpreter` argument of Pulumi's local commands, which runs start.sh."""
     lines = map(str.strip, START.read_text().splitlines())
     script = "\n".join(line for line in lines if line and not line.startswith("#"))
     return "/bin/sh", "-c", script, PROGRAM
 
 
 def note_installation() -> None:
-    """Write the path of this Python to a cache file, where start.sh looks first.
+    """Write this Python's path to a cache file for local commands. Ignore write errors.
 
     The second line names a file of the package. If that file is gone, the cache is stale.
     """
@@ -72,7 +72,7 @@ def local_command(
     opts: pulumi.ResourceOptions | None = None,
     **inputs: Any,  # noqa: ANN401  what Command takes
 ) -> command.local.Command:
-    """Create a local command that logs its progress to stderr and prints one line of JSON.
+    """Create a Pulumi command resource that runs on this machine and logs only its stderr.
 
     With `remembers`, the command gets the output of its previous run in its environment.
     """

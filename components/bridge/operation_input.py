@@ -193,7 +193,7 @@ class DesiredInput(InputRecord):
     recovery_page: pulumi.Input[str] | None = None
 
     def with_client_hosts(self, hosts: ClientHostsInput | None) -> "DesiredInput":
-        """Return a copy that includes the client hosts, or `self` if `hosts` is None."""
+        """Return a copy with the clients that get files over SSH, or `self` for None."""
         if hosts is None:
             return self
         return replace(
@@ -215,7 +215,7 @@ def _valid_json(desired: dict[str, Any]) -> str:
 
 
 def common_input(spec: ClusterSpec) -> DesiredInput:
-    """Return the cluster-wide input that every operation gets, without any members."""
+    """Return the names, ports and timeouts that every local command gets as its input."""
     return DesiredInput(
         cluster=spec.name,
         stack=own_name(),
@@ -270,7 +270,7 @@ def _backup_programs(spec: ClusterSpec) -> list[str]:
 
 
 def member_input(host: SshTarget) -> MemberInput:
-    """Return the name, address and SSH settings of this host's member, as an operation's input."""
+    """Return the name, address and SSH settings of this host's member, as a command's input."""
     return MemberInput(
         name=host.name,
         address=host.address if host.member_address is None else host.member_address,
@@ -281,7 +281,7 @@ def member_input(host: SshTarget) -> MemberInput:
 
 
 async def resolve_member(host: SshTarget) -> DesiredMember | None:
-    """Resolve a member so that the program can connect to it. Return None if values are unknown."""
+    """Return the host's member with its Outputs resolved, or None if one of them is unknown."""
     member = member_input(host).without_identity()
     resolved = await gather(member.as_dict()).future()
     return DesiredMember.model_validate(resolved) if resolved else None

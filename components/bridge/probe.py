@@ -59,7 +59,7 @@ class ProbeResult:
     observation: Observation
 
     def joining(self, leaves_first: Mapping[str, bool]) -> list[str]:
-        """Return the members that will join the cluster, although their hosts may not show it yet.
+        """Return the members that will join in this run, even if their hosts look unchanged.
 
         `leaves_first` says for each new membership resource whether its member leaves first.
         """
@@ -104,7 +104,7 @@ async def probe_hosts(
 
 
 def _warn_in_preview(text: str) -> None:
-    """Warn only in a preview. `pulumi up` runs the rollout, which waits for the hosts or fails."""
+    """Print the warning only in a preview. In `pulumi up`, the rollout reports the problem."""
     if pulumi.runtime.is_dry_run():
         messages.warn(text)
 
@@ -137,7 +137,7 @@ def _connection_fix(observation: Observation, desired: Desired) -> Fix:
 
 
 def print_warnings(result: ProbeResult) -> None:
-    """Print a warning for each problem found on the hosts that does not affect the plan."""
+    """Print a warning for each problem on the hosts that does not block or alter the changes."""
     with advice_for_cluster(result.desired):
         for finding in findings(result.observation, result.desired):
             messages.warn(str(finding))
@@ -152,7 +152,7 @@ def with_state(output: RolloutOutput, result: ProbeResult) -> RolloutOutput:
 
 
 async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
-    """Return the health issues of another stack, and the reason if it could not be checked."""
+    """Return (health issues, "") for a cluster in `stack`, or ([], why it was not checked)."""
     try:
         desired, observation = await _observe_stack(stack, cluster)
     except OperationError as error:
@@ -165,7 +165,7 @@ async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
 
 
 async def cluster_ids(stack: str, cluster: str) -> tuple[str, ...]:
-    """Return the cluster IDs on the hosts of a stack's last run, or nothing if the check fails."""
+    """Return the cluster IDs that the hosts of `cluster` in `stack` report, or () on an error."""
     try:
         _, observation = await _observe_stack(stack, cluster)
     except OperationError:
@@ -182,7 +182,10 @@ async def _observe_stack(stack: str, cluster: str) -> tuple[Desired, Observation
 async def observe_now(
     desired: Desired, seconds: float | None = None, *, inspects: bool = False
 ) -> Observation:
-    """Observe the hosts, allowing `seconds` for each, without waiting for any to boot."""
+    """Read the current state of member and client hosts, without waiting for any to boot.
+
+    `seconds` is the timeout per member. `inspects` adds the checks that produce warnings.
+    """
     client_seconds = CLIENT_SECONDS * _slowness(desired)
     async with Connections(all_logins(desired), desired.limits, patience=0) as hosts:
         observation = await observe_with_clients(desired, hosts, client_seconds, seconds)
@@ -233,7 +236,7 @@ def early_refusal(
     installing: Collection[str] = (),
     changes: Changes = NO_CHANGES,
 ) -> Review | None:
-    """Return the review if it refuses the change, so that `pulumi up` can stop early, or None."""
+    """Return the summary (`Review`) of this run if its change would be refused, or else None."""
     if may_prepare_restore(result.observation, result.desired, result.recreated):
         return None
     review = review_run(result, joining, installing, changes)
@@ -243,7 +246,7 @@ def early_refusal(
 def review_run(
     result: ProbeResult, joining: Collection[str], installing: Collection[str], changes: Changes
 ) -> Review:
-    """Decide what this run does with the cluster, for both the preview and `pulumi up`.
+    """Return a summary of the cluster's state, the changes, and the planned steps or refusal.
 
     If hosts have lost files (`installing`), a refusal is only a warning. The missing files may be
     its cause, and a restore needs them too. `pulumi up` therefore starts, and refuses after the
@@ -270,7 +273,7 @@ def review_run(
 
 
 def _with_plan(review: Review, expected: Preview, installation: list[str]) -> Review:
-    """Return the review with the expected plan or refusal. The `installation` steps come first."""
+    """Return `review` with the steps or refusal from `expected`, after `installation`."""
     if expected.refusal and installation:
         refusal = f"Without the missing files, 'pulumi up' would be refused: {expected.refusal}"
         steps = PlanText((*installation, "check the cluster again"))

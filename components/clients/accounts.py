@@ -29,7 +29,7 @@ STAYS_ON = (
 
 
 def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
-    """Return the spec with `root_tools` set if the hosts' tools already connect to etcd as root.
+    """Return the spec with `root_tools` on if the hosts' scripts have certificates for root.
 
     Authentication can still be enabled after the key `authentication` is removed, and it would lock
     out any other user name.
@@ -69,12 +69,12 @@ def configured_passwords(late: LateSpec) -> Passwords:
 
 
 def client_passwords(late: LateSpec, opts: pulumi.ResourceOptions) -> Passwords:
-    """Return the password of each client of the gateway, and create those that are not set."""
+    """Return passwords by client name, and generate those that gRPC gateway clients lack."""
     return passwords_from_keys(late, lambda name: private_key(name, opts).private_key_pem)
 
 
 def passwords_from_keys(late: LateSpec, key_of: Callable[[str], pulumi.Output[str]]) -> Passwords:
-    """Return the configured passwords, and derive the missing ones from private keys.
+    """Return the configured client passwords, and derive those that gateway clients lack.
 
     `key_of` returns the private key for a resource name.
     """
@@ -92,7 +92,7 @@ def _digest(key: str) -> str:
 
 
 def with_users(desired: DesiredInput, spec: ClusterSpec, passwords: Passwords) -> DesiredInput:
-    """Return the desired state with its etcd users, which exist only with `authentication`."""
+    """Return `desired` with the authentication settings and, if that is on, the etcd users."""
     users = None
     if spec.authentication:
         names = sorted(spec.certificates.client_names)
@@ -103,7 +103,7 @@ def with_users(desired: DesiredInput, spec: ClusterSpec, passwords: Passwords) -
 
 
 def with_unused_password(desired: DesiredInput, ca_key: pulumi.Output[str]) -> DesiredInput:
-    """Return the desired state with a password that is given to no client.
+    """Return `desired` plus a password that no client gets, if authentication is on.
 
     Member hosts can see this password, so it changes with the CA, like their private keys.
     """

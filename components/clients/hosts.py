@@ -82,7 +82,7 @@ def _host_input(
 
 
 def client_places(spec: ClusterSpec) -> tuple[str, ...]:
-    """Return "host name: directory" for every client host."""
+    """Return the text "<host name>: <credentials directory>" for every client host."""
     return tuple(
         f"{client_host_name(name, host)}: {client.on_hosts['directory']}"
         for name, client in spec.clients_with_hosts.items()

@@ -37,7 +37,7 @@ def clear_previous_folders(
 
 
 def clear_folders(stack: str, files: ClientFiles, spec: ClusterSpec, password: str) -> None:
-    """Remove this cluster's client files under an old stack name, and move its recovery sheets."""
+    """Delete client files kept under old stack names, and move recovery sheets to `stack`."""
     current = Folders(stack, files.cluster)
     for name in sorted(set(files.stacks) - {stack}):
         previous = Folders(name, files.cluster)

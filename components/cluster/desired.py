@@ -34,7 +34,7 @@ class ResourceValues:
 def desired_input(
     spec: ClusterSpec, memory: Memory, rotation: Rotation, values: ResourceValues
 ) -> DesiredInput:
-    """Return the whole desired state.
+    """Return the cluster's complete desired state: members, users, clients and CA rotation.
 
     Only the memberships and the rollout get all of it, so that a change does not run the guards.
     """
@@ -58,7 +58,7 @@ def desired_input(
 
 
 def _with_adopted_files(member: MemberInput, rotation: Rotation) -> MemberInput:
-    """Mark the member's credentials so that its host adds the adopted certificates, if in use."""
+    """Return the member, marked to keep an adopted cluster's certificates while they are used."""
     if member.revision is None or not rotation.serves_adopted:
         return member
     credentials = pulumi.Output.concat(member.revision.credentials, WITH_FORMER)

@@ -89,7 +89,7 @@ class ExpectedRun:
 
     @property
     def desired(self) -> DesiredInput:
-        """The input that the rollout will get."""
+        """The desired state that the rollout command is predicted to get in this run."""
         spec, rotation = self.late.spec, self.pki.rotation
         signer = spec.name + authority_suffix("client", rotation.trust("client").signs)
         values = ResourceValues(

@@ -47,7 +47,7 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
 
 
 def record_phase(memory: Memory, phases: RotationPhases, cluster: BootstrapAndRollout) -> None:
-    """Record the last completed phase of the CA rotation, unless there has never been one."""
+    """Store the last completed CA rotation phase in `memory.outputs`, if there is a rotation."""
     before, now = phases.completed, phases.now
     if now == before == Rotation():
         return

@@ -78,7 +78,7 @@ class ClusterCheck:
         return await probe_hosts(desired_state(resolved, self._memory), existing, recreated)
 
     async def is_recorded(self) -> bool:
-        """Return whether the last successful rollout had the same desired state."""
+        """Return whether the desired state is the same as in the last successful rollout."""
         resolved, *_ = await _resolve_hosts(self._desired, self._recorded)
         recorded = json.loads(self._memory.command(ROLLOUT).stdin or "{}")
         return resolved == {key: recorded[key] for key in recorded.keys() - ADDED_BY_RUN}
@@ -106,7 +106,7 @@ class ClusterCheck:
         show_review(review.with_changes(changes, find_cautions(changes, recreated)))
 
     def finish_run(self, output: RolloutOutput) -> RolloutOutput:
-        """Return the rollout's output. If it did not run, use the health check and its warnings."""
+        """Return `output`, with its health data updated or cleared if the rollout did not run."""
         if self.has_rolled_out:
             return output
         output = replace(output, done=None, state=None, warnings=None, problems=None)
@@ -155,7 +155,7 @@ class ClusterCheck:
         return is_back or is_repair_needed(result)
 
     async def expected_cluster(self, known: str) -> str:
-        """Return the cluster ID that the rollout will report, which changes after a restore."""
+        """Return the cluster ID that the hosts agree on, else the recorded one, else `known`."""
         result = await self.result() if self._probe else None
         match result.observation.cluster_ids if result else ():
             case [only]:

@@ -50,7 +50,7 @@ OVERRIDES = "promotion_overrides"
 
 
 def record_history(spec: ClusterSpec, memory: Memory, cluster: BootstrapAndRollout) -> None:
-    """Record since when the cluster has been healthy with each release and setting."""
+    """Store in `memory.outputs` since when each release and setting has been running healthy."""
     last = memory.last
     previous = _own_history(memory)
     overrides = last.promotion_overrides
@@ -98,7 +98,7 @@ def _own_resources(memory: Memory) -> Resources:
 
 
 def check_changes(spec: ClusterSpec, memory: Memory) -> None:
-    """Raise RunError if a change in this run must wait for another stack."""
+    """Raise RunError if a change must first prove healthy in the stack `promotion.from`."""
     promotion = spec.promotion
     if promotion is None:
         return
@@ -130,7 +130,7 @@ def check_changes(spec: ClusterSpec, memory: Memory) -> None:
 
 
 def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> list[gate.Change]:
-    """Return the changes that are subject to promotion. A new or restored cluster has none."""
+    """Return the changes that another stack must run first; none for a new or restored cluster."""
     cluster_id = memory.last.cluster_id
     history = _own_history(memory)
     if not history:
@@ -172,7 +172,7 @@ def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memo
 
 
 def _reasons_to_wait(promotion: Promotion, changes: list[gate.Change], memory: Memory) -> list[str]:
-    """Return why the changes must wait or, without changes, why the next one would have to."""
+    """Return why the source stack blocks `changes` (or any future change), or [] if it does not."""
     other = promotion.source
     # Stack configuration files describe only the clusters of `EtcdCluster`.
     if memory.is_stack_cluster and (stacks := promotion_circle(own_name(), other)):
@@ -230,7 +230,7 @@ def _stack_outputs(other: str) -> LastRun:
 
 
 def _health_issues(other: str, cluster: str) -> list[str]:
-    """Return the other stack's current health issues, or nothing if its hosts are unreachable."""
+    """Return the health issues of `cluster` in the stack `other`, or [] if it cannot be checked."""
     from etcd_cluster.components.bridge import probe  # noqa: PLC0415  slow to import
 
     issues, why_unchecked = run_in_thread(probe.issues_of_stack(_backend_name(other), cluster))

@@ -179,7 +179,7 @@ class BootstrapAndRollout(Component):
         )
 
     def _first_join(self, member: str, join: str) -> str:
-        """Return the `create` command line of a membership.
+        """Return the command line `join`, with `--now` if the member must not wait to join.
 
         A member that leaves before the rollout may have to wait until another one has joined. In
         such a run, members on existing hosts join at once instead of during the rollout.
@@ -191,7 +191,7 @@ class BootstrapAndRollout(Component):
         return at_once if self._departures.leaving else join
 
     def _membership_hooks(self, member: str) -> pulumi.ResourceHookBinding:
-        """Return hooks that record whether Pulumi creates or updates the membership.
+        """Return hooks that note whether Pulumi creates or updates the member's join command.
 
         A preview has no command output from which to learn this.
         """
@@ -263,7 +263,7 @@ class BootstrapAndRollout(Component):
 
 
 def _membership_input(desired: DesiredInput) -> DesiredInput:
-    """Return the desired state without the rotation phase and the machine identities.
+    """Return `desired` without the CA rotation phase and machine IDs, for `join` and `leave`.
 
     A new phase is no reason to run the memberships.
 

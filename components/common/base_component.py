@@ -29,7 +29,7 @@ class Component(pulumi.ComponentResource):
 
 
 def in_turn(value: pulumi.Output[str], after: Sequence[pulumi.Resource]) -> pulumi.Output[str]:
-    """Return `value` as an Output that resolves after these resources are created or updated.
+    """Return `value` as an Output that resolves once the resources in `after` are up to date.
 
     A resource with this input waits for them. Unlike `depends_on`, this is not recorded in the
     state. When a delete fails, Pulumi follows every path through the recorded graph

@@ -102,7 +102,7 @@ def control_plane(
 
 
 def new_files_warning(folder: Path, kubernetes: str, generation: int) -> str:
-    """Return the rotation warning that lists the new client files and how to verify them."""
+    """Return the CA rotation warning that says which files to copy to Kubernetes nodes."""
     files = folder / kubernetes
     return (
         f"every client needs new files, which this run writes to {folder}/CLIENT. "
@@ -122,7 +122,7 @@ def new_files_warning(folder: Path, kubernetes: str, generation: int) -> str:
 
 
 def other_clients_warning(folder: Path, clients: Sequence[str]) -> str:
-    """Return the rotation warning for the clients whose files must be copied manually."""
+    """Return the CA rotation warning that `clients` need their new files copied by hand."""
     return (
         f"these clients have no hosts in the configuration, and need new files: "
         f"{', '.join(clients)}. Copy them from {folder}/CLIENT, then restart the client "

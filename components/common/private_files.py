@@ -27,7 +27,7 @@ class WriteGate:
     cluster_id: pulumi.Output[str]  # known when the rollout of this run has succeeded
 
     def run(self, write: Callable[[], None], *, replaces_other_secrets: bool) -> None:
-        """Call `write` now, or after the rollout has shown that the hosts belong to this stack.
+        """Call `write` now, or after the rollout if the cluster is new or secrets get replaced.
 
         A stack with a cluster waits only to replace different secrets, because clients need renewed
         certificates even while a member is down.

@@ -68,12 +68,12 @@ class LateSpec:
         return [("members", name, "address") for name in self.spec.members]
 
     async def checked(self) -> ClusterSpec:
-        """Resolve the Outputs except `machine_id`, and return the valid spec or raise RunError."""
+        """Return the spec with known Outputs except `machine_id`. Raise RunError if invalid."""
         _, spec = await self._check_once()
         return spec
 
     async def with_known_values(self) -> ClusterSpec:
-        """Return the spec with its Outputs resolved, waiting even for every `machine_id`."""
+        """Return the spec with the values of all known Outputs, including each `machine_id`."""
         known, spec = await self._check_once()
         further = {
             place: await output.future()

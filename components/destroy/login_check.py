@@ -12,7 +12,7 @@ from etcd_cluster.components.hosts.hosts import ClusterHosts
 def check_logins_on_destroy(
     cluster: str, hosts: ClusterHosts, opts: pulumi.ResourceOptions
 ) -> pulumi.Resource | None:
-    """Create a resource that tests the SSH connections when it is deleted.
+    """Create a resource whose deletion tests SSH access to the hosts, or None if not needed.
 
     `opts` makes Pulumi delete it first. Passwords and certificates expire, and the tool for a proxy
     command can be missing. Return None if all existing hosts need only a private key. VMs are

@@ -33,7 +33,7 @@ def transforms(resources: Resources) -> list[pulumi.ResourceTransform]:
 
 
 def _short_environments(resources: Resources) -> dict[str, dict[str, str]]:
-    """Return the environment for each command whose recorded stderr is too long, by name."""
+    """Map each command with oversized recorded stderr to an environment with only its stdout."""
     return {
         command.name: {PREVIOUS: command.stdout}
         for command in of_type(resources, LOCAL_COMMAND)

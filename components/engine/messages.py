@@ -14,7 +14,7 @@ class RefusedRunError(pulumi.RunError):
 
 
 def run_error(text: str) -> pulumi.RunError:
-    """Return the error that stops the program with this message, without a traceback."""
+    """Return (not raise) a RunError with this message, which Pulumi prints without a traceback."""
     return pulumi.RunError(wrap_for_pulumi(text, "error: "))
 
 

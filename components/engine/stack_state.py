@@ -45,7 +45,7 @@ def own_name() -> str:
 
 
 def last_outputs(stack: str) -> LastRun:
-    """Return what the stack's last run recorded in its outputs; empty if no run has finished."""
+    """Return the outputs of a stack's last run (empty if none), or raise UnreadableStackError."""
     return LastRun.parse(_read_outputs("readStackOutputs", "name", stack))
 
 

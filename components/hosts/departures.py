@@ -47,7 +47,7 @@ class Departures:
 
     @property
     def membership_input(self) -> str:
-        """The recorded stdin of one membership resource, if possible of a member that stays."""
+        """The last JSON input of any member's join command, or "". Prefers a member that stays."""
         names = sorted(self._inputs, key=lambda name: name not in self._late.spec.members)
         return self._inputs[names[0]] if names else ""
 
@@ -56,7 +56,7 @@ class Departures:
         return name in self._inputs and name not in self.replaced - self.leaving
 
     async def check(self) -> None:
-        """Raise RunError if it is not safe to remove or replace one of the hosts."""
+        """Set `replaced` and `leaving`. Raise RunError if a member cannot safely leave its host."""
         spec = self._late.spec
         if pulumi.runtime.is_dry_run() and not (spec.probe and await self._are_logins_known()):
             return
@@ -102,7 +102,7 @@ class Departures:
 
     @property
     def _newcomers(self) -> tuple[str, ...]:
-        """The members whose host is replaced, but that have no membership resource yet."""
+        """The members whose host is replaced before Pulumi has created their join command."""
         return tuple(sorted(self.replaced - self._inputs.keys()))
 
     def _roster(self, spec: ClusterSpec) -> Desired:
@@ -132,7 +132,10 @@ class Departures:
 
 
 def _membership_inputs(memory: Memory) -> dict[str, str]:
-    """Return each membership resource's recorded stdin by member. These predate the bootstrap."""
+    """Return the last JSON input of each member's join command, by member name.
+
+    These commands are recorded before the bootstrap, so they exist even if it failed.
+    """
     inputs = {}
     for resource in memory.resources:
         if not resource.is_command(MEMBERSHIP):

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 async def check_before_vms(spec: ClusterSpec, memory: Memory) -> list[str]:
-    """Check the hypervisors and the VMs that this run changes, and return warnings about them.
+    """Check the hypervisors and the VMs to change. Return warnings, or raise RunError.
 
     Clusters without VMs do not pay for the imports.
     """

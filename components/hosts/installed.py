@@ -67,12 +67,12 @@ class HostInstallation:
 
     @property
     def recorded_input(self) -> str:
-        """The standard input with which `install` last ran; empty if it never did."""
+        """The stdin with which the host's install script last ran; empty if it never ran."""
         stdin = self._outputs(self._install_resource).get("stdin")
         return stdin if isinstance(stdin, str) else ""
 
     def preflight_trigger(self) -> pulumi.Output[str]:
-        """Return the preflight's trigger, which also changes when the host has been reinstalled."""
+        """Return a value that changes, to rerun the preflight, if the host is new or wiped."""
 
         async def is_empty() -> bool:
             inventory = await self._inventory_after(self._install_resource)
@@ -83,7 +83,7 @@ class HostInstallation:
         return self._trigger(self._preflight_resource, is_empty)
 
     def upload_trigger(self, resource: str, store: str, path: str) -> pulumi.Output[str]:
-        """Return an upload's trigger, which also changes when the host has lost the release."""
+        """Return a value that changes, to repeat an upload, if the host is new or has lost it."""
 
         async def is_needed() -> bool:
             if self._outputs(resource).get("remotePath") != path:
@@ -94,7 +94,7 @@ class HostInstallation:
         return self._trigger(resource, is_needed)
 
     def install_trigger(self) -> pulumi.Output[str]:
-        """Return the trigger of `install`, which also changes when the host has lost files."""
+        """Return a value that changes, to rerun `install`, if the host is new or lost files."""
 
         async def is_needed() -> bool:
             if missing := await self.missing_files():
@@ -136,7 +136,7 @@ class HostInstallation:
         return self._is_unreachable and await self._has_run(self._install_resource)
 
     def keep_if_left_out(self) -> list[pulumi.ResourceTransform]:
-        """Return transforms that keep a resource from running if its host is unreachable.
+        """Return transforms that ignore a resource's changes while its host is unreachable.
 
         The resource keeps its recorded inputs. The plan then decides what can continue without this
         host, and reports it.
@@ -153,7 +153,7 @@ class HostInstallation:
         return [keep] if self._probe and self.recorded_input else []
 
     async def refuse_csh(self, _: pulumi.ResourceHookArgs) -> None:
-        """Raise RunError before `install` if the login shell has become csh since the preflight."""
+        """Raise RunError if the SSH user's login shell has become csh since the preflight."""
         if not await self._has_run(self._preflight_resource):
             return
         inventory = await self._read_inventory_once()
@@ -188,7 +188,7 @@ class HostInstallation:
         return self._recorded.get(resource, {})
 
     def _recorded_trigger(self, resource: str) -> tuple[str | None, int]:
-        """Return the machine on which the resource last ran, and its repetition count."""
+        """Return the machine ID and repeat count in the resource's last trigger, or (None, 0)."""
         [trigger, *_] = self._outputs(resource).get("triggers") or [None]
         parts = TRIGGER.fullmatch(trigger) if isinstance(trigger, str) else None
         if parts is None:
@@ -202,7 +202,7 @@ class HostInstallation:
         return identity is not None and machine == identity
 
     async def missing_files(self) -> tuple[str, ...]:
-        """Return the files that `install` has written, and that the host no longer has."""
+        """Return the installed files that the host has lost, or () if it was not inspected."""
         inventory = await self._inventory_after(self._install_resource)
         if inventory is None:
             return ()
@@ -210,7 +210,7 @@ class HostInstallation:
         return inventory.missing(command, readable_input(self.recorded_input))
 
     async def _inventory_after(self, resource: str) -> Inventory | None:
-        """Return what is installed on the host; None if `resource` never ran or `probe` is off."""
+        """Return what is on the host; None if `resource` never ran or the host was not read."""
         if self._probe and await self._has_run(resource):
             return await self._read_inventory_once()
         return None

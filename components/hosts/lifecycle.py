@@ -58,5 +58,5 @@ class Lifecycle(Component):
 
 
 def _echo_command(identity: str) -> str:
-    """Return a shell command that prints the machine's identity as JSON, as `guard` does."""
+    """Return a shell command that prints `identity` as JSON, under the key `host_identity`."""
     return f"echo {shlex.quote(json.dumps({'host_identity': identity}))}"

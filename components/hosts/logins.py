@@ -42,7 +42,7 @@ def vm_jump_login(late: LateSpec, hypervisor: str) -> SshLogin | None:
 
 
 def _jump_login(late: LateSpec, read: ReadJump, places: list[Place]) -> SshLogin | None:
-    """Return the connection settings of a jump host. Only the last hop has Outputs, at `places`."""
+    """Return the SSH settings of the jump host that `read` finds in the spec, or None."""
     if read(late.spec) is None:
         return None
 

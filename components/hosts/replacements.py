@@ -18,7 +18,7 @@ ONLY_UPDATED = with_commands(
 
 
 def recorded_hosts(late: LateSpec, memory: Memory) -> dict[str, RecordedMember]:
-    """Return the SSH members that the state records, by name."""
+    """Return the last recorded details of each configured `kind: ssh` member that has any."""
     names = [name for name, declared in late.spec.members.items() if declared.kind == "ssh"]
     return {name: member for name in names if (member := recorded_member(name, memory))}
 
@@ -68,7 +68,7 @@ def blocked_text(cluster: str, replaced: list[str], unknown: list[str]) -> str:
 
 
 def blocked_plugin_text(cluster: str, replaced: list[str]) -> str:
-    """Return the plugin's error for machine replacements that would wait for each other."""
+    """Return the error that the multi-language plugin can replace only one machine per run."""
     return (
         f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
         "Members are replaced one at a time, but Pulumi replaces all machines before the plugin "

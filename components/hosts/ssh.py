@@ -116,7 +116,7 @@ def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Outp
 
 
 def first_rebuild(member: str, spec: ClusterSpec, memory: Memory) -> int:
-    """Return the value that the member's `rebuild` had when its membership resource was created.
+    """Return the member's `rebuild` counter as it was when the member was added on its host.
 
     The membership's trigger keeps this value after the machine identity. Incrementing `rebuild`
     therefore does not make Pulumi remove the member: the rollout does that.
@@ -130,7 +130,7 @@ def first_rebuild(member: str, spec: ClusterSpec, memory: Memory) -> int:
 
 
 def recorded_member(member: str, memory: Memory) -> RecordedMember | None:
-    """Return the member as recorded in its uninstall (`vacate`) resource, or None without one."""
+    """Return an SSH member's host details from the stack's state, or None if it has none."""
     desired = memory.recorded_input(f"-{member}{VACATE}")
     return next(iter(desired.members), None)
 

@@ -60,7 +60,7 @@ def backup_password(
 def backup_installation(
     late: LateSpec, member: Member, restic: Software | None, password: pulumi.Output[str]
 ) -> BackupInstallation:
-    """Return the part of `install` that sets up a member's backups, or removes them."""
+    """Return the install script's step that sets up backups, or removes them without `backup`."""
     backup = late.spec.backup
     if backup is None or restic is None:
         return BackupInstallation()
@@ -104,7 +104,7 @@ def script_files(backup: BackupSpec, drill_at: str) -> dict[str, File]:
 
 
 def drill_time(cluster: str, member: str) -> str:
-    """Return the time of day at which this host checks whether a drill is due.
+    """Return the time (HH:MM) at which the member's host checks if a restore test is due.
 
     It is derived from the names, so it differs between hosts and never changes.
     """
@@ -160,7 +160,7 @@ def repository(store: str) -> str:
 
 
 def previous_repository(store: str) -> str:
-    """Return the repository that release 0.2.0 used for this store, or "" if it is the same."""
+    """Return the unescaped restic URL that release 0.2.0 used, or "" if it is the current one."""
     return "" if _url(store) == repository(store) else _url(store)
 
 

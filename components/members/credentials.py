@@ -87,7 +87,7 @@ class Credentials(Component):
 
 
 def served_name(member: str) -> str:
-    """Return the common name of the server certificate, whose permissions gateway clients get.
+    """Return the common name of a member's server certificate: usually the member's name.
 
     No client can be named like a member or have a space in its name. The users root and admin
     always exist, though, so a member with such a name gets a prefix.
@@ -142,7 +142,10 @@ def _with_chain(certificate: pulumi.Output[str], issuer: Issuer) -> pulumi.Outpu
 
 
 def fingerprint(public: Mapping[str, str]) -> str:
-    """Return a digest of certificates and trust bundles. A new private key also changes it."""
+    """Return a short digest of a member's certificate files, given as contents by file name.
+
+    A new private key also changes it, through its certificate.
+    """
     text = "\n".join(f"{name}\n{content}" for name, content in sorted(public.items()))
     return hashlib.sha256(text.encode()).hexdigest()[:FINGERPRINT_DIGITS]
 

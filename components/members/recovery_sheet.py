@@ -30,7 +30,7 @@ AS_ARGUMENT = "Pass the password above as the argument `backup.password`, from a
 def write_after_gate(
     late: LateSpec, password: pulumi.Output[str], gate: private_files.WriteGate
 ) -> None:
-    """Write the recovery sheet when `gate` allows it, in every `pulumi up` with `backup`.
+    """Write the recovery sheet when `gate` allows it, except in previews or without `backup`.
 
     `pulumi destroy` keeps the sheet, because it also keeps the backups.
     """
@@ -49,7 +49,7 @@ def write_after_gate(
 
 
 def current_page(late: LateSpec, password: pulumi.Output[str]) -> pulumi.Output[str]:
-    """Return the text of this run's recovery sheet. `backup` must be configured."""
+    """Return the restore instructions, including the password. `backup` must be configured."""
     stack = typed_name(own_name())
 
     def text(values: list[Any]) -> str:
@@ -84,7 +84,7 @@ def has_password(page: str, password: str) -> bool:
 
 
 def is_own_page(page: str, spec: ClusterSpec, password: str) -> bool:
-    """Return whether a recovery sheet has this cluster's password and one of its members."""
+    """Return whether the recovery sheet `page` contains `password` and a member of `spec`."""
     return has_password(page, password) and any(member in page for member in _members(spec))
 
 

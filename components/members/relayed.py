@@ -59,7 +59,7 @@ def upload_file(
 
 
 def _request(host: SshTarget, **work: object) -> pulumi.Output[str]:
-    """Return a `RelayRequest` as secret JSON."""
+    """Return the `relay` command's stdin as secret JSON: the host's SSH settings and `work`."""
     member = member_input(host).without_identity().as_dict()
     request = gather({"member": member, "patience": host.patience, **work})
     return pulumi.Output.secret(request.apply(lambda known: json.dumps(known, sort_keys=True)))

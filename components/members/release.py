@@ -76,7 +76,10 @@ class Software(Component):
 
 
 def files_to_upload(spec: ClusterSpec) -> dict[str, Upload]:
-    """Return the verified etcd and restic files to upload, by release directory name."""
+    """Fetch and verify the etcd and restic files to upload, by release directory name.
+
+    Omit those that hosts download themselves. Raise RunError if a file is unavailable.
+    """
     programs: list[SoftwareSpec] = [spec.release]
     if spec.backup:
         programs.append(spec.backup.restic)
@@ -133,7 +136,7 @@ async def _remove_failed_upload(target: DesiredMember, file: Path, size: int, up
 
 
 def missing_space_text(space: str, size: int) -> str:
-    """Describe the missing disk space and the fix, or return "" if there is enough. Pure."""
+    """Return an error if the host's report `space` shows under `size` free bytes, or "". Pure."""
     _, _, place, free, mount = space.strip().split(" ", 4)
     if int(free) >= size:
         return ""

@@ -14,7 +14,7 @@ SOURCES = Path(__file__).parents[2] / "etcd"
 
 
 def timer_bundles(spec: ClusterSpec, member: Member, clients: ExpiryByClient) -> dict[str, str]:
-    """Return the variables for `timers.sh`. A disabled feature gets an empty bundle."""
+    """Return the packed defragmentation and metrics scripts by shell variable; "" if disabled."""
     defrag = pack_public(_source_files("defrag")) if spec.defrag else ""
     return {"DEFRAG": defrag, "TEXTFILE": _textfile_bundle(spec, member, clients)}
 

@@ -58,7 +58,7 @@ class ClusterParts:
         return outputs.etcdctl_command(spec.release.etcdctl, spec.etcd_members, files)
 
     def with_memory(self, late: LateSpec, memory: Memory) -> dict[str, pulumi.Input[Any]]:
-        """Return the component's outputs, which the next run reads as `Memory.last`."""
+        """Return the outputs to store on the component, which the next run reads back."""
         origin = {"from_arguments": True} if late.spec.from_arguments else {}
         remembered = {
             "cluster_id": self.rollout.cluster_id,

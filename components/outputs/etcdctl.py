@@ -11,7 +11,7 @@ from etcd_cluster.operations.invocation import PROGRAM
 
 
 def etcdctl_output(spec: ClusterSpec, credentials: Path) -> str:
-    """Return an etcdctl command for the project folder that needs no installed etcdctl."""
+    """Return an etcdctl command line to run in the project folder, without installing etcdctl."""
     if spec.release.directory:
         return outputs.etcdctl_command(spec.release.etcdctl, spec.etcd_members, credentials)
     options = outputs.etcdctl_options(spec.etcd_members, credentials)

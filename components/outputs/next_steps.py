@@ -11,7 +11,10 @@ from etcd_cluster.operations.stack.recovery_files import PAGE
 
 
 def next_steps(spec: ClusterSpec) -> list[str]:
-    """Return the summary and next steps for a new cluster. As an output, they must stay true."""
+    """Return the lines that summarize a new cluster and tell the user what to do next.
+
+    They are also a stack output, so they must stay true after later runs.
+    """
     members = ", ".join(sorted(spec.members))
     status = f"status --cluster {spec.name}" if spec.by_name else "status"
     folders = cluster_folders(spec)

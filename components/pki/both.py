@@ -28,7 +28,7 @@ class CrossSignature:
 
 
 def purpose(client: str, other: str) -> str:
-    """Return the suffix of the cross-certificate's resource name."""
+    """Return the resource name suffix of the cross-certificate for `client` on cluster `other`."""
     return f"{client}-for-{other}"
 
 
@@ -42,12 +42,12 @@ def _recorded_names(memory: Memory, other: str) -> Iterator[tuple[re.Match[str],
 
 
 def has_guests(memory: Memory) -> bool:
-    """Return whether a client of another cluster uses this one."""
+    """Return whether this cluster's CA has cross-signed another one, for `client_for_both`."""
     return any(_recorded_names(memory, memory.cluster))
 
 
 def recorded_signatures(memory: Memory, client: str, other: str) -> list[CrossSignature]:
-    """Return this client's cross-certificates from the state, including superseded ones."""
+    """Return the current and old cross-certificates that let `client` use the cluster `other`."""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
 
     noted = memory.recorded(STASH, f"-{purpose(client, other)}").outputs.get("input") or ()

@@ -51,7 +51,7 @@ def key_pair(
 
 
 def bundle(certificates: Sequence[str | None]) -> str:
-    """Concatenate PEM certificates into one bundle.
+    """Concatenate PEM certificates, skipping None. Raise RunError if none is left.
 
     A single certificate is returned unchanged, because a different text would restart every member.
     With --target, Pulumi can skip a new certificate, which is then None and is omitted here. Pulumi
@@ -110,7 +110,10 @@ class CertificateHolder:
 
 
 def client_holder(name: str, *, uses_gateway: bool) -> CertificateHolder:
-    """Return the subject of a client. With authentication, the gateway refuses a common name."""
+    """Return a client certificate's subject, with `name` as common name or as organization.
+
+    Clients of the gRPC gateway get the latter: with authentication, it refuses a common name.
+    """
     if uses_gateway:
         return CertificateHolder(common_name=None, organization=name, uses=CLIENT_ONLY)
     return CertificateHolder(common_name=name, uses=CLIENT_ONLY)

@@ -106,7 +106,7 @@ def _chain(
 
 
 def _recorded_chain(memory: Memory, suffix: str) -> tuple[CompanyChain | None, str]:
-    """Return a CA's chain from the last run, even a failed one, and the PEM that members trust."""
+    """Return a CA's recorded company chain (None if self-signed or new), and its own PEM."""
     outputs = memory.recorded(AUTHORITY, suffix).outputs
     text = outputs.get("certificate", "")
     if text in {"", _self_signed_text(memory, suffix)}:
@@ -151,7 +151,7 @@ def _read_answer(path: Path) -> bytes | None:
 
 
 def write_request(folder: str, plane: Plane, generation: int, request: str) -> None:
-    """Write a CA's signing request into the folder, except in a preview."""
+    """Write a CA's signing request into `folder`, unless it is empty or this is a preview."""
     if not request or pulumi.runtime.is_dry_run():
         return
     path = authority_file(folder, plane, generation, "csr")

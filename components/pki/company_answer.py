@@ -49,7 +49,7 @@ class AnswerError(Exception):
 def checked_chain(
     answer: bytes, request: str, names: Sequence[str], now: datetime, *, needs_root: bool
 ) -> CompanyChain:
-    """Return the valid chain for `request` from the file content `answer`, or raise AnswerError.
+    """Return the chain for the CSR `request` in the file content `answer`, or raise AnswerError.
 
     The chain must permit the member names in `names`. Without `needs_root`, the file may contain
     only the requested certificate.
@@ -81,7 +81,7 @@ def checked_chain(
 
 
 def recorded_chain(texts: Sequence[str]) -> CompanyChain | None:
-    """Return the CA certificate chain that an earlier run accepted, or None if self-signed."""
+    """Parse PEM certificates, the cluster's CA first, as a chain; None if that is self-signed."""
     path = [x509.load_pem_x509_certificate(text.encode()) for text in texts]
     return None if _is_root(path[0]) else _as_chain(path)
 

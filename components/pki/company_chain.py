@@ -29,7 +29,7 @@ class CompanyChain:
 
     @property
     def below_root(self) -> tuple[str, ...]:
-        """The chain's certificates except the root CA; empty if the root is not known."""
+        """This CA's certificate and its issuers, without the root; empty without issuers."""
         return (self.certificate, *self.issuers)[:-1]
 
 

@@ -16,7 +16,7 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 def reason_to_check_again(accepted: Collection[str], memory: Memory) -> str:
-    """Return why a CA rotation must check the clients again, or "" if all are in `accepted`."""
+    """Return why a CA rotation must recheck clients, or "" if all connected ones are `accepted`."""
     try:
         clients = run_in_thread(_connected_clients(_last_desired(memory)))
     except OperationError as error:

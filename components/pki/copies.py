@@ -26,7 +26,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import client_host_name
 
 
 def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[ExpiryByClient]:
-    """Record the client certificates that may be in use. Return each client's first expiry."""
+    """Store which client certificates may be in use, and return each client's earliest expiry."""
     current = pulumi.Output.all(**{client: pair.not_after for client, pair in pki.clients.items()})
     behind = expiries_behind(spec, memory)
     in_use = current.apply(
@@ -37,7 +37,7 @@ def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[
 
 
 def expiries_behind(spec: ClusterSpec, memory: Memory) -> dict[str, datetime]:
-    """Return each client's earliest certificate expiry on hosts that the last rollout missed."""
+    """Return, by client, the earliest expiry on its hosts that still have outdated certificates."""
     delivered = memory.rollout.client_hosts
     expiries: dict[str, datetime] = {}
     for name, client in spec.clients_with_hosts.items():
@@ -59,9 +59,10 @@ def in_use_after_run(
     *,
     behind: ExpiryByClient | None = None,
 ) -> dict[str, ExpiryByGeneration]:
-    """Return the expiry of the certificates in use after this run, and warn about outdated copies.
+    """Return when the certificates in use after this run expire, by client and CA generation.
 
     This run replaces the copies on client hosts. `behind` lists those that the last run missed.
+    It also warns about copies that are outdated.
     """
     trust = phase.trust("client")
     folder = str(cluster_folders(spec).clients)

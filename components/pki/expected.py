@@ -28,19 +28,19 @@ class ExpectedPki:
     adopted: Callable[[Plane], pulumi.Output[list[str]]]
 
     def key(self, name: str) -> pulumi.Output[str]:
-        """Return the private key of the resource with this name."""
+        """Return the PEM of the private key resource `name`, or UNKNOWN if it does not exist."""
         key = find_resource(self.memory.resources, recorded_keys.KEY, name)
         return pulumi.Output.from_input(key.outputs.get("privateKeyPem", UNKNOWN))
 
     def trusted(self, plane: Plane) -> pulumi.Output[str]:
-        """Return the CA certificates that members trust."""
+        """Return the PEM bundle of peer or client CAs that members will trust after this run."""
         own = [self._ca(plane, number) for number in self.rotation.trust(plane).trusted]
         if not self.rotation.trusts_adopted(plane):
             return pulumi.Output.from_input(bundle(own))
         return self.adopted(plane).apply(lambda adopted: bundle(adopted + own))
 
     def keeps(self, suffix: str, holder: CertificateHolder, plane: Plane) -> bool:
-        """Return whether the certificate with this name suffix and its trusted CAs stay as is."""
+        """Return whether this run keeps the certificate `<cluster><suffix>` and all CA trust."""
         request = self.memory.recorded(recorded_keys.REQUEST, f"{suffix}-request").outputs
         leaf = self.memory.recorded(recorded_keys.CERTIFICATE, f"{suffix}-certificate").outputs
         subject, lifetime = request.get("subject") or {}, self.configured.leaf

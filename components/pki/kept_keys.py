@@ -25,7 +25,7 @@ SAME_RUN = timedelta(minutes=1)
 
 
 def warn_of_kept_keys(memory: Memory, rotation: Rotation) -> dict[str, list[str]]:
-    """Warn about private keys that a CA rotation did not replace. Return owners by generation."""
+    """Warn about private keys that a CA rotation kept. Return their owners by CA generation."""
     generations = [generation for generation in rotation.trust("client").trusted if generation > 1]
     if not generations:
         return {}
@@ -57,7 +57,7 @@ def _kept_owners(memory: Memory, generation: int) -> list[str]:
 
 
 def keys_to_check(resources: Resources, authority: str) -> list[str]:
-    """Return the URNs of keys certified by this CA whose names contain no generation."""
+    """Return the URNs of keys that have a certificate from this CA, but no `-gN` name suffix."""
     public_keys = {
         key.urn: key.outputs["publicKeyPem"]
         for key in of_type(resources, recorded_keys.KEY)

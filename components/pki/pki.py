@@ -103,7 +103,7 @@ class Pki(Component):
         )
 
     def client_for_both(self, client: str, other: "Pki") -> dict[str, pulumi.Output[str]]:
-        """Return credentials that let this client also use the cluster of `other`.
+        """Return credentials that let `client` use both this cluster and the one of `other`.
 
         The other CA signs this one, and the client sends that cross-certificate after its own. No
         member of either cluster has to change.
@@ -192,7 +192,7 @@ class Pki(Component):
         )
 
     def _client_chain(self) -> Sequence[pulumi.Input[str]]:
-        """Return the chain that members send, which clients of the previous CA can verify too."""
+        """Return the intermediate CAs that members send, with a rotation's cross-certificate."""
         trust = self.rotation.trust("client")
         authorities = self._authorities["client"]
         signer = authorities[trust.signs]
@@ -245,7 +245,7 @@ def company_certificates(signatures: company.Signatures, rotation: Rotation) -> 
 
 
 def request_first_signatures(spec: ClusterSpec, opts: pulumi.ResourceOptions) -> None:
-    """Write the signing requests of a new cluster, then stop `pulumi up` with a RunError.
+    """Write a new cluster's CA signing requests and raise RunError. In a preview, only warn.
 
     After an error, Pulumi deletes nothing and creates nothing that needs the cluster. A preview
     continues, so that it finds problems with the hosts before the company has signed.

@@ -122,7 +122,7 @@ def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
 
 
 def _has_signed(memory: Memory, generation: int) -> bool:
-    """Return whether this CA generation has signed certificates, which may already be on hosts."""
+    """Return whether the state contains a certificate that a CA of this generation signed."""
     return any(
         certificates_signed_by(memory.resources, authority_name(memory.cluster, plane, generation))
         for plane in PLANES
@@ -149,7 +149,7 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
 
 
 def _client_host_names(spec: ClusterSpec) -> list[str]:
-    """Return the names that operations use for the client hosts."""
+    """Return the name of each client host, as it appears in the results of a rollout."""
     clients = spec.clients_with_hosts
     return [
         client_host_name(name, host) for name in clients for host in sorted(clients[name].hosts)

@@ -57,7 +57,7 @@ def package_schema() -> Schema:
 
 
 def _object(models: Sequence[type[BaseModel]], keys: Keys, types: Schema) -> Schema:
-    """Return one object type with the keys of all these variants, because Go has no unions."""
+    """Return one schema object type with the keys of all `models`, because Go has no unions."""
     fields_by_key: dict[str, list[FieldInfo]] = {}
     for model in models:
         for key, field in keys_of(model).items():
@@ -72,7 +72,7 @@ def _object(models: Sequence[type[BaseModel]], keys: Keys, types: Schema) -> Sch
 
 
 def _property(fields: list[FieldInfo], keys: Keys, types: Schema) -> Schema:
-    """Return the schema of one key. If its variants differ in type, use a string.
+    """Return the schema of a configuration key, as a string if its `fields` differ in type.
 
     The configuration also parses numbers from strings.
     """

@@ -74,7 +74,7 @@ class ClusterServicer(ProviderServicer):
 
 
 async def serve(engine: str) -> None:
-    """Serve the engine on a loopback port, and print the port number as the first line."""
+    """Run the plugin's gRPC server on a loopback port, after printing that port to stdout."""
     server = grpc.aio.server()
     add_ResourceProviderServicer_to_server(ClusterServicer(ClusterProvider(), [], engine), server)
     port = server.add_insecure_port("127.0.0.1:0")

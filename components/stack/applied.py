@@ -26,7 +26,7 @@ FIRST_VERSION = "0.1.0"  # this release did not record its version
 def applied_outputs(
     late: LateSpec, memory: Memory, is_applied: pulumi.Output[bool]
 ) -> dict[str, pulumi.Output[Any]]:
-    """Return outputs that record the applied configuration; the old ones if not `is_applied`."""
+    """Return outputs that store this run's configuration, or the last one if not `is_applied`."""
     last = memory.last
 
     async def record(values: list[Any]) -> str:
@@ -84,7 +84,7 @@ async def _current_values(late: LateSpec) -> Values:
 
 
 def _secret_texts() -> set[str]:
-    """Return the configuration values that are really secret.
+    """Return the configuration values that are encrypted and appear nowhere in plain text.
 
     Pulumi marks a whole key as secret if one value in it is, so the values that appear in plain
     text in the configuration files are excluded.

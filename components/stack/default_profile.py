@@ -11,7 +11,10 @@ from etcd_cluster.operations.stack.default_profile import OUTPUT, default_profil
 
 
 def with_default_profile(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
-    """Return the spec with the default profile applied, and record that default."""
+    """Return the spec with the cluster's default `profile`, if any, where it sets none.
+
+    The default is stored in `memory.outputs`, so that later runs keep it.
+    """
     default = default_profile(memory.last)
     if default is None:
         return spec  # an earlier version created this cluster

@@ -69,7 +69,7 @@ class Memory:
         return bool(self.cluster_id)
 
     def keep_unless_known(self, outputs: Mapping[str, Any]) -> dict[str, Any]:
-        """Return `outputs` if all their values are known, and otherwise those of the last run.
+        """Return `outputs`; in `pulumi up`, the last run's values instead if any is unknown.
 
         `pulumi refresh --run-program` skips resources that do not exist yet. Pulumi would store the
         resulting unknown values, and a rotation would lose its phase.

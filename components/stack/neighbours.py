@@ -34,7 +34,7 @@ _clusters_of_plugin: list[LateSpec] = []
 
 
 def add_cluster(late: LateSpec) -> list[LateSpec]:
-    """Register a cluster and return the earlier ones. Raise RunError if its name is taken."""
+    """Register a cluster and return those registered before. Raise RunError on a name clash."""
     clusters = _clusters_of_program()
     name = late.spec.name
     if any(other.spec.name == name for other in clusters):
@@ -57,7 +57,7 @@ def _clusters_of_program() -> list[LateSpec]:
 
 
 async def refuse_shared_hosts(late: LateSpec, earlier: list[LateSpec], memory: Memory) -> None:
-    """Raise RunError if another cluster in the program or the state uses one of these hosts."""
+    """Raise RunError if a host of `late` is used by a cluster in `earlier` or in the state."""
     spec = await late.checked()
     others = [use for other in earlier for use in _host_uses(await other.checked())]
     others += [use for use in _recorded_uses(memory) if use.cluster != spec.name]

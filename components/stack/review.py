@@ -14,7 +14,7 @@ from etcd_cluster.operations.review.review import FOLDER_VARIABLE, Review
 
 
 def show_review(review: Review) -> None:
-    """Print the review or pass it to `etcd-cluster preview`. Raise RunError for a refusal."""
+    """Print a change summary, or save it for `etcd-cluster preview`. Raise RunError if refused."""
     if folder := os.environ.get(FOLDER_VARIABLE):
         Path(folder, review.cluster).write_text(review.stored())
         if review.refusal:
@@ -30,7 +30,7 @@ def show_review(review: Review) -> None:
 
 @contextmanager
 def reviewed_refusals(cluster: str, read_changes: Callable[[], Changes]) -> Iterator[None]:
-    """Report a RunError raised in this context to `etcd-cluster preview` as a refusal."""
+    """Pass a RunError from this context to `etcd-cluster preview`, if in use, and still fail."""
     try:
         yield
     except pulumi.RunError as error:

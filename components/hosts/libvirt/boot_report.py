@@ -11,7 +11,7 @@ from etcd_cluster.operations.hypervisors.console import describe_vm
 def boot_hooks(
     name: str, uri: str, domain: pulumi.Output[str], turn: asyncio.Lock
 ) -> pulumi.ResourceHookBinding:
-    """Return an error hook that prints the VM's state and console, for its first SSH command.
+    """Return a hook that prints the VM's state and console if the hooked resource fails.
 
     All VMs of a hypervisor share the lock `turn`.
     """

@@ -81,7 +81,7 @@ async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, m
 
 
 def domain_hooks(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding:
-    """Return the hook that checks for conflicts before a domain is created."""
+    """Return a hook that removes a leftover VM and checks the MAC before a VM is created."""
 
     async def hook(arguments: pulumi.ResourceHookArgs) -> None:
         inputs = arguments.new_inputs or {}

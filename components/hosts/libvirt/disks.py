@@ -50,7 +50,7 @@ def disks_xml(
 
 
 def stylesheet(*, root: str, base: str, data: str, console: str = "") -> str:
-    """Return the XSLT for these volume IDs, or "" if the volumes are not files (as with LVM)."""
+    """Return XSLT that sets a VM's disk and console paths, or "" if its disks are not files."""
     if not root.startswith("/") or root.startswith("/dev/"):
         return ""
     log = CONSOLE.format(file=_literal(console)) if console else ""

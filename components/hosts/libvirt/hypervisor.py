@@ -66,7 +66,7 @@ class Hypervisor(Component):
     def _store_file(
         self, kind: str, source: str, sha256: str, volume_format: str = "raw"
     ) -> pulumi.Output[str]:
-        """Create the volume for one file of the image, and return its ID."""
+        """Create the libvirt volume for a VM image, kernel or initrd, and return its ID."""
         # Each image gets its own resource, because a replacement would first delete all VMs
         # that use it. A new source for the same image is ignored. The volume's name contains
         # the name of the hypervisor, because the provider adopts an existing volume, and one of two

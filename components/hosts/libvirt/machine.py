@@ -190,7 +190,7 @@ class Machine(Component):
     def _keep_previous_seed(
         self, domain: libvirt.Domain, documents: seed.SeedDocuments
     ) -> pulumi.Output[str]:
-        """Keep the old CloudInitDisk if the VM uses it. Return the member name if so, or ""."""
+        """Keep an earlier release's cloud-init disk. Return the member name, or "" if unused."""
 
         def keep_if_read(cloudinit: str | None) -> str:
             if seed.is_attached(cloudinit or ""):

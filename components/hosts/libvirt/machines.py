@@ -72,7 +72,7 @@ class VirtualMachines:
         return machine
 
     def finish(self) -> pulumi.Output[None]:
-        """Make world-readable volumes private, and warn about old disks that can hang a refresh.
+        """Make world-readable volumes private, and warn about outdated cloud-init disks.
 
         Those are CloudInitDisk resources. The result resolves when all of them are registered.
         """

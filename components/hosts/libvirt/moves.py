@@ -20,7 +20,7 @@ OTHER_WAY = (
 
 
 def refuse_moved_volumes(spec: ClusterSpec, memory: Memory) -> None:
-    """Raise RunError if a member's data volume is not on its configured hypervisor and pool."""
+    """Raise RunError if the configuration moves an existing VM to another hypervisor or pool."""
     found = sorted(set(filter(None, (_problem(name, spec, memory) for name in spec.vm_members))))
     if found:
         problems, fixes = zip(*found, strict=True)
@@ -28,7 +28,7 @@ def refuse_moved_volumes(spec: ClusterSpec, memory: Memory) -> None:
 
 
 def _problem(member: str, spec: ClusterSpec, memory: Memory) -> tuple[str, str] | None:
-    """Return the problem and its fix if the configuration moves the volumes of this member."""
+    """Return (problem, fix) if the configuration moves this member's volumes, or else None."""
     pool = memory.recorded(VOLUME, f"-{member}-data").outputs.get("pool")
     if not pool:
         return None

@@ -55,7 +55,7 @@ async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
 
 
 async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
-    """Check the hypervisors. If this run creates nothing, only test the SSH connections."""
+    """Check the hypervisors; only their SSH access if no VM or address reservation is new."""
     vms = {name: RecordedVm(name, spec, memory).work for name in spec.vm_members}
     creates_vms = any(vm.domain for vm in vms.values())
     if creates_vms and (missing := check_programs(("virsh", "mkisofs"))):

@@ -27,7 +27,7 @@ DATA_DEVICE = "/dev/vdb"  # the second virtio disk of the domain
 
 
 def recorded_prefix(memory: Memory) -> str:
-    """Return the prefix of this cluster's names on hypervisors, or "" before its first run."""
+    """Return the name prefix of the cluster's VMs and volumes, or "" before the first run."""
     fingerprint = memory.recorded(KEY, "-operator-key").outputs.get("publicKeyFingerprintSha256")
     return token_prefix(memory.cluster, fingerprint) if fingerprint else ""
 
@@ -102,7 +102,7 @@ class RecordedVm:
 
     @property
     def work(self) -> VmWork:
-        """The resources that this run creates for the VM."""
+        """Which parts of the VM (domain, volumes, address reservation) this run must create."""
         stays = not self._has_moved
         keeps_root = stays and self._keeps_root_volume
         keeps_data = stays and self._keeps_data_volume
@@ -120,7 +120,7 @@ class RecordedVm:
         )
 
     def expected_host(self, late: LateSpec) -> SshTarget:
-        """Return the host that `Machine` will report, with UNKNOWN for what this run creates."""
+        """Predict the VM's SSH target from the state, with UNKNOWN for values not yet created."""
 
         def key(suffix: str, output: str) -> str:
             return str(self.memory.recorded(KEY, suffix).outputs.get(output, UNKNOWN))
@@ -152,7 +152,7 @@ class RecordedVm:
 
     @property
     def _has_moved(self) -> bool:
-        """Whether the volumes are on another hypervisor, according to the base volume's name."""
+        """Whether the VM's configured hypervisor is new, or is not the one with its volumes."""
         name = self.declared.hypervisor
         base = self._outputs(VOLUME, "root").get("baseVolumeId")
         if base and f"-{name}-" not in base:

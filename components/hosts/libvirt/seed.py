@@ -75,7 +75,7 @@ def cloudinit_input(volume_id: str) -> str:
 
 
 def is_attached(cloudinit: str) -> bool:
-    """Return whether the domain uses a seed volume, not an earlier release's CloudInitDisk."""
+    """Return whether a domain's `cloudinit` value names a plain volume, not a CloudInitDisk."""
     return cloudinit.endswith(cloudinit_input(""))
 
 
@@ -126,7 +126,7 @@ async def _write_image(path: Path, documents: SeedDocuments) -> None:
 
 
 def warn_of_refresh(members: list[str]) -> None:
-    """Warn about VMs whose seed is still a CloudInitDisk, and print a safe refresh command."""
+    """Warn that `pulumi refresh` can hang on these members' VMs. Empty names are ignored."""
     previous = sorted(filter(None, members))
     if not previous:
         return

@@ -26,7 +26,7 @@ class VolumeSource(NamedTuple):
 
 
 def volume_source(resources: Resources, name: str, file: Path) -> VolumeSource:
-    """Return the source for the volume with this resource name, forcing a retry after a failure.
+    """Return the `source` input for volume `name`, altered to force a retry of a failed upload.
 
     After a failed upload, Pulumi records the volume without a size and attempts an update, which
     the provider does not support. Spelling the path differently makes Pulumi replace it instead.
