@@ -57,7 +57,10 @@ async def can_log_in(user: str, observation: Observation, desired: Desired, host
 
 
 def explain_denial(error: OperationError, step: Step, desired: Desired) -> OperationError:
-    """Return a clearer error if etcd denied this tool's client certificate, otherwise `error`."""
+    """Return a DeniedError with a fix if etcd denied a script's certificate, else `error`.
+
+    The errors of account steps are always returned unchanged.
+    """
     if not isinstance(error, ScriptError) or not is_denial(error.stderr):
         return error
     if isinstance(step, AccountStep):  # etcd reports the same error for a missing user

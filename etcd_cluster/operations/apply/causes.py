@@ -35,7 +35,7 @@ async def add_inspected_causes(error: OperationError, desired: Desired, hosts: H
 
 
 async def _observe_ended(desired: Desired, hosts: Hosts) -> Observation:
-    """Observe the members between restarts, because a starting etcd shows no cause yet."""
+    """Observe up to LOOKS times, until no etcd is starting: only an exit shows a crash's cause."""
     for _ in range(LOOKS):
         observation = await observe(desired, hosts)
         if all(host.status or host.unit.has_failed for host in observation.hosts):

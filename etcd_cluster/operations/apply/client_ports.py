@@ -28,7 +28,10 @@ class PortWatch:
     async def unless_worse(
         self, planned: Plan | Refusal, observation: Observation
     ) -> Plan | Refusal:
-        """Return the plan, or refuse its next interruption if a client port has become blocked."""
+        """Return the plan, or a Refusal if a member's client port was lost during this run.
+
+        The ports are tested only if the plan's next step interrupts a serving member.
+        """
         if isinstance(planned, Refusal) or not planned or not _interrupts(planned[0], observation):
             return planned
         if self._sound is None:

@@ -25,7 +25,7 @@ class Interrupts:
         self._began = hosts.clock()
 
     def between_steps(self) -> None:
-        """Raise StoppedError after a signal, or NotHealthyError after the run's time limit."""
+        """Raise StoppedError if a signal arrived, or NotHealthyError if the run is out of time."""
         if self.requested:
             raise StoppedError("the run was interrupted and stopped between two steps.", CONTINUE)
         if self._hosts.clock() - self._began > self._limit:
@@ -44,7 +44,7 @@ class Interrupts:
 
     @contextmanager
     def handled(self) -> Iterator[None]:
-        """Install signal handlers that stop the run with StoppedError."""
+        """Handle signals: the first requests a stop between steps, a second raises StoppedError."""
         loop = asyncio.get_running_loop()
         previous_handlers = {number: signal.getsignal(number) for number in SIGNALS}
         for number in SIGNALS:

@@ -13,7 +13,10 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 
 def leader_among(candidates: Iterable[ObservedHost]) -> str:
-    """Return the name of the leader among `candidates`, or else of any with quorum."""
+    """Return the name of the leader among `candidates`, or else of the first with quorum.
+
+    Raise ChangedError if none has quorum.
+    """
     with_quorum = [host for host in candidates if host.status and host.has_quorum]
     if not with_quorum:
         raise ChangedError("no member has quorum any more")
@@ -23,7 +26,7 @@ def leader_among(candidates: Iterable[ObservedHost]) -> str:
 async def move_leader(
     leader: str, successor: str, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Make `successor` the leader."""
+    """Transfer leadership to `successor`. Raise ChangedError if it no longer answers."""
     status = observation[successor].status
     if status is None:
         raise ChangedError(f"{successor} does not answer any more, so {leader} is still the leader")
@@ -40,7 +43,7 @@ async def disarm_alarms(observation: Observation, desired: Desired, hosts: Hosts
 async def keep_snapshot(
     name: str, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Save a verified snapshot on the leader's host, and print its path."""
+    """Save a verified snapshot as `name`.db on the leader's host, and print its path."""
     leader = leader_among(observation.hosts)
     variables = {
         "ENDPOINT": desired.member(leader).loopback_client_url,

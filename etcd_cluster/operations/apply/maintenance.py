@@ -53,7 +53,6 @@ async def apply_maintenance_step(
 
 
 def _request_variables(name: str, desired: Desired) -> dict[str, str]:
-    """Return the endpoint and the timeout for the maintenance scripts."""
     return {
         "ENDPOINT": desired.member(name).loopback_client_url,
         "SECONDS_EACH": etcdctl_seconds(desired),

@@ -145,7 +145,7 @@ def rollout_result(
 async def _with_fix_of_next_run(
     error: NotHealthyError, desired: Desired, hosts: Hosts
 ) -> NotHealthyError:
-    """Extend `error` with the fixes that concern the whole cluster, such as a restore.
+    """Return `error` extended with the fixes that concern the whole cluster, such as a restore.
 
     Repairing single members may not bring quorum back. If no member has a fix, use that of the
     refusal that the next run would get. Damaged data counts too: the next run would only retry the
@@ -284,7 +284,7 @@ async def _with_users(
     desired: Desired,
     hosts: Hosts,
 ) -> Observation:
-    """Add etcd's users to the observation, reusing `earlier` if the next step allows it."""
+    """Add etcd's users to the observation. Reuse `earlier` if the next step does not need them."""
     if earlier and earlier.accounts:
         assumed = copy_with(observation, authentication=earlier)
         if begins_unrelated(planner(assumed, desired)):
@@ -314,7 +314,7 @@ async def _apply_steps(
 def _steps_or_error(
     planned: Plan | Refusal, done: list[Step], observation: Observation, desired: Desired
 ) -> Plan | OperationError:
-    """Return the plan, or an error if it was refused or repeats a step that was just undone."""
+    """Return the plan, or an error if it is a Refusal or repeats a one-time step in `done`."""
     if isinstance(planned, Refusal):
         return planned.error()
     if planned and (problem := repeated_step_error(planned[0], done)):

@@ -124,7 +124,7 @@ async def _apply_abort_step(
 
 
 def _firewall_script(name: str, desired: Desired, *, closed: bool) -> Script:
-    """Return a restore script that also closes or opens the firewall for clients."""
+    """Return the script `name`, with firewall rules that block clients if `closed` is set."""
     variables = firewall_variables(restore_firewall(desired, closed=closed))
     return Script(name, variables)
 

@@ -8,12 +8,12 @@ ETCDCTL_SHARE = 0.9  # fraction of limits.step, so that etcdctl reports its erro
 
 
 def etcdctl_seconds(desired: Desired) -> str:
-    """Return the timeout for one long request, such as a snapshot."""
+    """Return the timeout in seconds for one long etcdctl request, such as a snapshot."""
     return str(int(ETCDCTL_SHARE * desired.limits.step))
 
 
 def firewall_variables(files: ClusterFiles) -> dict[str, str]:
-    """Return the script variables for the files that depend on the member list."""
+    """Return the script variables with the firewall rules, /etc/hosts block and endpoints."""
     return {
         "HOSTS_BLOCK": files.hosts,
         "ENDPOINTS": files.endpoints,

@@ -121,7 +121,7 @@ def _starts_etcd(step: Step) -> bool:
 async def _raise_if_packets_are_lost(
     error: NotHealthyError, desired: Desired, hosts: Hosts
 ) -> None:
-    """Raise an error about the MTU instead of `error` if large packets are being lost."""
+    """Raise NotHealthyError about the MTU if large packets are lost between the members."""
     losses = await find_packet_losses(desired, hosts)
     if losses:
         problem = f"{with_period(error.heading)}\nBetween the hosts, {describe_losses(losses)}."

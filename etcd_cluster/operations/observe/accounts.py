@@ -34,12 +34,12 @@ NO_PASSWORD = "for no password user"  # noqa: S105  in that error
 
 
 async def observe_with_accounts(desired: Desired, hosts: Hosts) -> Observation:
-    """Observe all hosts, including the accounts that a complete plan needs."""
+    """Observe the members' hosts, and etcd's users and roles if `authentication` is configured."""
     return await with_accounts(await observe(desired, hosts), desired, hosts)
 
 
 async def with_accounts(observation: Observation, desired: Desired, hosts: Hosts) -> Observation:
-    """Add etcd's accounts to the observation if `authentication` is configured."""
+    """Add etcd's users and roles to the observation if `authentication` is configured."""
     if desired.authentication is None:
         return observation
     return copy_with(observation, authentication=await read_accounts(observation, desired, hosts))
@@ -48,7 +48,7 @@ async def with_accounts(observation: Observation, desired: Desired, hosts: Hosts
 async def read_accounts(
     observation: Observation, desired: Desired, hosts: Hosts
 ) -> ObservedAccounts:
-    """Read the accounts through the first member with quorum that does not deny the request."""
+    """Read etcd's users and roles through a member with quorum. Errors go into `complaint`."""
     observed = ObservedAccounts(complaint="no member has quorum")
     for host in sorted(observation.hosts_with_quorum, key=lambda host: host.former is not None):
         try:
@@ -129,7 +129,7 @@ def _script(host: ObservedHost, desired: Desired) -> Script:
 
 
 def parse_accounts(through: str, printed: str, desired: Desired) -> ObservedAccounts:
-    """Parse the output of shell/accounts.sh."""
+    """Parse etcd's users and roles from accounts.sh, which ran on the member `through`."""
     answers: dict[str, dict[str, str]] = {"status": {}, "user": {}, "role": {}, "login": {}}
     refused: dict[str, str] = {}
     try:

@@ -13,14 +13,14 @@ OWN_PROGRAMS = {"etcd", "etcdctl"}
 
 
 async def read_connections(name: str, desired: Desired, hosts: Hosts) -> set[str]:
-    """Return ADDRESS:PORT of each client connected to this member."""
+    """Return ADDRESS:PORT of each client of this member, except its own etcd and etcdctl."""
     script = Script("connections", {"PORT": str(desired.client_port)})
     printed = await hosts.run(name, script, desired.limits.observe)
     return client_sources(printed, desired.client_port)
 
 
 def client_sources(printed: str, port: int) -> set[str]:
-    """Parse the output of connections.sh into ADDRESS:PORT of each client."""
+    """Return ADDRESS:PORT of each connection to `port`, except from the local etcd and etcdctl."""
     sockets = parse_sockets(printed)
     sources = {socket.peer for socket in sockets if socket.is_at(port)}
     for socket in sockets:
@@ -30,7 +30,7 @@ def client_sources(printed: str, port: int) -> set[str]:
 
 
 async def lasting_clients(name: str, desired: Desired, hosts: Hosts) -> set[str]:
-    """Return the clients that stay connected to this member for LASTING_SECONDS."""
+    """Return the addresses of clients that stay connected to this member for LASTING_SECONDS."""
     earlier = await read_connections(name, desired, hosts)
     if not earlier:
         return set()

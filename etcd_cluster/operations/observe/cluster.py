@@ -79,7 +79,7 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
 
 
 def _owner_of_answering_host(error: UnreachableError, desired: Desired) -> str:
-    """Return the other member whose SSH host key the host presented, or ""."""
+    """Return the other member whose SSH host key answered the failed connection, or ""."""
     if not error.presented_key:
         return desired.key_owners.get(error.name, "") if error.refused else ""
     members = (*desired.members, *desired.departed)

@@ -22,7 +22,10 @@ from etcd_cluster.operations.state.inspection import Inspection, Probe
 async def inspect_hosts(
     names: Sequence[str], desired: Desired, hosts: Hosts, *, whole: bool
 ) -> dict[str, Inspection]:
-    """Inspect the hosts of these members, and return the results by name."""
+    """Inspect the hosts' files, certificates and journals. Failures are reported in `problem`.
+
+    The results are keyed by member name. With `whole`, hosts read every byte of their etcd release.
+    """
     values = {
         "PORTS": f"{desired.client_port} {desired.peer_port}",
         "METRICS_PORT": str(desired.metrics_port),
@@ -40,7 +43,7 @@ async def inspect_hosts(
 
 
 def parse_inspection(printed: str) -> Inspection:
-    """Parse the output of inspect.sh. Each line has a word, and then a value."""
+    """Parse what inspect.sh printed about a host's files, certificates and journal."""
     values: defaultdict[str, list[str]] = defaultdict(list)
     for line in printed.splitlines():
         word, blank, value = line.partition(" ")

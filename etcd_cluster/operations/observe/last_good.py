@@ -15,7 +15,7 @@ from etcd_cluster.operations.state.restores import LastGood
 
 
 async def read_last_good(names: Iterable[str], hosts: Hosts) -> dict[str, LastGood]:
-    """Return the last good file set of each member that has one, by name."""
+    """Return the file set with which each member was last healthy, omitting those without one."""
     members = list(names)
     outputs = await asyncio.gather(*(hosts.run(name, Script("last_good")) for name in members))
     file_sets = zip(members, map(_parse_last_good, outputs), strict=True)

@@ -78,7 +78,7 @@ async def with_client_ports(
 
 
 def _after_target(route: Route) -> tuple[bool, str]:
-    """Return a sort key that orders source hosts by name, starting after the target."""
+    """Return a sort key that orders routes by source name, wrapping around at the target's name."""
     source, target = route
     return source < target, source
 
@@ -94,7 +94,7 @@ async def do_all_links_work(observation: Observation, desired: Desired, hosts: H
 async def _with_departed_voters(
     observation: Observation, desired: Desired, hosts: Hosts
 ) -> tuple[Observation, Desired]:
-    """Add voters that were removed from the configuration to the observation and to `desired`."""
+    """Add members that left the configuration, but not the cluster, to both returned values."""
     names = {
         entry.name for entry in observation.member_list if entry.peer_url not in observation.failed
     }
@@ -109,7 +109,7 @@ async def _with_departed_voters(
 
 
 def _expected_routes(observation: Observation, desired: Desired) -> set[Route]:
-    """Return the routes that should work.
+    """Return the (source, target) pairs of members that should be able to connect.
 
     The source must be running or starting. The target must answer, and its firewall must list the
     source.
@@ -136,7 +136,7 @@ async def _try_routes(
     handshake: bool,
     plane: str = "peer",
 ) -> tuple[set[Route], dict[str, str]]:
-    """Test the routes. Return the failed ones, and the reason for each host that could not test."""
+    """Test TCP routes. Return the failed ones, and the error of each host that could not test."""
     untried: dict[str, str] = {}
     port = desired.peer_port if plane == "peer" else desired.client_port
 

@@ -45,7 +45,7 @@ def parse_host(member: Member, printed: str) -> ObservedHost | Unreachable:
 
 
 def _split_values(printed: str) -> defaultdict[str, str]:
-    """Split the output into values by name. Raise ValueError if it is truncated.
+    """Split the output of observe.sh into values by name. Raise ValueError if it is truncated.
 
     The first line is a mark. A line with this mark and a name precedes each value.
     """

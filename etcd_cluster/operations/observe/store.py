@@ -19,7 +19,7 @@ TIMED_OUT = (124, 137)  # the exit codes of `timeout`
 
 
 async def with_store(observation: Observation, hosts: Hosts) -> Observation:
-    """Add the backups in the backup store to the observation, asking the leader's host last."""
+    """Add the list of backups in the backup store, or the errors reading it, to the observation."""
     with_backups = [host for host in observation.hosts if host.backups]
     script = Script("open_store", {"SECONDS_EACH": str(SECONDS)})
     began = hosts.clock()

@@ -26,12 +26,12 @@ class Share:
 
     @property
     def keys(self) -> int:
-        """The total number of keys."""
+        """The number of etcd keys with this prefix, including those that were only counted."""
         return self.read + self.skipped
 
     @property
     def size(self) -> int:
-        """The size in bytes, estimated if keys were skipped."""
+        """The bytes of this prefix's keys and values, extrapolated if not all keys were read."""
         return self.read_bytes * self.keys // self.read
 
 

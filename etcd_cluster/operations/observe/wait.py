@@ -88,8 +88,8 @@ async def wait_until(
 ) -> None:
     """Wait until `check` reports no issues for `stable_seconds`, or raise NotHealthyError.
 
-    The limit is for the whole wait. With `limit_per_issue` it starts again whenever the issues
-    change. `in_pause` runs after the first check that passes.
+    `limit` names the timeout for the whole wait. With `limit_per_issue` it restarts whenever the
+    issues change. `in_pause` runs after the first check that passes.
     """
     began = hosts.clock()
     passing_since: float | None = None

@@ -77,7 +77,7 @@ class Permission(Record):
 
     @property
     def keys(self) -> str:
-        """A description of the key range."""
+        """The etcd keys that this permission covers, as text such as "all keys"."""
         if not self.end:
             return f"the key {self.key}"
         if self.end == NO_END:
@@ -112,7 +112,7 @@ class Accounts(Record):
         return [permission for role in roles for permission in self.roles.get(role, ())]
 
     def without_rights(self, users: Iterable[str]) -> list[str]:
-        """Return the users that can neither read nor write any key."""
+        """Return those of `users` that do not exist in etcd or have no permission, sorted."""
         return sorted(
             user for user in users if not self.is_root(user) and not self.permissions(user)
         )
@@ -195,7 +195,7 @@ def denial_text(names: Iterable[str]) -> str:
 
 
 def describe_limits(accounts: Accounts, desired: Desired) -> list[str]:
-    """Return one line per non-root client that lists its permissions."""
+    """Return a line such as "app can only read '/a'" for each client without the root role."""
     lines = []
     for client in sorted(desired.clients):
         if not accounts.is_root(client):

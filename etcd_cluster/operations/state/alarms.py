@@ -42,7 +42,7 @@ def cluster_alarms(observation: Observation) -> tuple[str, ...]:
 
 
 def lasting_alarms(observation: Observation, desired: Desired) -> list[str]:
-    """Return the unresolved alarms, each prefixed with the members that report it."""
+    """Return the alarms as "members: alarm", except NOSPACE of databases well below the quota."""
     return group_by_text(
         (host.name, error.strip())
         for host in observation.hosts
@@ -52,7 +52,7 @@ def lasting_alarms(observation: Observation, desired: Desired) -> list[str]:
 
 
 def ended_alarms(observation: Observation, desired: Desired) -> tuple[str, ...]:
-    """Return the alarms to disarm: all of them if every cause is resolved, otherwise none."""
+    """Return the alarms to disarm: all if they are NOSPACE and the databases fit again, else ()."""
     if lasting_alarms(observation, desired):
         return ()
     return cluster_alarms(observation)

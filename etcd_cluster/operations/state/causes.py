@@ -71,7 +71,7 @@ class Cause(Record):
 
 
 def known_cause(host: ObservedHost, observation: Observation) -> Cause | None:
-    """Return why etcd is not running, or None if it is running or the cause is unknown."""
+    """Return why etcd does not answer clients, or None if it answers or the cause is unknown."""
     if host.status:
         return None
     if host.defragmenting:
@@ -97,7 +97,7 @@ def frozen_cause(host: ObservedHost) -> Cause | None:
 
 
 def mount_cause(host: ObservedHost) -> Cause | None:
-    """Return the cause if the file system with the data is not mounted."""
+    """Return the problem and its fix if etcd's data file system is not mounted, otherwise None."""
     if not host.unmounted:
         return None
     return Cause(
@@ -152,7 +152,7 @@ def _mask_cause(host: ObservedHost) -> Cause | None:
 
 
 def failure_cause(host: ObservedHost, inspection: Inspection | None = None) -> Cause | None:
-    """Return the cause if etcd's last start failed because of a fixable problem on its host."""
+    """Diagnose a crash from permissions, memory, disk, network or a file lock. Otherwise None."""
     if host.status or not host.unit.has_failed:
         return None
     if cause := _owner_cause(host, inspection.unreadable if inspection else ()):
@@ -301,7 +301,7 @@ def _unknown_cause_fix(host: ObservedHost, observation: Observation) -> Fix:
 
 
 def _journal_fix(host: ObservedHost, observation: Observation) -> Fix:
-    """Return the fix for a crash whose cause only the journal can show."""
+    """Return the fix for an unexplained crash: read the journal, or enable it if it is empty."""
     if not host.journal:
         return (_empty_journal_option(host.name),)
     read = fix_option(by_hand_on(host.name, "read_journal", read_journal_text("the host")), UP)
@@ -317,7 +317,6 @@ def read_journal_text(hosts: str) -> str:
 
 
 def _empty_journal_option(name: str) -> FixOption:
-    """Return the fix that enables the journal, so that it records the next crash."""
     return fix_option(*keep_journal_actions(name), Wait(until="etcd has exited again"), AGAIN)
 
 
@@ -340,7 +339,7 @@ def _is_unlisted(host: ObservedHost, observation: Observation) -> bool:
 
 
 def last_error(host: ObservedHost) -> str:
-    """Return the journal line with etcd's fatal error or exit status, or "" if there is none."""
+    """Return the journal line with a failed etcd's fatal error or exit status, otherwise ""."""
     if not host.unit.has_failed:
         return ""
     attempt = _last_attempt(host)

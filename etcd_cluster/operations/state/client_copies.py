@@ -43,7 +43,8 @@ def copies_in_use(
 ) -> ExpiryByGeneration:
     """Return, by CA generation, the earliest expiry of a client's certificates still in use.
 
-    If `confirmed` is the expiry date of the current certificate, older ones count as replaced.
+    `before` is the previous result, and `current` the expiry of the current certificate. If
+    `confirmed` is the date of `current`, older certificates count as replaced.
     """
     if confirmed == iso_date(current):
         return {trust.signs: current}

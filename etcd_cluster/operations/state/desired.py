@@ -71,7 +71,7 @@ class FileSet(Record):
 
     @property
     def stores(self) -> tuple[str, ...]:
-        """The release, settings and credentials directories under /opt/etcd, if already known."""
+        """The release, settings and credentials paths relative to /opt/etcd, if already known."""
         names = {
             "releases": self.release,
             "settings": self.settings,
@@ -270,7 +270,7 @@ class Desired(Record):
 
     @property
     def names(self) -> tuple[str, ...]:
-        """The names of all members, in their order."""
+        """The names of all desired members, in the order of `members`."""
         return tuple(target.name for target in self.members)
 
     @property
@@ -292,7 +292,7 @@ class Desired(Record):
 
     @cached_property
     def voters(self) -> tuple[Member, ...]:
-        """All members, in the order of their names."""
+        """All desired members with their addresses and ports, sorted by name."""
         return tuple(sorted(self._members.values()))
 
     @cached_property

@@ -231,7 +231,7 @@ class Fault:
 
     @property
     def problem(self) -> str:
-        """What is wrong."""
+        """The message that describes this script failure, without the advice."""
         return self._with_values(SENTENCES[self.kind].problem)
 
     def __str__(self) -> str:

@@ -427,7 +427,7 @@ def _values_text(member: DesiredMember) -> str:
 
 
 def set_back_action(member: DesiredMember) -> RevertKeys:
-    """Return the edit that keeps a member on the machine that the stack has recorded."""
+    """Return the configuration edit that reverts a member to the machine described in `member`."""
     key = f"members.{member.name}"
     if member.data_volume:
         return RevertKeys(keys=(key, "image", "machine"))

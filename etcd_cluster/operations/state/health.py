@@ -98,7 +98,7 @@ def health_issues(observation: Observation, desired: Desired) -> tuple[HealthIss
 
 
 def issue_of(host: ObservedHost, cause: Cause, *, final: bool = False) -> HealthIssue:
-    """Return a health issue that reports this cause for the host's member."""
+    """Return a health issue for the host's member. `final` means that waiting will not help."""
     return HealthIssue(
         member=host.name,
         words=cause.words,
@@ -164,7 +164,7 @@ def disagreements(
 
 
 def repair_action(issues: Iterable[HealthIssue]) -> Repair | ByHand:
-    """Return the action to repair the members that have a fix, or else to read the journals."""
+    """Return the action to repair the members whose issues have a fix, or else to read journals."""
     issues = tuple(issues)
     repairable = {issue.member for issue in issues if issue.fix}
     if repairable:
@@ -308,7 +308,7 @@ def _list_text(members: set[_ListedMember]) -> str:
 
 
 def _version_problem(host: ObservedHost, status: EndpointStatus, target: DesiredMember) -> str:
-    """Return a problem if etcd's version differs from the name of its release directory."""
+    """Return a message if the desired file set runs but etcd reports another version, or ""."""
     if host.running != target.revision.id or status.version == target.revision.version:
         return ""
     return f"etcd {status.version} runs instead of etcd {target.revision.version}"

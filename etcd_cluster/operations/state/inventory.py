@@ -52,11 +52,11 @@ class Inventory(Record):
         return bool(self.token) and self.token.startswith(token_prefix)
 
     def is_missing(self, store: str) -> bool:
-        """Return whether this installed directory is gone or incomplete, not just unmounted."""
+        """Return whether the directory `store` is absent or incomplete, and not just unmounted."""
         return store not in self.stores and not is_installation_hidden(self.unmounted)
 
     def missing(self, command: str, stdin: str) -> tuple[str, ...]:
-        """Return what the `install` command created on the host that is now missing."""
+        """Return what the install script with this command and stdin created that is now gone."""
         if is_installation_hidden(self.unmounted):
             return ()
         # Before 0.4.0, the arguments were in the command line.

@@ -59,7 +59,7 @@ def merged_ranges(ranges: Iterable[KeyRange]) -> list[KeyRange]:
 
 
 def key_prefix(key: bytes) -> bytes:
-    """Return the first two path segments of the key.
+    """Return up to two leading directories of an etcd key, such as b"/registry/pods/".
 
     Kubernetes custom resources get three, because their second segment is the API group.
     """

@@ -13,7 +13,7 @@ from etcd_cluster.operations.state.observed import BrokenLink, Observation, Obse
 
 
 def broken_pairs(links: Collection[BrokenLink]) -> list[tuple[str, ...]]:
-    """Return the sorted member pairs of the links. etcd needs both directions to work."""
+    """Return the sorted pairs of members whose link is broken in at least one direction."""
     return sorted({tuple(sorted((link.source, link.target))) for link in links})
 
 

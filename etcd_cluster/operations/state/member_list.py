@@ -6,7 +6,7 @@ from etcd_cluster.operations.state.observed import Entry, InitialSettings, Obser
 
 
 def find_entry(entries: tuple[Entry, ...], peer_url: str) -> Entry | None:
-    """Return the entry with that peer URL.
+    """Return the member list entry with this peer URL, or None.
 
     A name does not identify a member: before its first start it has none.
     """
@@ -14,7 +14,7 @@ def find_entry(entries: tuple[Entry, ...], peer_url: str) -> Entry | None:
 
 
 def listed_entry(observation: Observation, desired: Desired, name: str) -> Entry | None:
-    """Return the entry of this member in the member list of the cluster."""
+    """Return this member's entry in etcd's member list; None if unlisted or without quorum."""
     return find_entry(observation.member_list, desired.member(name).peer_url)
 
 
@@ -33,7 +33,7 @@ def matches_entry(host: ObservedHost, entry: Entry) -> bool:
 
 
 def other_peer_urls(observation: Observation, desired: Desired) -> dict[str, str]:
-    """Return the listed peer URLs that differ from the configured ones, by member."""
+    """Return the peer URLs in etcd's member list that differ from the configured ones, by name."""
     urls_by_id = {entry.id: entry.peer_url for entry in observation.member_list}
     other_urls = {}
     for name, identity in observation.identities.items():
@@ -69,7 +69,10 @@ def with_other_members(observation: Observation, desired: Desired, name: str) ->
 
 
 def without_members(observation: Observation, desired: Desired, away: frozenset[str]) -> Desired:
-    """Return the desired state without the members in `away`, which may stay in the member list."""
+    """Return the desired state without the members in `away`.
+
+    Health checks against it accept these and any unconfigured members in etcd's member list.
+    """
     members = tuple(target for target in desired.members if target.name not in away)
     staying_urls = {desired.member(target.name).peer_url for target in members}
     tolerated = _listed_urls(observation) - staying_urls
@@ -159,7 +162,10 @@ def without_unreachable(observation: Observation, desired: Desired) -> Desired:
 
 
 def running_members(observation: Observation) -> list[ObservedHost]:
-    """Return the hosts of recorded members that answer, unless removed or being restored."""
+    """Return the hosts of answering, fully set up members, unless removed or in a restore.
+
+    An etcd that still has to be adopted is omitted too.
+    """
     listed = {entry.id for entry in observation.member_list}
     return [
         host

@@ -23,7 +23,7 @@ def owner_of_key(host_key: str, member: DesiredMember, members: Iterable[Desired
 
 
 def owner_of_addresses(addresses: Collection[str], name: str, desired: Desired) -> str:
-    """Return the member that owns one of `addresses`, or "" if they include that of `name`."""
+    """Return the member that owns one of a host's IP `addresses`; "" if `name` or nobody does."""
     if desired.target(name).address in addresses:
         return ""
     members = (*desired.members, *desired.departed)

@@ -64,13 +64,13 @@ class ServedCertificate(Record):
 
     @classmethod
     def read(cls, line: str) -> "ServedCertificate":
-        """Parse one output line of the script."""
+        """Parse a line "PORT SERIAL WANTED [COMPLAINT]" from observe.sh."""
         port, serial, wanted, *complaint = line.split(" ", 3)
         return cls(port=port, serial=serial.strip("-"), wanted=wanted, complaint="".join(complaint))
 
     @property
     def is_wrong(self) -> bool:
-        """Whether the certificate is wrong in a way that waiting cannot fix, unlike clock skew."""
+        """Whether the port serves another or an invalid certificate. "Not yet valid" is ignored."""
         if not self.serial:
             return False
         return self.serial != self.wanted or self.complaint not in {"", NOT_YET_VALID}
@@ -223,7 +223,7 @@ class ObservedHost(Record):
 
     @property
     def fails_for_its_owner(self) -> bool:
-        """Whether etcd fails because of file ownership, which a restart by systemd cannot fix."""
+        """Whether etcd has failed, and the etcd user does not own all its data and private keys."""
         return self.has_wrong_owner and self.unit.has_failed
 
     @property
@@ -334,7 +334,7 @@ class Observation(Record):
         return copy_with(self, hosts=hosts)
 
     def with_failures(self, probe: Probe, reasons: Mapping[str, str]) -> "Observation":
-        """Return a copy that records the hosts on which `probe` failed, with the reasons."""
+        """Return a copy in which `reasons`, by host, say why the check `probe` could not run."""
         failed = {**self.failed_probes, probe: reasons}
         return copy_with(self, failed_probes={one: why for one, why in failed.items() if why})
 
@@ -360,7 +360,7 @@ class Observation(Record):
 
     @property
     def unreachable_problem(self) -> str:
-        """A short description of why the unreachable hosts could not be read."""
+        """The heading of a message about the hosts that are unreachable or whose script failed."""
         has_run_script = any(host.has_run_script for host in self.unreachable)
         return "these hosts cannot be checked" if has_run_script else "these hosts are unreachable"
 
@@ -433,7 +433,7 @@ class Observation(Record):
         return tuple(sorted({source.cluster_id for source in sources if source}))
 
     def foreign_hosts(self, token_prefix: str, *known_clusters: str) -> tuple[str, ...]:
-        """Return the hosts whose etcd belongs to another stack, or to no stack.
+        """Return the hosts whose etcd does not belong to the stack with `token_prefix`.
 
         A host with another stack's token is accepted if its cluster is in `known_clusters` and was
         not adopted.
@@ -451,7 +451,7 @@ class Observation(Record):
 
     @property
     def clock(self) -> float:
-        """The median of the hosts' clocks in seconds since 1970, so one wrong clock is ignored."""
+        """The low median of the reachable hosts' clocks in seconds since 1970; 0 without hosts."""
         if not self.hosts:
             return 0
         return median_low(host.clock for host in self.hosts)

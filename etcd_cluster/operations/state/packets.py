@@ -16,9 +16,9 @@ class PacketLoss(Record):
 
 
 def parse_losses(source: str, targets: Mapping[str, str], printed: str) -> list[PacketLoss]:
-    """Parse the output of `lost_packets` in packets.sh.
+    """Parse which large packets from the member `source` were lost, as packets.sh prints it.
 
-    `targets` has the members by "ADDRESS/PORT".
+    `targets` maps "ADDRESS/PORT" to member names. Other lines are skipped.
     """
     losses = []
     for line in sorted(printed.splitlines()):

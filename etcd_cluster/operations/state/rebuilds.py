@@ -31,5 +31,5 @@ def is_rebuild_due(host: ObservedHost, desired: Desired) -> bool:
 
 
 def is_repaired_by_rebuild(host: ObservedHost, desired: Desired) -> bool:
-    """Return whether the member has no quorum, and its `rebuild` setting requests new data."""
+    """Return whether the member has data but no quorum, and its `rebuild` setting has changed."""
     return is_rebuild_due(host, desired) and not host.has_quorum

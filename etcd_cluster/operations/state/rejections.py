@@ -60,7 +60,7 @@ class Rejection:
 
 
 def parse_rejections(journal: str) -> set[Rejection]:
-    """Parse the output of rejected.sh."""
+    """Parse etcd's JSON journal lines about rejected connections, skipping all other lines."""
     rejections = set()
     for line in journal.splitlines():
         with suppress(ValueError, KeyError, TypeError):
@@ -70,7 +70,7 @@ def parse_rejections(journal: str) -> set[Rejection]:
 
 
 def client_name(source: str, member: str) -> str:
-    """Return the display name of the client that connects to `member` from ADDRESS:PORT."""
+    """Return the address of `source` (ADDRESS:PORT), naming `member`'s host if it is loopback."""
     address = source.rpartition(":")[0]
     if address == LOOPBACK:  # each host has its own
         return f"{address} on the host of {member}"

@@ -73,7 +73,7 @@ class RestoreRecord(Record):
     def read(
         cls, prepared: str, begun: str, *, beside: bool, undo: str, former_data_lost: bool
     ) -> Self | None:
-        """Parse the host's restore record. Return None if it has none.
+        """Parse the state of a snapshot restore on one host. Return None if there is no restore.
 
         `prepared` and `begun` are the texts of the files for a restore in these two stages.
         """

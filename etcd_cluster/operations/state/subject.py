@@ -8,7 +8,7 @@ from etcd_cluster.operations.state.desired import Desired
 
 
 def cluster_to_name(desired: Desired, *, has_neighbours: bool) -> str:
-    """Return the --cluster value for suggested commands, or "" if the stack is unambiguous."""
+    """Return the --cluster value for suggested commands, or "" if they need none."""
     return desired.cluster if desired.by_name or has_neighbours else ""
 
 

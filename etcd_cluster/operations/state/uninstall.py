@@ -64,7 +64,7 @@ def failed_parts_warnings(name: str, failures: Sequence[str], desired: Desired) 
 
 
 def kept_data_note(name: str, address: str, archive: str, *, is_destroyed: bool) -> str:
-    """Return a note on where the data was kept, with a recovery hint after `pulumi destroy`."""
+    """Return a message on where an uninstall kept the data, with a recovery hint if destroyed."""
     note = f"{name}: its data stays on {address} in {archive}"
     if is_destroyed:
         return (

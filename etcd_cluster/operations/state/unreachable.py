@@ -34,7 +34,7 @@ RECORD_LOGIN = fix_option(
 def unreachable_fix(
     observation: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True
 ) -> Fix:
-    """Return the fix for these unreachable hosts, or for all of them."""
+    """Return how to bring back or replace the named unreachable hosts, by default all of them."""
     away = sorted(names or observation.why_unreachable)
     if any(host.name in away for host in observation.mixed_up):
         return mixup_fix(host.name for host in observation.mixed_up)
@@ -112,6 +112,6 @@ def fix_before_new_cluster(observation: Observation, desired: Desired) -> Fix:
 
 
 def _on_existing_hosts(desired: Desired, names: Collection[str]) -> tuple[str, ...]:
-    """Return the named members that run on existing hosts, not on VMs of this stack."""
+    """Return the named members that run on user-provided machines, not on VMs of this stack."""
     existing = {target.name for target in desired.members if not target.data_volume}
     return tuple(sorted(existing.intersection(names)))

@@ -31,10 +31,10 @@ async def ask_former(
 
 
 async def compare_data(observation: Observation, desired: Desired, hosts: Hosts) -> None:
-    """Raise RefusalError if the members' data differs at the same revision.
+    """Raise RefusalError if the members to adopt have different data at the same revision.
 
     Our etcd unit enables this comparison at each start, so a member that differs would never start
-    again.
+    again. It is skipped for a single member, and once any member has been taken over.
     """
     formers = former_etcds(observation)
     if len(formers) < len(desired.members) or len(formers) == 1:
@@ -76,7 +76,7 @@ async def _read_hashes(
 async def keep_former_snapshot(
     name: str, former: FormerEtcd, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Save a verified snapshot on the member's host, and print its path."""
+    """Save a verified snapshot of the etcd to adopt on its host, and print the path."""
     variables = {
         **_variables(name, former, desired),
         "RELEASE": desired.target(name).revision.release,

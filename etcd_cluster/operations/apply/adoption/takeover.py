@@ -202,7 +202,7 @@ def _former_variables(former: FormerEtcd, desired: Desired) -> dict[str, str]:
 
 
 def _return_variables(name: str, former: FormerEtcd, desired: Desired) -> dict[str, str]:
-    """Return the shell script variables for undoing the takeover of this member."""
+    """Return the script variables for giving this member back to the etcd that ran it before."""
     return {
         **_former_variables(former, desired),
         **request_variables(former, desired, name, REQUEST_SECONDS),

@@ -55,7 +55,7 @@ async def reload_client(target: ClientTarget, hosts: Hosts) -> None:
 
 
 async def wait_for_check(target: ClientTarget, hosts: Hosts) -> None:
-    """Repeat the client's `check` until it passes. Raise ClientFailedError on timeout."""
+    """Repeat the client's `check` until it passes twice. Raise ClientFailedError on timeout."""
 
     async def run_check(seconds_left: float) -> str:
         failure = await _run_command(target, target.client.check, seconds_left, hosts)
@@ -67,9 +67,9 @@ async def wait_for_check(target: ClientTarget, hosts: Hosts) -> None:
 async def wait_until_ready(
     target: ClientTarget, desired: Desired, hosts: Hosts, ending: Collection[str] = ()
 ) -> None:
-    """Wait until the API server is ready and runs with the flags of its manifest.
+    """Wait until the Kubernetes API server is ready and runs with the flags of its manifest.
 
-    `ending` lists the old processes, which must exit first.
+    `ending` lists the old processes, which must exit first. Raise ClientFailedError on timeout.
     """
 
     async def ask_api_server(_seconds_left: float) -> str:
@@ -84,7 +84,7 @@ async def wait_until_ready(
 
 
 async def _read_log(target: ClientTarget, seconds: float, hosts: Hosts) -> str:
-    """Return the API server's recent log, which the kubelet deletes after a rollback."""
+    """Return the API server's log of the last `seconds`, or "". A rollback deletes that log."""
     script = client_script("log", target, POD_LOGS=kubeadm.POD_LOGS, AGE=str(ceil(seconds) + SPARE))
     try:
         printed = await hosts.run(target.name, script, SPARE)
@@ -118,7 +118,10 @@ def _why_not_ready(host: ObservedClientHost, ending: Iterable[str]) -> str:
 async def _wait_until_passed(
     check: Callable[[float], Awaitable[str]], target: ClientTarget, hosts: Hosts
 ) -> None:
-    """Wait until `check` passes twice in a row, because a reload can take effect late."""
+    """Wait until `check` returns no error twice in a row. Raise ClientFailedError on timeout.
+
+    One pass is not enough, because a reload can take effect late.
+    """
     limit = target.client.timeout
     end = hosts.clock() + limit
     report_at = hosts.clock() + QUIET

@@ -83,7 +83,7 @@ async def update_client(
     hosts: Hosts,
     restore_password: Callable[[], Awaitable[None]] | None = None,
 ) -> None:
-    """Update a client's files on one host, and roll them back if its check fails.
+    """Update a client's files on one host. If its check fails, roll back and raise an error.
 
     `restore_password` is called before the rollback, to restore the previous password in etcd.
     """
@@ -277,7 +277,7 @@ class _ClientChange:
         return with_flags(server.manifest, flags)
 
     def _record(self) -> ClientRecord:
-        """Return the state to store on the client's host, with digests of its current files."""
+        """Return the ClientRecord to write, with the digests of the files after this step."""
         changed = set(changed_texts(self.before, self.target)).difference(self.step.files)
         texts = {name: text for name, text in self.target.texts.items() if name not in changed}
         digests = {name: text_digest(text) for name, text in texts.items()}
@@ -293,9 +293,10 @@ class _ClientChange:
         )
 
     def _missing_files(self) -> list[str]:
-        """Return the new files that a rollback keeps, because the client needs them to start.
+        """Return the files that this step adds and a rollback keeps, so the client can start.
 
-        If the client is set up with other files, only those that an earlier run wrote count.
+        For an API server or a client of another etcd, only files that this stack wrote earlier
+        count.
         """
         before = self.before
         needed = set(self.target.paths)

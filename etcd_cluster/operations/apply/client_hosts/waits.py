@@ -42,7 +42,7 @@ async def wait_for_api_servers(
 
 
 async def wait_for_new_machines(observation: Observation, desired: Desired, hosts: Hosts) -> bool:
-    """Wait for client hosts that may still be booting, and return whether any came up."""
+    """Wait for unreachable client hosts on new machines, and return whether any came up."""
     targets = client_targets(desired)
     silent = [targets[host.name] for host in observation.client_hosts if host.unreachable]
     booting = [one for one in silent if one.host.patience and not one.last_delivered(desired)]

@@ -75,7 +75,7 @@ def _prepare_recording(
 
 
 def _last_good_file_set(host: ObservedHost, desired: Desired) -> str | None:
-    """Return the ID of the files that a healthy member should roll back to if a change fails.
+    """Return the ID of the file set that a healthy member rolls back to if a change fails.
 
     An outdated member needs one too, because its next change may have to be rolled back.
     """

@@ -19,9 +19,9 @@ BEHIND = "in sync with leader"  # etcd refuses to promote a learner that has not
 async def promote_learner(
     entry: Entry, name: str, through: ObservedHost, endpoint: str, desired: Desired, hosts: Hosts
 ) -> None:
-    """Promote the learner to a voter, retrying until it has caught up.
+    """Promote the learner `name` to a voter, sending the request from the host `through`.
 
-    The limits.step timeout restarts whenever the learner has received more data.
+    Retry until it has caught up. Raise NotHealthyError if it makes no progress for limits.step.
     """
     is_promoted = False
     reason = "not tried yet"
@@ -71,7 +71,7 @@ def progress_text(received: str, size: int) -> str:
 
 
 async def _count_restarts(name: str, desired: Desired, hosts: Hosts) -> int:
-    """Return how often systemd has restarted the learner, to detect a crash loop."""
+    """Return how often systemd has restarted this member's etcd, or 0 if it is unreachable."""
     observation = await observe(desired, hosts)
     return observation[name].unit.restarts if name in observation.reached else 0
 

@@ -72,8 +72,8 @@ async def apply_membership_step(
 def _best_voter(observation: Observation, desired: Desired, *, besides: str) -> ObservedHost:
     """Choose the voter, other than `besides`, through which to change the member list.
 
-    It must have quorum. Working links count first, then health, then the applied index. Health is
-    not required: a learner or an alarm makes every member unhealthy, but they still vote.
+    Raise ChangedError if none has quorum. Working links count first, then health, then the applied
+    index. Health is optional: a learner or an alarm makes all members unhealthy, but they vote.
     """
     issues = health_issues(observation, with_other_members(observation, desired, besides))
     unhealthy = {issue.member for issue in issues}

@@ -24,7 +24,7 @@ DowngradeStep = Downgrade | CancelDowngrade | FinishVersionChange
 async def apply_downgrade_step(
     step: DowngradeStep, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Enable, cancel or finish a downgrade. A timeout reports the members that are not ready."""
+    """Enable or cancel a downgrade, or wait until all members have the new storage version."""
     match step:
         case Downgrade():
             if downgrade_target(observation) != step.minor:
@@ -65,7 +65,7 @@ async def wait_for_version(minor: str, desired: Desired, hosts: Hosts) -> None:
 
 
 def _storage_versions(observation: Observation) -> dict[str, str]:
-    """Return the minor storage version of each member that reports one."""
+    """Return the storage version, as "X.Y", of each answering member whose etcd reports one."""
     return {
         name: minor_version(status.storage)
         for name, status in observation.statuses.items()

@@ -36,9 +36,10 @@ ABOUT_OTHERS = (
 async def roll_member(
     step: Roll, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    """Switch the member to its new file set, check the cluster, and roll back on failure.
+    """Switch a member to its new file set, and wait until the cluster is healthy.
 
-    Return the new observation, or None if it does not cover all members.
+    Return the new observation, or None if other members were unhealthy before and not checked. On
+    failure, roll the member back if possible, and raise NotHealthyError.
     """
     name = step.members[0]
     host = observation[name]
@@ -82,7 +83,7 @@ async def _record_running_file_set(host: ObservedHost, hosts: Hosts) -> Observed
 def _issues_after_switch(
     target: DesiredMember, observation: Observation, desired: Desired
 ) -> tuple[HealthIssue, ...]:
-    """Return the health issues, including a member that still runs its previous file set."""
+    """Return the cluster's health issues, or else one if `target` still runs its old file set."""
     issues = health_issues(observation, desired)
     if not issues and is_restart_needed(observation[target.name], target):
         return (HealthIssue(member=target.name, words="it still runs its previous file set"),)

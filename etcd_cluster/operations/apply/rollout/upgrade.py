@@ -30,7 +30,7 @@ class _RaftLog(NamedTuple):
 async def check_before_upgrade(
     minor: str, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Ensure that the new minor version can read all data, and save a snapshot."""
+    """Save a snapshot and prepare the data for `minor`. Raise RefusalError if 3.6 finds v2 data."""
     names = [target.name for target in desired.members]
     if minor == "3.6":
         await _refuse_v2_data(names, hosts)

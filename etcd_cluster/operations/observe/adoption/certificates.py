@@ -49,7 +49,7 @@ def common_name(certificate: x509.Certificate) -> str:
 def _authority_expiry(
     chain: list[x509.Certificate], authorities: list[x509.Certificate]
 ) -> datetime | None:
-    """Return when the issuing CA expires, using the later date if it was renewed."""
+    """Return the latest expiry of the `authorities` that issued `chain`, or None if none did."""
     issuers = {one.issuer for one in chain}
     ends = [one.not_valid_after_utc for one in authorities if one.subject in issuers]
     return max(ends, default=None)

@@ -35,7 +35,7 @@ async def read_former_cluster(desired: Desired) -> FormerCluster:
 def _recorded_formers(
     observation: Observation, desired: Desired, records: Records
 ) -> dict[str, FormerEtcd]:
-    """Return the recorded former etcd of each member that an earlier run took over."""
+    """Return the pre-adoption etcd as saved on each host whose takeover this stack has started."""
     return {
         host.name: FormerEtcd.model_validate_json(records[host.name]["member.json"])
         for host in observation.hosts

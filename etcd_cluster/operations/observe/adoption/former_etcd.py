@@ -28,10 +28,10 @@ SERVER_OPTIONS = ("cert-file", "key-file", "trusted-ca-file")
 async def with_former_etcd(
     host: ObservedHost, desired: Desired, hosts: Hosts, seconds: int
 ) -> ObservedHost | Unreachable:
-    """Add the etcd that listens on the peer port to the host's observation.
+    """Add the etcd that listens on the peer port, if any, to the host's observation.
 
-    If it belongs to the cluster to adopt, its status and member list become the host's. `seconds`
-    is the timeout for each request to etcd.
+    If it belongs to the cluster to adopt, its status and member list become the host's. Return
+    Unreachable if its settings cannot be parsed. `seconds` is the timeout for each etcd request.
     """
     try:
         process = await _read_process(host, desired, hosts)
@@ -100,7 +100,7 @@ def _with_address(entry: Entry, former: FormerEtcd, desired: Desired) -> Entry:
 def request_variables(
     former: FormerEtcd, desired: Desired, name: str, seconds: int
 ) -> dict[str, str]:
-    """Return the variables for shell/adoption_etcdctl.sh.
+    """Return the script variables for running etcdctl against the etcd that is being adopted.
 
     Raise ValueError if the former etcd has no certificate that etcdctl can use.
     """
@@ -123,7 +123,7 @@ def request_variables(
 async def read_values(
     name: str, script: Script, desired: Desired, hosts: Hosts
 ) -> defaultdict[str, str]:
-    """Run a script, and return the values that it prints with `print_value`, by name."""
+    """Run a script on the host `name`, and decode its "KEY BASE64" lines. Missing keys give ""."""
     values: defaultdict[str, str] = defaultdict(str)
     for line in (await hosts.run(name, script, desired.limits.observe)).splitlines():
         key, _, encoded = line.partition(" ")

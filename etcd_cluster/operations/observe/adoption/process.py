@@ -24,7 +24,7 @@ FLAG_NAMES = {"allowed-cn": "cert-allowed-cn", "allowed-hostname": "cert-allowed
 
 
 def parse_process(values: Mapping[str, str], *, is_of_stack: bool) -> FormerProcess:
-    """Parse the values that adoption_process.sh printed.
+    """Parse how the etcd to adopt was started, from the values of adoption_process.sh.
 
     `is_of_stack` means that the host runs a member that another stack manages.
     """
@@ -116,7 +116,7 @@ def _starter_text(starter: Starter, unit: Mapping[str, str], cgroup: str) -> str
 def _moved_files(
     starter: Starter, unit: Mapping[str, str], existing: Sequence[str], configuration: str
 ) -> tuple[str, ...]:
-    """Return the files that the takeover moves away.
+    """Return the files of the etcd to adopt that must be moved aside before ours starts.
 
     The unit or manifest that starts the former etcd comes last, so that it is also restored last.
     """

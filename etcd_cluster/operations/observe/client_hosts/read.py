@@ -82,7 +82,7 @@ async def _observe_in_turns(
 async def observe_client(
     target: ClientTarget, hosts: Hosts, seconds: float, readyz: float = READYZ_SECONDS
 ) -> ObservedClientHost:
-    """Observe one client on one host, which counts as unreachable after `seconds`."""
+    """Observe one client on one host. A failure or timeout is reported in `unreachable`."""
     if target.host.is_future:
         return ObservedClientHost(name=target.name)
     from etcd_cluster.operations.observe.client_hosts import parse  # noqa: PLC0415

@@ -16,7 +16,7 @@ Starter = Literal["unit", "package", "pod", "stack", "unknown"]
 
 
 def adopted_token(token_prefix: str, cluster_id: str) -> str:
-    """Return the token of an adopted cluster. It is deterministic, so a killed run can resume."""
+    """Return the cluster token for an adopted cluster, which is the same in every run."""
     return f"{token_prefix}{ADOPTED}{cluster_id}"
 
 
@@ -88,12 +88,12 @@ class FormerEtcd(Record):
 
     @property
     def is_answering(self) -> bool:
-        """Whether it has answered all requests."""
+        """Whether this etcd answered the status, member list and read requests."""
         return bool(self.cluster_id) and not self.complaint
 
     @property
     def tools(self) -> FormerCertificate | None:
-        """The certificate that etcdctl can use as a client certificate, if any."""
+        """The server or else the peer certificate, if it allows client authentication."""
         usable = (one for one in (self.server, self.peer) if one and one.is_for_clients)
         return next(usable, None)
 

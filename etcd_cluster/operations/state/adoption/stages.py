@@ -11,20 +11,20 @@ def former_etcds(observation: Observation) -> dict[str, FormerEtcd]:
 
 
 def own_takeover(host: ObservedHost, desired: Desired) -> Takeover | None:
-    """Return the host's takeover record, or None if there is none from this stack."""
+    """Return the progress of this stack's adoption of the host's member, or None if not begun."""
     if host.takeover and host.takeover.token.startswith(desired.token_prefix):
         return host.takeover
     return None
 
 
 def unfinished_takeover(host: ObservedHost, desired: Desired) -> Takeover | None:
-    """Return the takeover record if a takeover or a give-back was started but not finished."""
+    """Return the progress of the member's adoption if it, or its rollback, is unfinished."""
     takeover = own_takeover(host, desired)
     return takeover if takeover and takeover.stage != "taken" else None
 
 
 def is_former_running(host: ObservedHost, former: FormerEtcd) -> bool:
-    """Return whether the former etcd is still running on the host."""
+    """Return whether the etcd process from before the adoption still runs on the host."""
     if former.process.starter == "stack":
         return host.running == former.revision
     return host.has_other_etcd

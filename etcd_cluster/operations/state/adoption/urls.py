@@ -10,7 +10,7 @@ ALL_ADDRESSES = {"0.0.0.0", "::", ""}  # noqa: S104  as a URL to listen on has t
 
 
 def split_urls(text: str) -> list[str]:
-    """Return the URLs in the value of an option, or in an entry of the member list."""
+    """Split a list of URLs that are separated by commas or whitespace."""
     return text.replace(",", " ").split()
 
 
@@ -26,7 +26,7 @@ def is_loopback(host: str) -> bool:
 
 
 def addresses_of(former: FormerEtcd, url: str) -> tuple[str, ...]:
-    """Return the addresses that the URL resolves to on the former etcd's host."""
+    """Return the IP addresses of the URL's host, as resolved on the host of `former`, or ()."""
     host = host_of(url)
     return (host,) if is_address(host) else former.resolved.get(host, ())
 

@@ -28,7 +28,7 @@ class BackupHistories:
         return tuple(history[0] for history in histories if history and backup not in history)
 
     def latest_candidates(self, *, has_identity: bool) -> list[Backup]:
-        """Return the backups that `latest` can mean. If there are several, the user must choose.
+        """Return the backups that a restore of `latest` can mean. Of several, the user picks one.
 
         `has_identity` means that a host has recorded its cluster ID. Without that, a newer cluster
         may be this one, because the ID in the stack can predate a restore.

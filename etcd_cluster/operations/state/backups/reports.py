@@ -80,7 +80,7 @@ class BackupAttempt(HostReport):
 
     @property
     def has_problem(self) -> bool:
-        """Whether the backup failed, or something after it, such as the removal of old ones."""
+        """Whether the backup failed, or a later step did, such as the removal of old backups."""
         return self.ended == "failed" or (self.ended == "done" and self.reason != "")
 
 
@@ -107,7 +107,7 @@ class HostBackups(HostReport):
 
     @property
     def awaits_restore(self) -> bool:
-        """Whether the last attempt asks for a restore, and none was made since then."""
+        """Whether the cluster is still empty while the store has an earlier cluster's backups."""
         return self.backup is not None and self.backup.awaits_restore and not self.restored
 
 
@@ -140,7 +140,7 @@ Reports = Mapping[str, HostBackups]  # by member
 
 
 def parse_host_backups(printed: str) -> HostBackups | None:
-    """Parse the output of bin/state. None if the host makes no backups."""
+    """Parse a host's JSON backup report. Return None if empty, and a blank report if invalid."""
     if not printed:
         return None
     try:
@@ -185,7 +185,7 @@ def summarize_backups(
 
 
 def reason_kind(reason: str) -> str:
-    """Return a key that groups failure reasons by cause, ignoring ports, times and file names."""
+    """Return the known problem that a backup error starts with, or else the whole error."""
     cause = cause_named_in(reason)
     if cause and reason.startswith(cause.problem):
         return cause.problem
@@ -193,7 +193,7 @@ def reason_kind(reason: str) -> str:
 
 
 def lines_by_cause(problems: Mapping[str, str]) -> list[str]:
-    """Return one line per cause, prefixed with the affected members."""
+    """Group the members' backup errors by cause, into lines such as "m1, m2: error"."""
     texts = {reason_kind(text): text for text in problems.values()}
     return group_by_text((name, texts[reason_kind(text)]) for name, text in problems.items())
 
@@ -205,7 +205,7 @@ def _newest_backup(reports: Reports) -> Backup | None:
 
 
 def _newest_drill(reports: Reports) -> tuple[str, Drill | None]:
-    """Return the member that ran the newest drill, and that drill."""
+    """Return the member that ran the newest restore test and its result, or ("", None)."""
     drills = {name: report.drill for name, report in reports.items() if report.drill}
     if not drills:
         return "", None
@@ -308,7 +308,7 @@ def _drill_warnings(name: str, drill: Drill, now: datetime) -> Iterator[str]:
 
 
 def _no_drill_warnings(reports: Reports, now: datetime) -> Iterator[str]:
-    """Yield a warning if the first drill is overdue."""
+    """Yield a warning if backups were configured so long ago that a restore test is overdue."""
     since = min((report.since for report in reports.values() if report.since), default=now)
     if now - since > FIRST_DRILL_LATE:
         yield with_commands(

@@ -42,6 +42,6 @@ def judged_at_store(summary: BackupSummary, store: ObservedStore) -> BackupSumma
 
 
 def _is_lost(reported: Backup, stored: tuple[Backup, ...]) -> bool:
-    """Return whether the store has neither this backup nor a later one that may replace it."""
+    """Return whether `stored` has neither the reported backup nor a later one of its cluster."""
     own = [backup for backup in stored if backup.cluster_id == reported.cluster_id]
     return all(backup.rank < reported.rank for backup in own)

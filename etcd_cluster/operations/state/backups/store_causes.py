@@ -31,7 +31,7 @@ class StoreCause:
 
 
 def _one_line(option: FixOption) -> str:
-    """Return an option as in bin/causes. Hosts store this text, so it must not change."""
+    """Format a fix option on one line. Hosts store this text in bin/causes: do not change it."""
     *first, last = (ON_ONE_LINE.get(action, str(action)) for action in option.actions)
     steps = f"{', '.join(first)}, then {last}" if first else last
     text = sentence(f"If {option.when}, {steps}" if option.when else steps)
@@ -348,19 +348,19 @@ CAUSES = (
 
 
 def causes_table() -> str:
-    """Return one tab-separated line per cause: name, pattern, problem and advice."""
+    """Return the known backup store failures as TSV lines: name, pattern, problem, advice."""
     return "".join(
         f"{cause.name}\t{cause.pattern}\t{cause.problem}\t{cause.advice}\n" for cause in CAUSES
     )
 
 
 def cause_named_in(report: str) -> StoreCause | None:
-    """Return the cause that a host reported in this text, or None if it only quoted an error."""
+    """Return the known backup store failure that a host's error message names, or None."""
     return next((cause for cause in CAUSES if f"{cause.problem}: " in report), None)
 
 
 def split_advice(report: str) -> tuple[str, Fix]:
-    """Split a host's report into the text without the advice, and the advice as a Fix."""
+    """Split a host's backup error into its text and its advice as a Fix, which is () if unknown."""
     cause = cause_named_in(report)
     if cause is None:
         return report, ()

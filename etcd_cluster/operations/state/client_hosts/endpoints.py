@@ -30,7 +30,10 @@ def named_endpoints(
     *,
     adds_names: bool = True,
 ) -> tuple[str, ...]:
-    """Return `urls` with DNS names where they work. `known` is the client's current endpoints."""
+    """Return `urls`, using a member's DNS name instead of its address if its certificate has it.
+
+    `known` is the client's current endpoints. Without `adds_names`, only names in `known` are used.
+    """
     # DNS may still lead to the member that leaves.
     listed = {entry.name for entry in observation.member_list}
     taken = {target.endpoint_name for target in desired.departed if target.name in listed}
@@ -60,7 +63,7 @@ def endpoints_of(entry: Entry, observation: Observation, desired: Desired) -> se
 def ending_endpoints(
     known: Collection[str], observation: Observation, desired: Desired
 ) -> list[str]:
-    """Return the `known` endpoints whose names the members' next certificates no longer include."""
+    """Return the `known` endpoints whose DNS names a member's next certificate will drop."""
     staying = named_endpoints(
         [one.client_url for one in desired.voters], known, observation, desired
     )

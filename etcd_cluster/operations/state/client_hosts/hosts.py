@@ -65,7 +65,7 @@ class ClientTarget:
 
     @property
     def name(self) -> str:
-        """The client and the host."""
+        """The name "CLIENT on HOST", which messages and SSH connections use."""
         return client_host_name(self.client.name, self.host.name)
 
     @property
@@ -86,22 +86,22 @@ class ClientTarget:
 
     @property
     def login(self) -> str:
-        """The `login_digest` of a client of the gateway."""
+        """A digest of the client's password, salted with its private key. KeyError without one."""
         return login_digest(text_digest(self.texts[KEY]), text_digest(self.texts[PASSWORD]))
 
     def last_delivered(self, desired: Desired) -> Delivered | None:
-        """Return what a rollout last recorded for this machine, or None."""
+        """Return the host's state at the last rollout; None if unknown or on another machine."""
         last = desired.delivered.get(self.name)
         return last if last and last.machine == self.machine else None
 
     @property
     def records(self) -> str:
-        """The directory on the host for the record and the files from before a change."""
+        """The host directory for the digests of this client's files and their previous versions."""
         return f"{RECORDS}/{text_digest(self.client.directory)[:16]}"
 
     @cached_property
     def paths(self) -> dict[str, str]:
-        """The path of each file, by its name. The manifest of an API server is not among them."""
+        """The host path of each of the client's files by name, without an API server's manifest."""
         if self.is_kubeadm:
             return KUBEADM_PATHS
         names = (CA, CERTIFICATE, KEY, PASSWORD, ENDPOINTS)
@@ -109,19 +109,19 @@ class ClientTarget:
 
     @cached_property
     def texts(self) -> dict[str, str]:
-        """The certificates and secrets, by the name of their file."""
+        """The desired contents of the client's certificate, key and password files, by name."""
         files = self.client.files
         return {name: files[name].get_secret_value() for name in self.paths if name in files}
 
 
 def client_targets(desired: Desired) -> dict[str, ClientTarget]:
-    """Return a target for every host of every client, by name."""
+    """Return the desired state of each client on each of its hosts, keyed by "CLIENT on HOST"."""
     targets = (ClientTarget(client, host) for client in desired.declared for host in client.hosts)
     return {target.name: target for target in targets}
 
 
 def all_logins(desired: Desired) -> tuple[DesiredMember, ...]:
-    """Return the SSH targets of all client hosts, departed members and members."""
+    """Return the SSH targets of all client hosts, members, and members that are being removed."""
     clients = (
         DesiredMember(name=name, address="", host=target.host.login, host_identity="")
         for name, target in client_targets(desired).items()
@@ -130,12 +130,12 @@ def all_logins(desired: Desired) -> tuple[DesiredMember, ...]:
 
 
 def without_client_hosts(desired: Desired) -> Desired:
-    """Return the desired state for a command that neither reads nor changes client hosts."""
+    """Return a copy of the desired state without client hosts, so that none is read or changed."""
     return copy_with(desired, declared=()) if desired.declared else desired
 
 
 def with_only_endpoints(desired: Desired) -> Desired:
-    """Return the desired state without client certificates, which members may not accept yet."""
+    """Return the desired state without client files, so that only their endpoints are updated."""
     clients = tuple(copy_with(client, files={}) for client in desired.declared)
     return copy_with(desired, declared=clients)
 
@@ -226,7 +226,7 @@ def changed_texts(host: ObservedClientHost, target: ClientTarget) -> tuple[str, 
 
 
 def outdated_files(host: ObservedClientHost, target: ClientTarget) -> tuple[str, ...]:
-    """Return the files that differ, have the wrong owner or mode, or must be removed."""
+    """Return the client's files that are missing, obsolete, or wrong in content, owner or mode."""
     changed = changed_texts(host, target)
     wrong = [
         name
@@ -256,7 +256,7 @@ def has_wrong_permissions(host: ObservedClientHost, target: ClientTarget, name: 
 
 
 def has_other_paths(server: ApiServer) -> bool:
-    """Return whether the manifest refers to files other than those that this program writes."""
+    """Return whether the API server's etcd certificate flags do not point to our files."""
     return not server.paths or not server.paths.items() <= server.flags.items()
 
 
@@ -278,15 +278,15 @@ def uses_this_cluster(host: ObservedClientHost, desired: Desired) -> bool:
 
 
 def uses_other_etcd(host: ObservedClientHost, desired: Desired) -> bool:
-    """Return whether the client is set up, but not for this cluster."""
+    """Return whether the client is configured for an etcd cluster other than this one."""
     is_set_up = host.api_server is not None or bool(host.authorities)
     return is_set_up and not uses_this_cluster(host, desired)
 
 
 def delivered_hosts(hosts: Iterable[ObservedClientHost], desired: Desired) -> dict[str, Delivered]:
-    """Return the state to record for each client host of this cluster.
+    """Return the endpoints and certificate of each client host, to save in the stack's outputs.
 
-    An unreachable host keeps its previous record.
+    An unreachable host keeps its previous entry, if any. Clients of another etcd are omitted.
     """
     targets = client_targets(desired)
     delivered = {}

@@ -38,7 +38,7 @@ class ApiAnswer(BaseModel):
 
 
 def parse_answer(printed: str) -> ApiAnswer:
-    """Parse the output of `ask_kubeadm_config`."""
+    """Parse the API server's reply about kubeadm-config. Invalid output becomes an error reply."""
     try:
         return ApiAnswer.model_validate_json(printed)
     except ValidationError:
@@ -48,7 +48,7 @@ def parse_answer(printed: str) -> ApiAnswer:
 
 
 def parse_kubeadm_config(printed: str) -> KubeadmConfig | None:
-    """Parse the kubeadm-config ConfigMap. Return None if it does not exist."""
+    """Parse the kubeadm-config ConfigMap: None if it does not exist, with `problem` on errors."""
     answer = parse_answer(printed)
     if answer.code == HTTPStatus.NOT_FOUND:
         return None
