@@ -9,7 +9,7 @@ from etcd_cluster.etcd.model import Malformed
 
 
 def parse_cluster_id(text: str) -> str:
-    """Return the cluster ID in hexadecimal, as etcdctl's tables show it, or raise Malformed."""
+    """Return a hex cluster ID in lower case without `0x` or leading zeros, or raise Malformed."""
     match = re.fullmatch("(?:0x)?0*([0-9a-f]{1,16})", text.lower())
     if match is None:
         raise Malformed(

@@ -38,7 +38,7 @@ THINNING = "The number of {} with backups whose newest backup is kept. Requires 
 
 
 def parse_store(text: str) -> str:
-    """Return the backup repository's location without a trailing slash, or raise Malformed."""
+    """Return the backup store's location without a trailing slash, or raise Malformed."""
     store = text.rstrip("/")
     if not any(form.fullmatch(store) for form in (S3, SFTP, DIRECTORY)):
         raise Malformed("is not a valid backup store", f"write {STORE_FORMS}")
@@ -62,7 +62,7 @@ def _quote_value(value: str) -> str:
 
 
 def parse_whole_minutes(every: timedelta) -> timedelta:
-    """Return the timer interval, or raise Malformed if it is not in whole minutes."""
+    """Return the backup interval, or raise Malformed if it is not in whole minutes."""
     if every % MINUTE:
         raise Malformed("is not a whole number of minutes", 'write for example "6h" or "30m"')
     return every
@@ -76,7 +76,7 @@ def parse_whole_hours(within: timedelta) -> timedelta:
 
 
 def parse_password(written: SecretStr) -> SecretStr:
-    """Return the password without pasted whitespace or backticks, or raise Malformed."""
+    """Return the backup password without enclosing whitespace or backticks, or raise Malformed."""
     password = written.get_secret_value().lstrip("\ufeff").strip()
     if copied := re.fullmatch("`([0-9a-f]{64})`", password):
         return SecretStr(copied[1])

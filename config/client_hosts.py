@@ -32,7 +32,6 @@ def parse_client_directory(text: str) -> str:
 
 
 def _owner_text(value: object) -> str:
-    """Return a user name or ID as a string. YAML reads an ID as a number."""
     if isinstance(value, bool) or not isinstance(value, str | int):
         raise Malformed("is not a Linux user", "write a name such as postgres, or a user ID")
     return str(value)

@@ -15,7 +15,7 @@ HOW = "remove the key and set it again, with your usual options for this stack"
 
 
 def is_flat_path(key: str) -> bool:
-    """Return whether a top-level key is a path, as `pulumi config set` without --path writes it."""
+    """Return whether a top-level key is a nested key set without --path, such as `ssh.agent`."""
     first, *rest = re.split(r"[.\[]", key, maxsplit=1)
     return bool(rest) and first in KEYS and "=" not in key
 
@@ -23,7 +23,7 @@ def is_flat_path(key: str) -> bool:
 def flat_path_violations(
     raw: Mapping[str, object], secrets: Collection[str]
 ) -> Iterator[Violation]:
-    """Yield an error for each path that was set without --path, hiding possible secrets."""
+    """Yield an error for each nested key that `pulumi config set` wrote without --path."""
     for key in filter(is_flat_path, raw):
         full_key = shlex.quote(f"{NAMESPACE}:{key}")
         value = raw[key]
@@ -50,7 +50,7 @@ def unknown_key_hint(place: tuple[str | int, ...]) -> str:
 
 
 def split_name_violations(raw: Mapping[str, object]) -> Iterator[Violation]:
-    """Yield an error for each member whose name Pulumi has split at its dots."""
+    """Yield an error for each dotted member name that Pulumi has split into nested keys."""
     members = raw.get("members")
     for name, member in members.items() if isinstance(members, Mapping) else ():
         if isinstance(member, Mapping) and len(member) == 1 and "kind" not in member:
@@ -67,7 +67,7 @@ def split_name_violations(raw: Mapping[str, object]) -> Iterator[Violation]:
 
 
 def misplaced_key_warnings(full_keys: Collection[str], project: str) -> Iterator[str]:
-    """Yield a warning for each of our keys in another namespace, where it has no effect.
+    """Yield a warning for each etcd-cluster key in a misspelled or the project's namespace.
 
     A key without a namespace gets the project name from Pulumi. A program may have its own `name`
     or `image` there, so in that namespace only keys that are specific to etcd-cluster are reported.

@@ -36,9 +36,9 @@ class Files(Protocol):
         ...
 
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:
-        """Look up the SHA-256 of each named file in the directory's checksum files.
+        """Return the SHA-256 of each file in `names` that the directory's checksum files list.
 
-        Return None if there are none. A file that fails its published SHA-512 gets DAMAGED.
+        Return None if it has no checksum files. A file that fails its listed SHA-512 gets DAMAGED.
         """
         ...
 
@@ -59,9 +59,9 @@ class LocalFiles:
             return ""
 
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:
-        """Look up the SHA-256 of each named file in the directory's checksum files.
+        """Return the SHA-256 of each file in `names` that the directory's checksum files list.
 
-        Return None if there are none. A file that fails its published SHA-512 gets DAMAGED.
+        Return None if it has no checksum files. A file that fails its listed SHA-512 gets DAMAGED.
         """
         texts = list(_checksum_texts(Path(directory)))
         if not texts:
@@ -88,7 +88,10 @@ def parse_checksums(text: str) -> dict[str, str]:
 
 
 def published_checksum_of(source: str, files: Files) -> str | None:
-    """Look up a file's SHA-256 in the checksum files next to it. May return DAMAGED or None."""
+    """Return a local file's SHA-256 from the checksum files next to it, or None if not listed.
+
+    Return DAMAGED if they list a SHA-512 that the file does not match.
+    """
     file = PurePosixPath(source)
     checksums = files.checksums(str(file.parent), [file.name]) or {}
     return checksums.get(file.name)
@@ -113,9 +116,10 @@ def _precedence(path: Path) -> tuple[bool, bool, str]:
 
 
 def _sha256(path: Path, published: str) -> str | None:
-    """Return a published SHA-256 as it is. For a SHA-512, verify the file and hash it.
+    """Return the file's SHA-256, given its `published` SHA-256 or SHA-512 checksum.
 
-    The result is DAMAGED if the SHA-512 does not match, and None if the file cannot be read.
+    A SHA-256 is returned unverified. For a SHA-512, the file is hashed: the result is DAMAGED if it
+    does not match, and None if the file cannot be read.
     """
     if len(published) == SHA256_DIGITS:
         return published

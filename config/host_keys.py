@@ -14,7 +14,7 @@ ANY_TYPE = ("ssh-", "ecdsa-")
 
 
 def parse_host_key(text: str) -> str:
-    """Return `TYPE KEY` without host and comment, or raise Malformed if the key is unusable."""
+    """Return an ed25519 or ECDSA SSH host key as `TYPE KEY`, or raise Malformed."""
     fields = text.split()
     if len(fields) > 1 and fields[1].startswith(ANY_TYPE):  # `ssh-keyscan` prints the address first
         del fields[0]

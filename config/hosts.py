@@ -279,7 +279,7 @@ class SshMember(Strict):
 
     @property
     def machine(self) -> str:
-        """The ID or the host key that identifies the machine."""
+        """The machine's identity: `machine_id`, or else `former_host_key`, or else `host_key`."""
         return self.machine_id or self.former_host_key or self.host_key
 
 

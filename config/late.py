@@ -40,14 +40,14 @@ class LateValue:
 
 
 def is_new_machine(member: LibvirtMember | SshMember) -> bool:
-    """Return whether this run may create the member's machine, which then still has to boot."""
+    """Return whether the member's machine may be new: it is a VM, or an Output describes it."""
     if isinstance(member, LibvirtMember):
         return True
     return any(isinstance(getattr(member, key), LateValue) for key in MEMBER_KEYS)
 
 
 def may_be_late(place: Place, arguments: Mapping[str, Any]) -> bool:
-    """Return whether the argument at this key path may be an Output."""
+    """Return whether the component argument at this key path may be a Pulumi Output."""
     match place:
         case ("members", name, key):
             return key in MEMBER_KEYS and not _is_vm(arguments["members"][name])
@@ -82,8 +82,8 @@ def parse_arguments(
 ) -> ClusterSpec:
     """Parse a component's arguments into a ClusterSpec, or raise InvalidConfigError.
 
-    `known` contains the late values that are already resolved. Each `unknown` value is replaced
-    with a dummy value during validation, and with a LateValue in the result.
+    `known` contains the resolved values of Pulumi Outputs, by key path. Each path in `unknown` gets
+    a dummy value during validation, and a LateValue in the result.
     """
     for place, value in known.items():
         arguments = _with_value(arguments, place, value)

@@ -27,7 +27,7 @@ LONGEST = {  # by the last part of the key
 
 
 def length_violations(value: object, place: Place = ()) -> Iterator[Violation]:
-    """Yield an error for each overlong value or key. Values may be secret and are not shown."""
+    """Yield an error for each key, string, list or mapping in `value` that is too long."""
     most = MOST_CLIENTS if place in CLIENTS else MOST_ENTRIES
     if isinstance(value, str):
         limit = LONGEST.get(str(place[-1]), LONGEST_TEXT)

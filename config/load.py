@@ -30,7 +30,7 @@ def load_spec() -> ClusterSpec:
 
 
 def hidden_keys(arguments: Mapping[str, object]) -> list[str]:
-    """Return the stack configuration keys that these arguments omit or set differently."""
+    """Return the top-level keys of the stack file that `arguments` omits or sets differently."""
     raw, _ = _read_stack_config()
     configured = normalize_mapping(raw, Configuration)
     passed = normalize_mapping(arguments, Configuration)
@@ -49,7 +49,7 @@ def _all_texts() -> Mapping[str, str]:
 
 
 def _read_stack_config() -> tuple[Mapping[str, object], list[str]]:
-    """Return the values in our namespace by key, and the keys that are secrets."""
+    """Return the stack's `etcd-cluster:*` values by key, and the keys that are secrets."""
     all_texts = _all_texts()
     prefix = pulumi.Config(NAMESPACE).full_key("")
     texts = {

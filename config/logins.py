@@ -171,11 +171,11 @@ class Ssh(Strict):
     )
 
     def route_of(self, host: RoutedHost) -> RoutedHost:
-        """Return `host` if it has its own jump host or proxy command, otherwise `self`."""
+        """Return `host` if it sets a jump host or proxy command, or else these `ssh` defaults."""
         return host if host.jump or host.proxy_command else self
 
     def key_of(self, name: str | None) -> SecretStr | None:
-        """Return the private key with this name, or the default key if there is no name."""
+        """Return the named private key, or the default one without a name. None if it is unset."""
         return self.private_keys.get(name) if name else self.private_key
 
     def password_of(self, host: str, user: str) -> SecretStr | None:

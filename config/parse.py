@@ -67,9 +67,9 @@ def parse(
 ) -> ClusterSpec:
     """Validate a configuration and return its ClusterSpec, or raise InvalidConfigError.
 
-    `raw` contains the keys without their namespace. `arguments_of` names the call if the keys are
-    its arguments and do not come from the stack file. `secrets` lists the keys that are encrypted
-    in the stack file.
+    `raw` contains the keys without their namespace. If they are a component's arguments and not
+    from the stack file, `arguments_of` names that component in errors. `secrets` lists the
+    top-level keys that are encrypted.
     """
     raw = normalize_mapping(raw, Configuration)
     files = files or LocalFiles()
@@ -99,7 +99,7 @@ def _config_error(stack: str, call: str, violations: list[Violation]) -> Invalid
 
 
 def decode_config(texts: Mapping[str, str]) -> dict[str, object]:
-    """Decode the strings that Pulumi passes for each key. The keys have no namespace."""
+    """Decode Pulumi's configuration strings as JSON where possible. TEXT_KEYS stay strings."""
     values: dict[str, object] = {}
     for key, text in texts.items():
         values[key] = text if key in TEXT_KEYS else decode_value(text)

@@ -69,7 +69,7 @@ class Draft:
 
 
 def apply_rule(rule: Callable[[Draft], Iterable[Violation]], draft: Draft) -> list[Violation]:
-    """Run a validation rule on the draft and return the errors that it finds.
+    """Run a validation rule on a partly valid configuration and return the errors that it finds.
 
     If the rule reads an invalid value, it is run again without the part that contains the value.
     """

@@ -18,7 +18,7 @@ NO_REASONS = {"no", "n", "false", "off", "0", "none", "null"}
 
 
 def parse_exception_key(text: str) -> str:
-    """Normalize a key in `promotion.except`. Raise Malformed if promotion does not apply to it."""
+    """Normalize an entry of `promotion.except`. Raise Malformed unless promotion can delay it."""
     first, *rest = text.removeprefix("etcd-cluster:").split(".")
     if first == "release" and (not rest or rest[0] in ReleaseSource.model_fields):
         return first

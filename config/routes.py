@@ -62,7 +62,7 @@ def host_route(ssh: "Ssh", name: str, host: "SshMember | ClientHostConfig", addr
 
 
 def jump_route(ssh: "Ssh", jump: "Jump | None") -> Hop | None:
-    """Return the SSH connection to this jump host, through the jump hosts before it."""
+    """Return the SSH connection to `jump` through the jump hosts before it. None stays None."""
     route = None
     for hop in jump.hops if jump else ():
         # In a Pulumi program, the address may be a LateValue, which must not be passed to str().

@@ -36,7 +36,7 @@ def is_container(annotation: object) -> bool:
 
 
 def shorthand_of(annotation: object) -> str:
-    """Return the key that a model accepts as a plain string, short for `KEY: true`, or ""."""
+    """Return the word that can replace `{WORD: true}` for this model, such as "all", or ""."""
     return getattr(annotation, "shorthand", "") if is_model(annotation) else ""
 
 
@@ -81,12 +81,12 @@ def keys_of(model: type[BaseModel]) -> dict[str, FieldInfo]:
 
 
 def kind_of(field: FieldInfo) -> Kind | None:
-    """Return the field's Kind, or None for plain numbers, strings and mappings."""
+    """Return the field's Kind (user-facing type name and formatter), or None if it has none."""
     return _first_kind(field.metadata) or _annotated_kind(field.annotation)
 
 
 def description_of(field: FieldInfo) -> str:
-    """Return the field's description, followed by the advice of its Kind."""
+    """Return the field's description, followed by the general advice for its type, if any."""
     kind = kind_of(field)
     return " ".join(filter(None, [field.description, kind.advice if kind else ""]))
 
@@ -121,7 +121,7 @@ def locate(root: type[BaseModel], loc: Sequence[str | int]) -> Location:
 
 
 def field_below(annotation: object, step: str | int) -> tuple[FieldInfo | None, object]:
-    """Return the field and the type one level below an annotation. Each may be None."""
+    """Return the field and type at the key or index `step` of an annotation. Each may be None."""
     if is_model(annotation):
         field = keys_of(annotation).get(str(step))
         if field is None:
@@ -135,12 +135,15 @@ def field_below(annotation: object, step: str | int) -> tuple[FieldInfo | None, 
 
 
 def marks_of(field: FieldInfo, kind: type[Mark]) -> list[Mark]:
-    """Return the metadata of this type from a field's annotation."""
+    """Return the field's `Annotated` metadata entries that are instances of `kind`."""
     return [entry for entry in field.metadata if isinstance(entry, kind)]
 
 
 def marks_at(annotation: object, place: Place, kind: type[Mark]) -> list[Mark]:
-    """Return the metadata of this type on a key and its parent keys, across all variants."""
+    """Return the `Annotated` metadata of type `kind` on the key at `place` and on its parents.
+
+    `annotation` is the schema's root. All variants of a tagged union are searched.
+    """
     if not place:
         return []
     marks: list[Mark] = []

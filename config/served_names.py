@@ -49,7 +49,7 @@ def parse_served_name(text: str) -> str:
 
 
 def parse_endpoint_name(text: str) -> str:
-    """Parse a DNS name that can resolve to one member from any host, or raise Malformed."""
+    """Normalize a DNS name. Raise Malformed if invalid, an address, a wildcard or localhost."""
     name = parse_served_name(text)
     if is_address(name) or name.startswith(WILDCARD) or "localhost" in name.split("."):
         raise Malformed(

@@ -52,7 +52,7 @@ class SoftwareSpec:
 
     @property
     def store(self) -> str:
-        """The name of its directory on a host, which includes a checksum prefix."""
+        """The name of the software's directory on a host: `restic-` and a checksum prefix."""
         return f"restic-{str(self.sha256)[:8]}"
 
 
@@ -72,7 +72,7 @@ class ReleaseSpec(SoftwareSpec):
 
     @property
     def store(self) -> str:
-        """The name of its directory on a host: the version, and a digest of its checksums."""
+        """The name of the release's directory on a host: `VERSION-DIGEST` of its checksums."""
         lines = [f"{sha256}  {name}\n" for name, sha256 in sorted(self.checksums.items())]
         checksums = self.sha256 or "".join(lines)
         digest = hashlib.sha256(checksums.encode()).hexdigest()
@@ -141,7 +141,7 @@ class BackupSpec:
 
     @property
     def s3_options(self) -> list[str]:
-        """The values for restic's -o option."""
+        """The configured S3 region and bucket lookup, as `NAME=VALUE` for restic's -o option."""
         options = {"s3.region": self.region, "s3.bucket-lookup": self.bucket_lookup}
         return [f"{name}={value}" for name, value in options.items() if value]
 
@@ -259,7 +259,7 @@ class ClusterSpec:
 
     @property
     def clients_by_hand(self) -> list[str]:
-        """The clients whose files the user must copy manually.
+        """The clients without `hosts`, whose certificates the user must copy manually.
 
         admin counts only if there is no other client, because its files are used in place.
         """
@@ -268,7 +268,7 @@ class ClusterSpec:
 
     @property
     def kubernetes_client(self) -> str:
-        """The name of the client whose certificate Kubernetes uses."""
+        """The first `kubeadm` client's name, or else `apiserver` if it exists, or else `admin`."""
         for name, client in self.clients.items():
             if client.kind == "kubeadm":
                 return name

@@ -25,16 +25,16 @@ def full_name(name: str, own: str) -> str:
 
 
 def backend_name(name: str, own: str) -> str:
-    """Return the form of a stack name that the backend of the stack `own` accepts.
+    """Return `name` in full form for Pulumi Cloud, and unchanged for a self-managed backend.
 
-    `own` is a full name. Pulumi Cloud requires full names, but a self-managed backend with the
-    legacy layout rejects them.
+    `own`, the current stack's full name, shows which backend is in use. A self-managed backend with
+    the legacy layout rejects full names.
     """
     return name if own.startswith(f"{SELF_MANAGED}/") else full_name(name, own)
 
 
 def typed_name(full: str) -> str:
-    """Return the shortest name that selects this stack for any user in the project directory."""
+    """Shorten a full stack name to `organization/stack`, or `stack` on a self-managed backend."""
     return _with_organization(full.rpartition("/")[2], full)
 
 

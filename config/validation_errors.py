@@ -165,7 +165,7 @@ def _unknown_key_fix(key: str, valid_keys: Sequence[str]) -> str:
 
 
 def _value_fix(location: Location) -> str:
-    """Return the fix for a key without a usable value.
+    """Return advice on what to write for a configuration key that is empty or a placeholder.
 
     Only the description of a required key is certain to be a noun phrase that can follow "write".
     """

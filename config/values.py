@@ -36,7 +36,7 @@ GROUP = ConfiguredValue(text="set", is_group=True)
 
 
 def configured_values(spec: ClusterSpec) -> dict[Place, ConfiguredValue]:
-    """Return the configuration values by key path, with defaults, profile and file checksums."""
+    """Return all values by key path, with defaults, profile values and checksums from files."""
     effective = copy_with(
         spec.configuration, settings=spec.etcd_settings, profile=spec.profile or "etcd"
     )

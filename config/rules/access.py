@@ -46,7 +46,7 @@ def check_distinct_ports(draft: Draft) -> Iterator[Violation]:
 
 
 def check_renewal_windows(draft: Draft) -> Iterator[Violation]:
-    """Check that `renew` is shorter than `validity`, so that renewal is not always due."""
+    """Check that each certificate lifetime has a `renew` period shorter than its `validity`."""
     if draft.certificates is None:
         return
     for name, lifetime in draft.certificates:
@@ -62,7 +62,7 @@ def check_renewal_windows(draft: Draft) -> Iterator[Violation]:
 
 
 def check_leaves_within_authority(draft: Draft) -> Iterator[Violation]:
-    """Check that certificates do not outlive their CA: they stop working when it expires."""
+    """Check that the validity of member and client certificates does not exceed the CA's."""
     if draft.certificates is None:
         return
     leaf = draft.certificates.leaf
@@ -109,9 +109,10 @@ def check_private_key(draft: Draft) -> Iterator[Violation]:
 def check_usable_key(
     key: str, secret: SecretStr, set_secret: str, other_fix: str = ""
 ) -> Iterator[Violation]:
-    """Check that the secret is a private key that works without an SSH agent.
+    """Check that `secret` is an SSH private key that has no passphrase and is not a FIDO key.
 
-    If the key needs an agent, the suggested fix starts with `other_fix`.
+    `key` is its configuration key, and `set_secret` the command that sets it. If it needs an SSH
+    agent, the suggested fix starts with `other_fix`.
     """
     text = secret.get_secret_value()
     commands: tuple[str, ...] = ()

@@ -16,7 +16,7 @@ WRITE_ACCESS = "write `access: all`, or prefixes: `access: {write: [/example/]}`
 
 
 def check_every_client_has_access(draft: Draft) -> Iterator[Violation]:
-    """Check that every client has `access` if authentication is on, so none is locked out."""
+    """Check that every client except admin sets `access` if authentication is on."""
     if not draft.authentication:
         return
     problem = "is missing, so with `authentication: true` this client could not use any etcd key"
@@ -45,9 +45,10 @@ def check_access(draft: Draft) -> Iterator[Violation]:
 
 
 def check_client_names(draft: Draft) -> Iterator[Violation]:
-    """Check that, with authentication, no client is named root or like a member's certificate.
+    """Check that, with authentication, no client is named `root`, `MEMBER` or `MEMBER-tools`.
 
-    etcd identifies a client only by the common name of its certificate.
+    etcd identifies a client only by the common name of its certificate, and the certificates on the
+    members' hosts use these names.
     """
     if not draft.authentication:
         return
@@ -80,7 +81,7 @@ def _name_violation(name: str, problem: str, draft: Draft) -> Violation:
 
 
 def check_compaction(draft: Draft) -> Iterator[Violation]:
-    """Check that compaction still happens if Kubernetes is restricted to prefixes.
+    """Check that `auto_compaction` is set if authentication restricts Kubernetes to prefixes.
 
     Only the root role may compact. An API server without it keeps working and only logs the error.
     """
@@ -158,7 +159,7 @@ RULES = (
 
 
 def access_warnings(spec: ClusterSpec) -> list[str]:
-    """Return warnings for valid `access` settings that may expose more keys than intended."""
+    """Return warnings for `access` prefixes that overlap, lack a final `/` or have no effect."""
     accesses = {name: one.access for name, one in sorted(spec.clients.items()) if one.access}
     if spec.authentication:
         return [*_open_prefix_warnings(accesses), *_overlap_warnings(accesses, spec)]

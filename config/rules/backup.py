@@ -34,7 +34,7 @@ CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----.+-----END CERTIFICATE-----
 
 
 def check_login_keys(draft: Draft) -> Iterator[Violation]:
-    """Check that the backup store has the settings for its type, and none for other types."""
+    """Check that `backup` has the keys that its store type needs, and none for other types."""
     if draft.backup is None:
         return
     kind = _store_kind(draft.backup)
@@ -58,7 +58,7 @@ def check_login_keys(draft: Draft) -> Iterator[Violation]:
 
 
 def check_credentials(draft: Draft) -> Iterator[Violation]:
-    """Check that the backup store's credentials are a secret and have the format that it needs."""
+    """Check that `backup.credentials`, if set, is a secret and has the store type's format."""
     if draft.backup is None or draft.backup.credentials is None:
         return
     key = "backup.credentials"
@@ -114,7 +114,7 @@ def check_authority(draft: Draft) -> Iterator[Violation]:
 
 
 def check_restic(draft: Draft) -> Iterator[Violation]:
-    """Check that restic has exactly one source, with a checksum."""
+    """Check that `backup.restic` sets exactly one of `archive` and `url`, with a checksum."""
     if draft.backup is None:
         return
     restic = draft.backup.restic

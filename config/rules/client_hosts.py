@@ -15,10 +15,10 @@ LOGIN_KEYS = ("port", "user", "host_key", "key", "identity_file", "proxy_command
 
 
 def check_keys_of_kind(draft: Draft) -> Iterator[Violation]:
-    """Check that each client sets only the keys that apply to its kind.
+    """Check that each client sets only the keys that apply to its `kind`.
 
-    The kind kubeadm has built-in paths, restart and check. Other clients with hosts must set
-    `directory`.
+    A `kubeadm` client must not set `directory`, `owner`, `reload` or `check`. Other clients with
+    hosts must set `directory`.
     """
     for name, client in draft.clients.items():
         written = [key for key in OF_PLAIN if getattr(client, key) is not None]
@@ -70,7 +70,7 @@ def _check_login(
 
 
 def check_distinct_places(draft: Draft) -> Iterator[Violation]:
-    """Check that no directory on a host is configured twice, by one client or by two."""
+    """Check that no two client host entries install files in the same directory of one host."""
     first_by_place: dict[object, str] = {}
     for client_name, client in draft.clients.items():
         directory = kubeadm.PKI if client.kind == "kubeadm" else client.directory

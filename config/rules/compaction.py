@@ -11,7 +11,7 @@ NOTHING_COMPACTS = (
 
 
 def compaction_warnings(spec: ClusterSpec) -> list[str]:
-    """Return a warning if there are clients, but neither Kubernetes nor auto-compaction."""
+    """Return a warning if `clients` is set, but neither Kubernetes nor etcd itself compacts."""
     if spec.settings.auto_compaction or not spec.clients or _has_kubernetes(spec):
         return []
     return [NOTHING_COMPACTS]

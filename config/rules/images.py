@@ -48,7 +48,7 @@ def check_boot_keys(draft: Draft) -> Iterator[Violation]:
 
 
 def check_image_files(draft: Draft) -> Iterator[Violation]:
-    """Check that the image, kernel and initrd exist and have checksums."""
+    """Check that each VM image file is an existing local file or an https URL, with a checksum."""
     if draft.image is None:
         return
     for name, (source, sha256) in image_files(draft.image).items():
@@ -94,7 +94,7 @@ def _checksum_key(name: str) -> str:
 
 
 def image_files(image: Image) -> dict[str, tuple[str | None, str | None]]:
-    """Return the source and the configured checksum of each image file, by key."""
+    """Return (path or URL, configured SHA-256) under the keys `source`, `kernel` and `initrd`."""
     return {
         "source": (image.source, image.sha256),
         "kernel": (image.kernel, image.kernel_sha256),

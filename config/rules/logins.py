@@ -29,7 +29,7 @@ def _routes(draft: Draft) -> Iterator[tuple[Place, Routed]]:
 
 
 def _chains(draft: Draft) -> Iterator[list[tuple[Place, Routed | JumpHop]]]:
-    """Yield the connection chain of each host: its own jump hosts in order, then the host."""
+    """Yield the SSH hops of each section that can set `jump`: its jump hosts, then itself."""
     for place, host in _routes(draft):
         if jump := host.jump:
             via = [((*place, "jump", "via", index), hop) for index, hop in enumerate(jump.via)]
@@ -52,7 +52,7 @@ def check_one_way(draft: Draft) -> Iterator[Violation]:
 
 
 def check_key_names(draft: Draft) -> Iterator[Violation]:
-    """Check that each `key` refers to an entry of `ssh.private_keys`."""
+    """Check that the `key` of each host and jump host names an entry of `ssh.private_keys`."""
     # Without a passphrase, Pulumi omits all of `ssh`. The connection then reports a missing key.
     if draft.ssh is None or not draft.ssh.model_fields_set:
         return

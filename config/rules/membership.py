@@ -68,7 +68,7 @@ def check_distinct_addresses(draft: Draft) -> Iterator[Violation]:
 
 
 def check_distinct_ssh_addresses(draft: Draft) -> Iterator[Violation]:
-    """Check that no two members have the same SSH address, port, and jump host or proxy."""
+    """Check that no member's `ssh_address`, port and jump host or proxy equal another member's."""
     members = draft.ssh_members
     name_by_login: dict[object, str] = {}
     # Members with `ssh_address` come last, so that the error is reported on that key.

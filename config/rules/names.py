@@ -29,7 +29,7 @@ def is_member_name(name: str) -> bool:
 
 
 def check_valid_names(draft: Draft) -> Iterator[Violation]:
-    """Check that each member name is a valid host name or, for a VM, a valid label.
+    """Check that each member name is a valid host name or, for a VM, a short lower-case name.
 
     An existing host keeps its host name. A VM's name is also part of its volume names.
     """

@@ -55,7 +55,7 @@ def check_gateway_in_subnet(draft: Draft) -> Iterator[Violation]:
 
 
 def check_usable_addresses(draft: Draft) -> Iterator[Violation]:
-    """Check that each VM's address is in its hypervisor's subnet and is not reserved."""
+    """Check that each VM has a host address in its hypervisor's subnet, other than the gateway."""
     for name, member in draft.vm_members.items():
         hypervisor = draft.hypervisors.get(member.hypervisor)
         if hypervisor is None:

@@ -49,7 +49,7 @@ def check_supported_release(draft: Draft) -> Iterator[Violation]:
 
 
 def check_release_source(draft: Draft) -> Iterator[Violation]:
-    """Check that the release has exactly one source, and that this source is usable."""
+    """Check that `release` sets exactly one of `directory`, `archive` and `url`, with checksums."""
     release = draft.release
     if release is None:
         return
@@ -66,7 +66,7 @@ def check_release_source(draft: Draft) -> Iterator[Violation]:
 
 
 def check_archive(key: str, source: ReleaseSource | Restic, files: Files) -> Iterator[Violation]:
-    """Check that the archive has a checksum and, if it is a local file, that it exists."""
+    """Check that the archive or URL of `source` has a checksum, and that a local archive exists."""
     archive = source.archive
     if archive is not None and not files.exists(archive):
         yield Violation(
@@ -107,7 +107,7 @@ def check_download(key: str, source: ReleaseSource | Restic) -> Iterator[Violati
 
 
 def check_downgrade(draft: Draft) -> Iterator[Violation]:
-    """Check that `release.downgrade` is the minor version of `release.version`.
+    """Check that `release.downgrade`, if set, is the minor version of `release.version`.
 
     This keeps a forgotten entry from permitting a later downgrade.
     """

@@ -22,7 +22,7 @@ def _release_faults(spec: ClusterSpec) -> Iterator[str]:
 
 
 def unaccepted_risks(spec: ClusterSpec) -> list[str]:
-    """Return a warning for each risk that is not accepted by an entry in `allow`."""
+    """Return warnings for no backups or a quorum-critical hypervisor, unless `allow` has them."""
     risks = dict(_risks(spec))
     return [
         f"{words}. To accept this risk, add {consent} to the list `allow`"

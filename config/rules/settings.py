@@ -45,7 +45,7 @@ def check_election_timeout(draft: Draft) -> Iterator[Violation]:
 
 
 def check_small_quota(draft: Draft) -> Iterator[Violation]:
-    """Check that the quota is not tiny: the cluster would be healthy but reject writes."""
+    """Check that the quota is at least 1 MiB: a cluster with less would reject writes."""
     if draft.settings and draft.settings.quota < SMALLEST_QUOTA:
         yield Violation(
             key="settings.quota",
@@ -56,7 +56,7 @@ def check_small_quota(draft: Draft) -> Iterator[Violation]:
 
 
 def check_large_quota(draft: Draft) -> Iterator[Violation]:
-    """Check that a quota above LARGE_QUOTA is accepted in `allow`.
+    """Check that the quota is at most LARGE_QUOTA, unless `allow` contains `large_quota`.
 
     A large database takes a long time to send to a new member and to load at startup.
     """
@@ -96,7 +96,7 @@ def check_quota_on_disk(draft: Draft) -> Iterator[Violation]:
 
 
 def check_quota_in_memory(draft: Draft) -> Iterator[Violation]:
-    """Check that each VM's memory is at least the quota: etcd memory-maps the whole database."""
+    """Check that each VM's memory fits a database of quota size, unless `allow` waives this."""
     if draft.settings is None or draft.machine is None or "small_memory" in draft.allow:
         return
     for name, member in sorted(draft.vm_members.items()):

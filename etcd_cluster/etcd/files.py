@@ -42,7 +42,7 @@ def settings_files(
 
 
 def settings_digest(plain: Mapping[str, str]) -> str:
-    """Return the digest that names the settings directory: 16 hexadecimal digits."""
+    """Return 16 hex digits that identify the files from `settings_files` and name their folder."""
     return _digest(plain)
 
 
@@ -51,8 +51,9 @@ def restart_digest(
 ) -> str:
     """Return a digest of what requires a restart: release, etcd.yml, unit and trust bundles.
 
-    `gateway_name` is the common name with which the gateway connects, if that is not the member's
-    name. It is included because the gateway keeps its connection after a certificate renewal.
+    `plain` is the result of `settings_files`. `gateway_name` is the common name with which etcd's
+    gRPC gateway connects, if that is not the member's name. It is included because the gateway
+    keeps its connection after a certificate renewal.
     """
     effective = {name: plain[name] for name in EFFECTIVE_ON_RESTART}
     if gateway_name:

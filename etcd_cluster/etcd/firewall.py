@@ -106,7 +106,7 @@ def _accept_rules(sources: Sequence[str], ports: str) -> Iterator[str]:
 
 
 def _widest(sources: Iterable[str], version: int) -> list[str]:
-    """Return the sources of this IP version that no other contains: nft rejects overlaps."""
+    """Return this IP version's networks in `sources` that no other contains, as nft requires."""
     ranges = [one for one in dict.fromkeys(map(ip_network, sources)) if one.version == version]
     widest: list[Network] = []
     for network in sorted(ranges):  # a network sorts before its subnets
@@ -132,7 +132,7 @@ class ClusterFiles:
 
     @cached_property
     def digest(self) -> str:
-        """The value that `files_digest` returns for a host with exactly these contents."""
+        """The digest of all four contents, to compare with `files_digest` of a host's files."""
         return files_digest("\n".join([self.hosts, self.endpoints, self.firewall, self.service]))
 
 
@@ -161,9 +161,9 @@ def members_in(text: str) -> tuple[str, ...]:
 
 
 def files_digest(text: str) -> str:
-    """Return the digest of the file contents that a host reports.
+    """Return the digest of a host's concatenated hosts block, endpoints and firewall files.
 
-    It is empty if the host reports nothing, because it has no files or its table is not loaded.
+    Return "" for blank text, which a host reports if it has no files or its table is not loaded.
     """
     text = text.strip()
     return hashlib.sha256(text.encode()).hexdigest()[:16] if text else ""

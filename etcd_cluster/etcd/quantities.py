@@ -72,7 +72,7 @@ def parse_size(value: object, whole: str = "B") -> int:
 
 
 def _refuse_two_meanings(number: str, spelling: str, whole: str) -> None:
-    """Raise Malformed for a decimal unit (often read as binary) or a small unitless number."""
+    """Raise Malformed for an ambiguous size: a unit such as `GB`, or no unit below 1 MiB."""
     if spelling in DECIMAL:
         unit = DECIMAL[spelling]
         binary = f"{number}{unit}"

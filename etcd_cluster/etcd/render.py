@@ -24,7 +24,7 @@ class UnknownKeys(ValueError):  # noqa: N818
 def render_config(
     settings: Settings, member: Member, version: Version, *, gateway: bool = False
 ) -> str:
-    """Return the member's etcd.yml, without the keys of `render_initial`.
+    """Return the member's etcd.yml, without the `initial-*` keys for joining a cluster.
 
     Raise UnknownKeys if the minor version would ignore a key.
     """
@@ -56,7 +56,7 @@ def render_initial(
 
 
 def require_supported(keys: Mapping[str, Value], minor: str) -> Mapping[str, Value]:
-    """Return `keys` unchanged, or raise UnknownKeys if the minor version lacks any of them."""
+    """Return the etcd.yml `keys` unchanged. Raise UnknownKeys if etcd `minor` would ignore any."""
     unknown = [key for key in _key_paths(keys) if key not in supported_keys(minor)]
     if unknown:
         raise UnknownKeys(
@@ -66,7 +66,7 @@ def require_supported(keys: Mapping[str, Value], minor: str) -> Mapping[str, Val
 
 
 def _key_paths(keys: Mapping[str, Value]) -> list[str]:
-    """Flatten the keys as in config_keys/: nested keys and feature gates are `outer.inner`."""
+    """Return all key names, adding `outer.inner` for each nested key and each feature gate."""
     key_paths = list(keys)
     for key, value in keys.items():
         if isinstance(value, Mapping):

@@ -20,23 +20,23 @@ KEPT_BLANK = "\0"
 
 
 def output_width() -> int:
-    """Return the number of columns for prose. The variable COLUMNS overrides it, as for `ps`."""
+    """Return the line width for messages: $COLUMNS if it is at least 40, or else WIDTH."""
     columns = os.environ.get("COLUMNS", "")
     return int(columns) if columns.isdecimal() and int(columns) >= 40 else WIDTH
 
 
 def with_commands(lead: str, *commands: str) -> str:
-    """Return the sentence that introduces the commands, and each command on a line of its own."""
+    """Return `lead` and a colon, followed by each command on an indented line of its own."""
     return "".join([f"{lead}:\n", *(f"{COMMAND_MARGIN}{command}\n" for command in commands)])
 
 
 def sentence(text: str) -> str:
-    """Return the text with a capital letter, and with a period unless it ends with a command."""
+    """Capitalize the text and end it with a period, unless its last line is a command or empty."""
     return with_period(text[:1].upper() + text[1:])
 
 
 def with_period(text: str) -> str:
-    """Return the text with a final period, unless it has one or ends with a command."""
+    """Add a final period, unless the text has one or ends with a newline or an indented command."""
     last_line = text.rpartition("\n")[2]
     return text if not last_line or text.endswith(".") or _is_verbatim(last_line) else f"{text}."
 
@@ -55,7 +55,7 @@ def numbered_steps(heading: str, steps: Sequence[str]) -> str:
 
 
 def paragraphs(texts: Iterable[str]) -> str:
-    """Return the texts that are not empty, each starting on a new line."""
+    """Join the non-empty texts with single newlines, removing their trailing whitespace."""
     return "\n".join(text.rstrip() for text in texts if text)
 
 
@@ -91,5 +91,5 @@ def wrap_line(line: str, first: str = "", later: str = "", width: int = WIDTH) -
 
 
 def wrap_for_pulumi(text: str, label: str = "") -> str:
-    """Break a message that Pulumi indents, and prints after a label such as "warning: "."""
+    """Wrap a message, leaving room for Pulumi's indentation and its label, such as "warning: "."""
     return wrap_text(text, output_width() - PULUMI_MARGIN, prefix=len(label), hanging="")

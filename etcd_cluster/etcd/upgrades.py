@@ -106,7 +106,7 @@ def _obstacle_to_earlier_minor(
 
 
 def _minor_index(version: Version) -> int:
-    """Return the index in MINORS, or -2, which is adjacent to none, if it is unsupported."""
+    """Return the position of the version's minor version in MINORS, or -2 if it is unsupported."""
     return MINORS.index(version.minor) if version.minor in MINORS else -2
 
 

@@ -79,7 +79,7 @@ def is_known(version: Version) -> bool:
 
 
 def is_below_floor(version: Version) -> bool:
-    """Return whether the version lacks a security fix. Raise KeyError if it is unsupported."""
+    """Return whether the version predates its minor's security fix (KeyError if unsupported)."""
     return version < FLOORS[version.minor]
 
 
@@ -99,7 +99,7 @@ def known_fault(version: Version) -> str:
 
 
 def authentication_fault(version: Version) -> str:
-    """Return a warning if a later patch fixes a permission bypass, or an empty string."""
+    """Return a warning if this etcd version lets clients read outside their prefixes, or ""."""
     repaired = EXACT_RANGES[version.minor]
     if version >= repaired:
         return ""

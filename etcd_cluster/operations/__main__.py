@@ -77,10 +77,10 @@ def _run_and_print(command: Subcommand[Any], options: CommandOptions) -> int:
 
 
 def _run_command(command: Subcommand[Any], options: CommandOptions, run: CommandRun) -> Answer:
-    """Run the command on the stack from --stack, the selected stack, or the input on stdin.
+    """Run the command and return its answer, first choosing its input if it works on a stack.
 
-    Without --stack, a user at a terminal means the selected stack, while a program sends the
-    desired state on stdin.
+    The input is the stack in --stack. Without that option, it is Pulumi's selected stack at a
+    terminal, and otherwise the desired state on stdin.
     """
     if command.stack_option is None:
         return command.action(options, "")

@@ -13,7 +13,7 @@ PACKAGES = {  # for each of MANAGERS
 
 
 def install_advice(programs: Sequence[str]) -> str:
-    """Return the commands that install these programs with apt, dnf and Homebrew, and a newline."""
+    """Return advice that lists the apt, dnf and Homebrew commands to install these programs."""
     lines = ["on this machine, run the command for your system:\n"]
     for index, (systems, manager) in enumerate(zip(SYSTEMS, MANAGERS, strict=True)):
         packages = " ".join(PACKAGES[name][index] for name in programs)

@@ -51,7 +51,7 @@ def _progress_line(message: str) -> str:
 
 
 def print_step(text: str, action: str) -> None:
-    """Announce the start of a step. `action` is `text` without the reason for the step."""
+    """Print `text` when a step starts, and pass its short form `action` to STEP_DISPLAYS."""
     print_progress(text)
     for show in STEP_DISPLAYS:
         show(action)

@@ -5,6 +5,6 @@ from pathlib import Path
 
 
 def state_home() -> Path:
-    """Return the local state directory, which may not exist yet."""
+    """Return $XDG_STATE_HOME/etcd-cluster (by default under ~/.local/state). It may not exist."""
     base = os.environ.get("XDG_STATE_HOME") or Path.home() / ".local" / "state"
     return Path(base, "etcd-cluster")

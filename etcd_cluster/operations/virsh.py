@@ -133,7 +133,10 @@ def connection_problem(name: str, uri: str, error: HypervisorError) -> str:
 
 
 def _connection_cause(uri: str, error: HypervisorError) -> str:
-    """Return the cause and fix of a libvirt connection error, or "" if only virsh may have it."""
+    """Return the cause and fix of a libvirt connection error, or "" if the cause is unknown.
+
+    SSH login errors also give "" if the URI has SSH parameters that virsh ignores.
+    """
     place, errors = urlsplit(uri), str(error)
     login = f"{place.username}@{place.hostname}" if place.username else place.hostname
     if not is_over_ssh(uri):

@@ -72,9 +72,9 @@ class VerifyingHandler(urllib.request.HTTPSHandler):
             raise urllib.error.URLError(_refusal_text(error.reason, self._issuer(req))) from None
 
     def _issuer(self, request: urllib.request.Request) -> str:
-        """Return the issuer of the server's certificate, using a second handshake.
+        """Return the quoted issuer of the server's certificate, or "not known".
 
-        Python does not keep a certificate that it has rejected.
+        This needs a second handshake, because Python does not keep a certificate that it rejected.
         """
         from cryptography import x509  # noqa: PLC0415  slow to import
 

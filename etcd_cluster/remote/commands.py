@@ -96,7 +96,7 @@ def script_text(*names: str, **values: str) -> str:
 
 
 def command_line(user: str, arguments: Sequence[str]) -> str:
-    """Return the command that runs a `shell_input` as root from the login shell of `user`."""
+    """Return the command with which `user` runs a script from stdin as root, via sudo if needed."""
     sudo = "" if user == "root" else "sudo -n "
     return " ".join([f"{sudo}bash -s --", *map(quote_argument, arguments)])
 
@@ -113,7 +113,10 @@ class InstallScript:
     stdin: pulumi.Input[str]
 
     def shell_input(self, recorded: str) -> pulumi.Output[str]:
-        """Return the remote shell's stdin. `recorded` is the stdin in the state, if any."""
+        """Return the stdin that makes a remote shell run this script with its arguments and input.
+
+        `recorded` is the previous stdin from the Pulumi state, or "". Its encoding is reused.
+        """
 
         def with_arguments(values: list[str]) -> str:
             text, stdin, *arguments = values

@@ -32,7 +32,7 @@ class SshLogin:
 
     @property
     def needs_relay(self) -> bool:
-        """Whether pulumi-command cannot make this connection, so our SSH client relays it."""
+        """Whether the connection uses options that pulumi-command lacks, so it needs a relay."""
         if self.jump and (self.jump.jump or self.jump.needs_relay):
             return True
         unknown = (self.identity_file, self.agent, self.proxy_command, self.sudo_password)

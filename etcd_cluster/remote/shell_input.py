@@ -30,7 +30,7 @@ def shell_input(script: str, data: str, recorded: str = "") -> str:
 
 
 def readable_input(stdin: str) -> str:
-    """Return the stdin with its script decompressed. Before 0.3.0, it was not compressed."""
+    """Decompress the script in a `shell_input` result. Uncompressed text is returned unchanged."""
     encoded, data = _split(stdin)
     return f"{_decode(encoded)}\n{data}" if encoded else stdin
 

@@ -53,9 +53,9 @@ OPTIONS = {
 
 
 def parse_option(written: str, value: object) -> list[tuple[str, str]]:
-    """Return an option's current name and normalized value, or raise Malformed.
+    """Return [(canonical name, normalized value)] for an etcd option, or raise Malformed.
 
-    The list has one pair, except that `feature-gates` produces a pair for each gate.
+    The option `feature-gates` produces one pair for each gate.
     """
     name = option_name(written)
     if name == GATES:
@@ -99,7 +99,7 @@ def _parse_gates(value: object) -> list[tuple[str, str]]:
 
 
 def _parse_options(raw: object) -> dict[str, str]:
-    """Parse the options and sort them, so that reordering them restarts no member."""
+    """Parse `settings.extra` and sort it, so that reordering its options restarts no member."""
     if not isinstance(raw, Mapping):
         raise Malformed("is not a mapping", "write lines such as `max-learners: 2` below this key")
     options: dict[str, str] = {}

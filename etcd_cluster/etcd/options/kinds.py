@@ -41,7 +41,7 @@ def number(least: int, most: int = 2**31 - 1) -> OptionKind:
 
 
 def matching(pattern: str, wanted: str) -> OptionKind:
-    """Return the option type for a pattern, ignoring case and spaces around commas."""
+    """Return the option type for lower-cased text matching `pattern`; errors ask for `wanted`."""
 
     def normalize(text: str) -> str:
         text = ",".join(part.strip() for part in text.lower().split(","))

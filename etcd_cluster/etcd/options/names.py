@@ -25,7 +25,7 @@ NAMES_IN_3_5 = {
 
 @cache
 def supported_keys(minor: str) -> frozenset[str]:
-    """Return the keys that this minor version reads. Nested keys and gates are `outer.inner`."""
+    """Return the etcd.yml keys of this minor version. Nested keys and gates are `outer.inner`."""
     return frozenset((KEYS / minor).read_text().split())
 
 
@@ -37,13 +37,13 @@ def gate_names() -> frozenset[str]:
 
 
 def key_in(minor: str, name: str) -> str:
-    """Return this minor version's key for an option or feature gate, or an empty string."""
+    """Return the etcd.yml key of an option or feature gate in this minor version, or "" if none."""
     candidates = (name, f"{GATES}.{name}", EXPERIMENTAL + NAMES_IN_3_5.get(name, name))
     return next((key for key in candidates if key in supported_keys(minor)), "")
 
 
 def option_name(written: str) -> str:
-    """Return the current option name for a key, flag or environment variable of any version."""
+    """Convert an etcd key, flag or environment variable to the option's name in the newest etcd."""
     name = written.strip().lower().replace("_", "-").lstrip("-")
     name = name.removeprefix("etcd-").removeprefix(EXPERIMENTAL)
     renamed = {former: newest for newest, former in NAMES_IN_3_5.items()}

@@ -56,7 +56,7 @@ REASONS = {
 
 
 def reservation(name: str) -> Malformed | None:
-    """Return the error for an etcd option that users may not set, or None if they may set it."""
+    """Return the error for an etcd option that this tool manages or forbids, or else None."""
     for pattern, key in OWN_KEYS.items():
         if fnmatchcase(name, pattern):
             return Malformed("is an option that this program writes", f"use {key} instead")

@@ -34,7 +34,8 @@ SOURCES = ("directory", "archive", "url")
 def promoted_values(runs: Mapping[str, str], exceptions: tuple[str, ...]) -> dict[str, str]:
     """Return the values to copy from another stack, with its profile expanded into settings.
 
-    `runs` holds the values that it runs. If `exceptions` lists the profile, its values are omitted.
+    `runs` holds the values that it runs. If `exceptions` lists `profile`, the settings that equal
+    the profile's values are omitted. Other exceptions are not applied here.
     """
     of_profile = values.profile_settings(runs.get(PROFILE))
     skips_profile = is_excepted(PROFILE, exceptions)
@@ -51,7 +52,7 @@ def promoted_values(runs: Mapping[str, str], exceptions: tuple[str, ...]) -> dic
 def settings_changes(
     own: Draft, runs: Mapping[str, str], exceptions: tuple[str, ...], profile: str | None = None
 ) -> ConfigChanges:
-    """Return the edits to `settings` that copy another stack's settings into `own`.
+    """Return the edits that copy another stack's `settings` into `own`, except for `exceptions`.
 
     `runs` holds the values that the other stack runs. `profile` is this stack's profile.
     """
@@ -71,9 +72,10 @@ def settings_changes(
 
 
 def with_written_options(changes: ConfigChanges, settings: object) -> ConfigChanges:
-    """Extend `changes` to rename the `settings.extra` options that they affect.
+    """Return `changes` plus edits that rename the affected `settings.extra` options.
 
-    This applies where the stack's file uses another spelling than the canonical option name.
+    `settings` is the raw section of the stack file. If it spells a changed option differently, that
+    key is removed and the option is written under its canonical name.
     """
     extra = settings.get("extra") if isinstance(settings, Mapping) else None
     if not isinstance(extra, Mapping):
@@ -97,6 +99,7 @@ def release_changes(
     """Return the edits to `release` that give `own` the etcd release that another stack runs.
 
     `runs` holds that stack's running values. `other` is its configuration, which may be newer.
+    Raise OperationError if neither configuration shows where to get the release.
     """
     if _release_id(own.release, files) == runs[RELEASE]:
         return {}
@@ -161,9 +164,10 @@ def _leaves(key: str, value: object) -> Iterator[tuple[str, str]]:
 
 
 def _own_source(own: ReleaseSource | None, runs: Mapping[str, str]) -> tuple[str, str] | None:
-    """Return (kind, location) of the release in `runs`, by replacing the version in `own`.
+    """Derive (source key, path or URL) for the release in `runs` from this stack's release `own`.
 
-    Return None if the version is the same, or if no suitable location contains it.
+    The version in the path or URL is replaced. Return None if the versions are equal, or if `own`
+    has no source of the same form (archive or directory) that contains its version.
     """
     new_version = values.release_version(runs[RELEASE])
     own_version = str(getattr(own, "version", ""))  # a draft does not have values with errors
@@ -180,7 +184,7 @@ def _own_source(own: ReleaseSource | None, runs: Mapping[str, str]) -> tuple[str
 def _other_source(
     other: ReleaseSource | None, runs: Mapping[str, str], files: Files
 ) -> tuple[str, str] | None:
-    """Return (kind, location) of `other` if it is the release recorded in `runs`, else None."""
+    """Return (source key, path or URL) of `other` if it is the release in `runs`, or else None."""
     if _release_id(other, files) != runs[RELEASE]:
         return None
     for kind in SOURCES:
@@ -190,7 +194,7 @@ def _other_source(
 
 
 def _release_id(release: ReleaseSource | None, files: Files) -> str:
-    """Return the release's directory name, or "" if its configuration is missing or incomplete."""
+    """Return the release's `VERSION-DIGEST`, or "" if its configuration is missing or invalid."""
     try:
         return release_spec(release, files).store if release else ""
     except AttributeError:  # a draft does not have values with errors

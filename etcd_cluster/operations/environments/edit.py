@@ -108,7 +108,11 @@ def _remove_from_data(data: dict[str, Any], path: KeyPath) -> None:
 
 
 def _entries_on_path(text: str, path: KeyPath) -> list[_Entry]:
-    """Return an entry for each key of the path, stopping at a missing key or mapping."""
+    """Follow `path` through the YAML text, returning each key's parent mapping and index in it.
+
+    A missing key ends the list with the index MISSING. The list also ends early at a value that is
+    not a mapping.
+    """
     entries = []
     node: Node | None = yaml.compose(text, Loader=yaml.SafeLoader)
     for key in path:
@@ -192,7 +196,7 @@ def _value_end(node: Node) -> int:
 
 
 def _last_line_end(text: str, value_end: int) -> int:
-    """Return the index of the line break after a value. A block scalar includes its own."""
+    """Return the index of the newline that ends a value's last line, or else the text's length."""
     index = text.find("\n", value_end - 1)
     return len(text) if index < 0 else index
 

@@ -37,7 +37,7 @@ class Edit:
 
     @property
     def is_secret(self) -> bool:
-        """Whether its values must not be shown."""
+        """Whether the old or the new value is a secret, so that neither may be shown."""
         return self.before.is_secret or self.after.is_secret
 
     def marks(self, kind: type[Mark]) -> list[Mark]:
@@ -54,10 +54,10 @@ class Edit:
 
 
 def find_edits(before: Values, after: Values) -> tuple[Edit, ...]:
-    """Return the differences between two configurations, in schema order.
+    """Return the differences between two configurations. A value not yet known counts as one.
 
     A key that exists on only one side counts as unset on the other, so it is not an edit if it has
-    its default value.
+    its default value. The order is that of the schema, with removed keys last.
     """
     edits = []
     for place in {**after, **before}:
@@ -120,7 +120,7 @@ def _with_recorded_settings(values: Values, history: History) -> Values:
 
 
 def with_rollout_values(values: Values, rollout: RecordedInput) -> Values:
-    """Override `values` with the members, version, ports and networks of the last rollout.
+    """Return `values` with the members, version, ports and networks that `rollout` records.
 
     Every release of this tool records these, even in a failed run.
     """

@@ -96,7 +96,7 @@ def _changes_by_key(history: History, values: Mapping[str, str]) -> dict[str, Ch
 
 
 def _is_caused_by(change: Change, profile: Change) -> bool:
-    """Return whether `change` is just the effect of the switch of profiles in `profile`."""
+    """Return whether a setting's `change` is from the old profile's value to the new profile's."""
     if change.key not in PROFILE_KEYS:
         return False
     is_previous = change.previous == profile_value(change.key, profile.previous)
@@ -183,7 +183,7 @@ def _periods_that_count(all_periods: Sequence[Period], value: str) -> list[Perio
 
 
 def _is_taken_back(all_periods: Sequence[Period], index: int) -> bool:
-    """Return whether the value at `index` was followed by a return to an earlier value."""
+    """Return whether the period after `index` went back to a value from before `index`."""
     if index + 1 == len(all_periods):
         return False
     next_value = all_periods[index + 1].value
@@ -214,7 +214,10 @@ def _why_no_period_counts(
 
 
 def refusal_text(stack: str, source: str, reasons: Iterable[str], override: str) -> str:
-    """Return the error message for changes to `stack` that must first run in `source`."""
+    """Return the error message for changes to `stack` that must first run in `source`.
+
+    `override` is a `promotion.override` reason that an earlier change has used up, or "".
+    """
     other = describe_source(source)
     lines = [f"nothing was changed, because this change of {stack} has to wait for {other}:"]
     lines += [f"  - {reason}" for reason in reasons]

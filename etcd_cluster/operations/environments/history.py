@@ -51,7 +51,7 @@ def history_from_outputs(stack: str, last: LastRun) -> History:
 
 
 def _is_valid(history: History) -> bool:
-    """Return whether all times and values are well-formed. A file may have been edited."""
+    """Return whether every key of the history has entries, each a valid timestamp and a string."""
     try:
         for times in history.values():
             if not times:
@@ -66,7 +66,7 @@ def _is_valid(history: History) -> bool:
 
 
 def running_values(history: History) -> dict[str, str]:
-    """Return the values that the cluster runs now, omitting settings at their default."""
+    """Return the latest value of each key in the history, omitting those recorded as DEFAULT."""
     last = {key: times[max(times)] for key, times in history.items()}
     return {key: value for key, value in last.items() if value != DEFAULT}
 
@@ -103,12 +103,12 @@ def _not_later_than(latest: str, times: Mapping[str, str]) -> dict[str, str]:
 
 
 def timestamp(time: datetime) -> str:
-    """Format the time as a history timestamp."""
+    """Format the time in UTC as `YYYY-MM-DDTHH:MM:SSZ`."""
     return time.astimezone(UTC).strftime(TIME_FORMAT)
 
 
 def first_timestamp(history: History) -> str:
-    """Return the time of the first health check in the history; empty if there is none."""
+    """Return the earliest timestamp of any key in the history, or "" if the history is empty."""
     return min((time for times in history.values() for time in times), default="")
 
 

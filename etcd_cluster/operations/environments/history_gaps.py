@@ -70,7 +70,10 @@ def _text_with_settings(resource: RecordedResource) -> str:
 
 
 def _rollout_end(installs: Resources, resources: Resources) -> datetime | None:
-    """Return when the last rollout ended, or None unless it activated all installed files."""
+    """Return when the rollout recorded in `resources` finished updating all members.
+
+    Return None if there is no complete rollout, or if one of `installs` was modified after it.
+    """
     rollout = next(filter(_is_complete_rollout, resources), None)
     if rollout is None:
         return None

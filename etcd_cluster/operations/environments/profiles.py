@@ -19,7 +19,7 @@ from etcd_cluster.operations.environments.values import (
 
 
 def profile_value(key: str, profile: str | None) -> str:
-    """Return a setting's default: the value that `profile` gives it, or else etcd's default."""
+    """Return the value that `profile` gives a setting, or else its default, or else NOT_SET."""
     return profile_settings(profile).get(key) or effective_value(key, None) or NOT_SET
 
 
@@ -30,7 +30,7 @@ def effective_values(values: Mapping[str, str]) -> dict[str, str]:
 
 
 def effective_history(history: History) -> History:
-    """Return `history` with explicit values for the settings that a profile can control."""
+    """Return `history` with the value that applied at each time for the settings of profiles."""
     if not history:
         return history
     effective = {key: _effective_times(history, key) for key in PROFILE_KEYS}

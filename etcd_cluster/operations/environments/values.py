@@ -68,7 +68,7 @@ def settings_values(model: BaseModel) -> dict[str, str]:
 
 
 def profile_settings(profile: str | None) -> dict[str, str]:
-    """Return the settings that this profile sets."""
+    """Return the etcd settings of this profile, as text by configuration key. Empty for None."""
     return settings_values(copy_with(Settings(), **PROFILE_VALUES.get(profile or "", {})))
 
 
@@ -77,7 +77,11 @@ def _is_written(settings: BaseModel, key: str) -> bool:
 
 
 def differing_keys(first: Mapping[str, str], second: Mapping[str, str]) -> list[str]:
-    """Return the keys whose values differ. VM keys count only if both clusters have VMs."""
+    """Return the sorted configuration keys whose values differ between two stacks.
+
+    VM keys count only if both have VMs, `profile` only if a setting that it controls differs, and
+    `release.sha256` never.
+    """
     keys = {key for key in {*first, *second} if first.get(key) != second.get(key)}
     keys.discard(RELEASE_SHA256)  # the release already has a digest of it
     if keys.isdisjoint(PROFILE_KEYS):
@@ -102,7 +106,7 @@ def format_pair(key: str, first: str | None, second: str | None) -> tuple[str, s
 
 
 def is_same_version(first: str, second: str) -> bool:
-    """Return whether two releases have the same version; their files can differ."""
+    """Return whether two `VERSION-DIGEST` release IDs have the same version."""
     return release_version(first) == release_version(second)
 
 
@@ -119,7 +123,7 @@ def _format_with_default(key: str, value: str | None) -> str:
 
 
 def effective_value(key: str, value: str | None) -> str | None:
-    """Return the value, or the key's default if it is unset, or None if it has no default."""
+    """Return `value`, or if it is unset, the default of the setting `key` (None if it has none)."""
     name = key.removeprefix(SETTINGS)
     if name == PROFILE:
         return "etcd" if value in {None, DEFAULT} else value
