@@ -13,7 +13,7 @@ RUNNING = ("running", "idle")
 
 
 def vm_state(vm: LiveVm) -> VmState:
-    """Return the state of the VM, of its pool and of its network."""
+    """Describe the state of the VM, its storage pool and its network, with the steps to fix it."""
     data = vm.recorded.volumes[-1]
     has_data = data in vm.paths or not vm.is_pool_active
     causes = [_domain_words(vm, has_data=has_data)]
@@ -48,7 +48,7 @@ def _domain_words(vm: LiveVm, *, has_data: bool) -> str:
 
 
 def start_actions(vm: LiveVm) -> Iterator[Action]:
-    """Yield the actions after which a defined VM runs and is connected to its network."""
+    """Yield the steps for the user to start or resume the VM and reconnect it to its network."""
     if vm.state == "paused" and vm.reason == "I/O error":
         words = f"free up space in the storage pool {vm.recorded.volumes[-1].pool}, or repair it"
         yield ByHand(task="repair_disk", words=words, members=(vm.recorded.member,))

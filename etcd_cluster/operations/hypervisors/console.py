@@ -25,7 +25,7 @@ def _log_name(domain: str) -> str:
 
 
 async def describe_vm(uri: str, domain: str) -> str:
-    """Describe the VM's state and console output. libvirt allows only one such call at a time."""
+    """Return a text with the VM's state and last console lines. Do not call it concurrently."""
     # The libvirt user may not be root, and can then read files only through a storage pool.
     pool = f"etcd-cluster-console-{os.getpid()}"
     state = ("domstate", "--reason", domain)

@@ -22,7 +22,7 @@ def description_of(domain_xml: str) -> str:
 
 
 def has_same_owner(description: str, other: str) -> bool:
-    """Return whether two descriptions identify the same member and cluster, on any network."""
+    """Return whether two libvirt domain descriptions name the same member and cluster."""
     return description.partition(" on ")[0] == other.partition(" on ")[0]
 
 
@@ -33,9 +33,9 @@ async def is_running(uri: str, domain: str) -> bool:
 
 
 async def remove_own_domain(uri: str, domain: str, description: str) -> bool:
-    """Remove the domain but not its disks, and return whether it existed.
+    """Stop and undefine the libvirt domain, keeping its disks. Return whether it existed.
 
-    Raise HypervisorError if its owner differs from the one in `description`.
+    Raise HypervisorError if it belongs to another member or cluster than `description` names.
     """
     missing, xml, _ = await virsh(uri, "dumpxml", domain)
     if missing:

@@ -45,7 +45,7 @@ ADDED_PARTS = {
 
 
 def refuse_replacement(member: str, vm: LiveVm | HypervisorError) -> RefusalError | None:
-    """Return a refusal if it is unsafe to replace this VM with a new domain on the same volumes."""
+    """Return a refusal if recreating the VM on its volumes is unsafe or unchecked, else None."""
     if isinstance(vm, HypervisorError):
         return RefusalError(
             f"the VM of {member} was not compared with the state, so it is not replaced: {vm}",
@@ -60,7 +60,7 @@ def refuse_replacement(member: str, vm: LiveVm | HypervisorError) -> RefusalErro
 
 
 def refuse_loss(vm: LiveVm) -> RefusalError | None:
-    """Return a refusal if replacing the VM would lose writes made outside its recorded volumes."""
+    """Return a refusal if replacing the VM would lose data, as in snapshot overlays, or None."""
     member = vm.recorded.member
     if vm.current is None:
         return _refuse_orphaned_overlays(vm)
@@ -145,7 +145,7 @@ def _refuse_orphaned_overlays(vm: LiveVm) -> RefusalError | None:
 
 
 def _refuse_unless_running(vm: LiveVm) -> RefusalError | None:
-    """Return a refusal to replace a VM that Pulumi has recorded, unless it is defined and runs."""
+    """Return a refusal unless the VM and its network run, or Pulumi knows that the VM is gone."""
     state, member = vm_state(vm), vm.recorded.member
     if not vm.recorded.uuid:
         return None
@@ -166,7 +166,7 @@ def _refuse_unless_running(vm: LiveVm) -> RefusalError | None:
 
 
 def discarded_changes(vm: LiveVm) -> str:
-    """Return a sentence with the manual changes that a new domain will not have, if any."""
+    """Return a sentence listing the manual changes that replacing this VM discards, or ""."""
     changes = list(dict.fromkeys(_manual_changes(vm)))
     if not changes:
         return ""
@@ -213,7 +213,7 @@ def _hardware_changes(vm: LiveVm, xml: Element) -> Iterator[str]:
 
 
 def leftovers(vm: LiveVm) -> str:
-    """Return a sentence with the files that stay when Pulumi deletes this VM, if there are any."""
+    """Return a sentence listing the disk files that remain after Pulumi deletes the VM, or ""."""
     files: list[str] = []
     for disk in vm.disks:
         own = [path for path in vm.paths.values() if path in disk.chain]

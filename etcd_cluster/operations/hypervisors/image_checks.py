@@ -60,7 +60,7 @@ class ImageFacts(NamedTuple):
 
 
 def parse_header(header: bytes, size: int) -> ImageFacts:
-    """Return the facts of a file of this size from its first HEADER_SIZE bytes."""
+    """Return the format and required disk size of a VM image, from its header and file size."""
     if not header.startswith(b"QFI\xfb"):
         kinds = (kind for (at, start), kind in SIGNATURES.items() if header.startswith(start, at))
         return ImageFacts(size, next(kinds, OTHER_DISK), -(-size // GIB))
@@ -75,7 +75,7 @@ def parse_header(header: bytes, size: int) -> ImageFacts:
 
 
 def check_image(spec: ClusterSpec, image: ImageFacts) -> Iterator[Finding]:
-    """Check that a root volume can be created from the image, and probably boots."""
+    """Yield findings if the VM image has the wrong format, is too large, or may not boot."""
     if image.kind != QCOW2:
         level = warning if image.kind.can_boot else error
         fix = paragraphs([with_period(image.kind.fix), "Then set image.source and image.sha256"])

@@ -18,12 +18,12 @@ def is_url(source: str) -> bool:
 
 
 def local_path(source: str, sha256: str) -> Path:
-    """Return the image's local path. A download may not exist there yet."""
+    """Return the VM image's path on this machine: `source`, or for a URL its download path."""
     return DOWNLOADS / sha256 if is_url(source) else Path(source)
 
 
 def read_image(image: ImageSpec, *, searches: bool) -> ImageFacts:
-    """Return the image's facts. With `searches`, scan the whole file for nftables."""
+    """Return the VM image's facts, or defaults if unreadable. `searches` scans it for nftables."""
     is_from_debian = image.source.startswith(DEBIAN)
     with (
         suppress(OSError, ValueError),

@@ -69,7 +69,7 @@ class LiveVm:
         return list(by_source.values())
 
     def virsh(self, *command: str) -> Local:
-        """Return the action that runs this virsh command against the VM's hypervisor."""
+        """Return a step for the user: run this virsh command against the VM's hypervisor."""
         return Local(command=virsh_line(self.recorded.uri, command))
 
     def _path_of(self, source: Element) -> str:
@@ -86,7 +86,7 @@ def _sources(disk: Element) -> Iterator[Element]:
 
 
 def read_recorded_domains(desired: Desired) -> dict[str, RecordedDomain]:
-    """Return the VMs in the stack's current state, or none if the state cannot be read."""
+    """Return the cluster's VMs in the Pulumi state by member name, or {} if it is unreadable."""
     try:
         return recorded_domains(read_resources(desired.stack, secrets=False), desired.cluster)
     except OperationError:
@@ -94,7 +94,7 @@ def read_recorded_domains(desired: Desired) -> dict[str, RecordedDomain]:
 
 
 async def read_vms(domains: Collection[RecordedDomain]) -> dict[str, LiveVm | HypervisorError]:
-    """Return each VM, or why its hypervisor cannot be read, by the name of its member."""
+    """Return each VM's live state in libvirt, or the error from reading it, by member name."""
 
     async def read(uri: str) -> dict[str, LiveVm | HypervisorError]:
         own = [domain for domain in domains if domain.uri == uri]

@@ -103,7 +103,7 @@ def _check_address(work: HypervisorWork, network: VirtualNetwork, name: str) -> 
 
 
 def check_reach(work: HypervisorWork) -> Iterator[Finding]:
-    """Check that this machine and the members on existing hosts can connect to the VMs."""
+    """Yield findings if a NAT or isolated network hides the VMs from this machine or members."""
     network, spec = work.network, work.spec
     if network is None or not network.is_closed or work.is_established:
         return
@@ -139,7 +139,7 @@ def check_forwarding(work: HypervisorWork) -> Iterator[Finding]:
 
 
 def check_other_vms(work: HypervisorWork, all_vms: Mapping[str, VmWork]) -> Iterator[Finding]:
-    """Check that no VM is cut off from members in this hypervisor's NAT or isolated network."""
+    """Yield an error if other member VMs cannot reach this hypervisor's NAT or isolated network."""
     network, cluster = work.network, work.cluster
     if network is None or not network.is_closed:
         return

@@ -21,7 +21,7 @@ def install_arguments() -> tuple[str, ...]:
 
 
 def find_plugin() -> str | None:
-    """Return the path of Pulumi's libvirt plugin. Like Pulumi, prefer one on PATH."""
+    """Return the path of Pulumi's libvirt plugin, preferring PATH, or None if not installed."""
     home = Path(os.environ.get("PULUMI_HOME") or Path.home() / ".pulumi")
     folder = home / "plugins" / f"resource-libvirt-v{install_arguments()[-1]}"
     return shutil.which(PROGRAM) or shutil.which(folder / PROGRAM)

@@ -30,7 +30,7 @@ class HypervisorReport:
 async def check_hypervisors(
     spec: ClusterSpec, vms: Mapping[str, VmWork], prefix: str = ""
 ) -> HypervisorReport:
-    """Read and check the hypervisors. Each distinct URI is read once."""
+    """Read the hypervisors, and report the problems that would prevent creating the `vms`."""
     used = [spec.hypervisors[name] for name in spec.used_hypervisors]
     interests = {
         uri: Interest(
@@ -55,7 +55,7 @@ def evaluate_readings(
     plugin_errors: Mapping[str, str],
     prefix: str = "",
 ) -> HypervisorReport:
-    """Build the report from the results of virsh and of the plugin, both keyed by URI."""
+    """Check hypervisors, given their facts and the libvirt plugin's connection errors by URI."""
     works, unread = [], {}
     for name in spec.used_hypervisors:
         facts = readings[spec.hypervisors[name].uri]

@@ -28,14 +28,14 @@ def is_of_same_vm(found: DhcpHost, own: DhcpHost) -> bool:
 
 
 def is_missing(network: VirtualNetwork, own: DhcpHost) -> bool:
-    """Return whether DHCP serves this address but does not reserve it for the VM."""
+    """Return whether the network has DHCP for the VM's address but lacks its reservation `own`."""
     holders = [found for found in network.reservations if found.address == own.address]
     has_dhcp = network.dhcp_index(own.address) is not None
     return has_dhcp and not any(is_of_same_vm(found, own) for found in holders)
 
 
 def update_commands(network: VirtualNetwork, own: DhcpHost, *, keeps: bool) -> list[VirshCommand]:
-    """Return the virsh commands that ensure the reservation (`keeps`) or remove it.
+    """Return the virsh commands that add the DHCP reservation `own` if `keeps`, else delete it.
 
     Manually created reservations are left alone.
     """

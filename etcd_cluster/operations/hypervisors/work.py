@@ -40,7 +40,7 @@ class HypervisorWork:
 
     @property
     def key(self) -> str:
-        """The hypervisor's configuration key."""
+        """The hypervisor's path in the configuration: `hypervisors.NAME`."""
         return f"hypervisors.{self.name}"
 
     @property
@@ -55,7 +55,7 @@ class HypervisorWork:
 
     @property
     def is_established(self) -> bool:
-        """Whether an existing member proves that the hypervisor's network works."""
+        """Whether a member already has a VM on this hypervisor, so its network works."""
         return any(vm.is_established for vm in self.vms.values())
 
     def reservation(self, member: str) -> DhcpHost:
@@ -64,11 +64,11 @@ class HypervisorWork:
         return own_reservation(self.prefix, member, declared.address, declared.mac_address)
 
     def start_advice(self, kind: str, name: str) -> str:
-        """Return advice on starting a `pool` or a `net`, now and at each boot."""
+        """Return advice to start and autostart a libvirt object. `kind` is "pool" or "net"."""
         start = virsh_line(self.spec.uri, (f"{kind}-start", name))
         autostart = virsh_line(self.spec.uri, (f"{kind}-autostart", name))
         return with_commands("on this machine, run", start, autostart)
 
     def choice_advice(self, key: str, names: Collection[str]) -> str:
-        """Return advice to set `key` to one of `names`, or "" if there is none."""
+        """Return advice to set the hypervisor's `key` to one of `names`, or "" if it is empty."""
         return f"Or set {self.key}.{key} to {' or '.join(sorted(names))}" if names else ""

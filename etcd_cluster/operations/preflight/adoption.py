@@ -14,7 +14,7 @@ def former_process(facts: Facts, peer_port: int) -> str:
 
 
 def former_etcd_error(process: str) -> Finding:
-    """Return the single error for an unmanaged etcd that is running.
+    """Return the error finding for a running etcd `process` that this tool does not manage.
 
     It replaces the usual advice about leftovers: nobody should move a running cluster's files.
     """

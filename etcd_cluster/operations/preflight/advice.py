@@ -21,12 +21,12 @@ DOWNLOADS = (  # by the exit code of curl
 
 
 def download_advice(failure: str) -> str:
-    """Return advice for a curl error message."""
+    """Return advice for a host on which curl failed with `failure` to download the release."""
     return f"{_first_match(DOWNLOADS, failure)}, {PUSH}"
 
 
 def reach_advice(failure: str, source: str, places: Sequence[str]) -> str:
-    """Return advice for a port that `source` cannot connect to. `places` lists both hosts."""
+    """Return advice for a failed TCP connection from `source`. `places` names the two hosts."""
     route = f"give {source} a route to the `address` of this host"
     allow = (
         f"allow connections from {source} to this port, "

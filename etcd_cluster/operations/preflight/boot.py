@@ -14,7 +14,7 @@ PAUSE = 2  # seconds after a broken connection
 
 
 async def wait_for_boot(target: DesiredMember, limits: DesiredLimits, hosts: Hosts) -> None:
-    """Wait until cloud-init has set up the machine. Raise OperationError after `limits.connect`."""
+    """Wait until cloud-init has set up the member's machine, or raise OperationError."""
     progress = asyncio.create_task(_print_waiting(target.name, limits.connect))
     deadline = hosts.clock() + limits.connect
     seconds = CLOUD_INIT_SECONDS + limits.observe

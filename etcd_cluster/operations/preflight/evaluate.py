@@ -30,7 +30,7 @@ class PreflightRefusalError(RefusalError):
 
 
 def all_findings(desired: Desired, visit: HostVisit) -> tuple[Finding, ...]:
-    """Return the findings of all checks that are not skipped.
+    """Run the preflight checks on the gathered host facts, except those in preflight.skip.
 
     Errors become warnings on hosts where the member already runs.
     """
@@ -113,7 +113,7 @@ def _check_without_facts(
 
 
 def is_before_bootstrap(visit: HostVisit) -> bool:
-    """Return whether no reachable host has a member yet."""
+    """Return whether the cluster is yet to be created: no reachable host has a member."""
     return not any(
         facts.is_running or "identity.json" in facts.marks for facts in visit.hosts.values()
     )
@@ -127,7 +127,7 @@ def blocking_errors(
     *,
     again: bool = False,
 ) -> tuple[Finding, ...]:
-    """Return the errors that stop the run for the members in `names`.
+    """Return the error findings that prevent installing the members in `names`.
 
     These are the errors on their own hosts and, before the bootstrap, on all hosts. Another
     unreachable host counts only if it is an existing host, because a new machine may still be
@@ -153,7 +153,7 @@ def blocking_errors(
 def preflight_refusal(
     findings: tuple[Finding, ...], desired: Desired, visit: HostVisit, member: str
 ) -> RefusalError:
-    """Return the RefusalError for a run that the findings stop.
+    """Return the RefusalError with which the preflight of `member` reports these findings.
 
     The list is printed only once: by the member that gathered the facts, if its run stops too.
     """

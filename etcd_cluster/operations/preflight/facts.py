@@ -139,7 +139,7 @@ class HostVisit(Strict):
 
 
 def parse_incomplete(printed: str) -> UnreachableHost | None:
-    """Return an UnreachableHost if the script lacked a program that it needs, otherwise None."""
+    """Return an UnreachableHost if the preflight script reports missing tools, otherwise None."""
     lines = values_by_word(printed)
     if not lines["incomplete"]:
         return None

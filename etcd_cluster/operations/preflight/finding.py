@@ -35,27 +35,27 @@ class Finding(Strict):
 
     @property
     def text(self) -> str:
-        """What was found, and below it the fix. It ends with a newline after a command."""
+        """The problem that the check found, followed by its fix on a new line."""
         return finding_text(self.found, self.fix)
 
     @property
     def text_with_fix(self) -> str:
-        """The finding and its fix as one message, for problems found after the preflight."""
+        """The problem and its fix, followed by the advice to run `pulumi up` again."""
         return paragraphs([self.text, "Then run 'pulumi up' again."])
 
 
 def finding_text(found: str, fix: str) -> str:
-    """Return what was found, and on a new line the fix as a sentence."""
+    """Return the problem `found` as a sentence, followed by the `fix`, if any, on a new line."""
     return f"{with_period(found)}\n{sentence(fix)}" if fix else with_period(found)
 
 
 def error(check: Check, found: str, fix: str) -> Finding:
-    """Return an error finding, which stops the run."""
+    """Return a preflight error from `check`: the problem `found` and its `fix`."""
     return Finding(check=check, level="error", found=found, fix=fix)
 
 
 def warning(check: Check, found: str, fix: str) -> Finding:
-    """Return a warning finding, which does not stop the run."""
+    """Return a preflight warning from `check`: the problem `found` and its `fix`."""
     return Finding(check=check, level="warning", found=found, fix=fix)
 
 

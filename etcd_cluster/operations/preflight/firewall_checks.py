@@ -40,9 +40,9 @@ def check_firewalls(host: str, desired: Desired, visit: HostVisit) -> Iterator[F
 
 
 def is_explained(reach: Reach, desired: Desired, visit: HostVisit) -> bool:
-    """Return whether a failed connection is due to a missing firewall rule.
+    """Return whether a failed connection is due to a missing firewalld or ufw rule.
 
-    Only rules count that the run adds or that `check_firewalls` reports.
+    Return False if the firewall check is skipped and `open_firewall` is not set.
     """
     if "firewall" in desired.preflight.skip and not desired.open_firewall:
         return False

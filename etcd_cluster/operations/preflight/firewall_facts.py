@@ -53,7 +53,7 @@ class HostFirewall(Strict):
 
 
 def parse_firewalls(lines: Lines) -> tuple[HostFirewall, ...]:
-    """Parse the active firewalls from the output of the facts script."""
+    """Return the host's active firewalld and ufw rules, from the preflight script's output."""
     firewalls = []
     if zones := tuple(lines["firewalld_zone"]):
         allowances = tuple(_firewalld_allowances(zones, lines))

@@ -67,7 +67,7 @@ class _Questions:
 
 
 async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> HostVisit:
-    """Gather the facts of all hosts. A host that provides none is listed as unreachable."""
+    """Gather preflight facts from all hosts over SSH, and list the hosts that provide none."""
     began = time.time()
     names = [target.name for target in desired.members]
     logins = await _gather_by_name({name: _open_session(name, desired, hosts) for name in names})

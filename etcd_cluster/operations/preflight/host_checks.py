@@ -82,7 +82,7 @@ def check_hosts_file(facts: Facts) -> Iterator[Finding]:
 
 
 def check_etcdctl_link(facts: Facts) -> Iterator[Finding]:
-    """Warn if the convenience link to etcdctl cannot be created."""
+    """Warn if the link that puts etcdctl on PATH cannot be created on a new member's host."""
     if not facts.can_link_etcdctl and not facts.is_running:
         yield warning(
             "system",
@@ -107,7 +107,7 @@ def check_architecture(facts: Facts, hosts: Mapping[str, Facts]) -> Iterator[Fin
 
 
 def check_name_and_address(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
-    """Check that the hostname and the address match the configuration."""
+    """Warn if the hostname is not the member name. Yield an error if the host lacks its address."""
     if not _is_same_name(facts.hostname, target.name):
         yield warning(
             "name",
@@ -272,7 +272,7 @@ def check_leftovers(facts: Facts) -> Iterator[Finding]:
 
 
 def check_previous_data(facts: Facts) -> Iterator[Finding]:
-    """Warn if a new cluster would start empty next to the data of a destroyed one."""
+    """Warn if the host keeps archived data of a destroyed cluster, which a new one will not use."""
     if facts.archives:
         yield warning(
             "data",

@@ -64,14 +64,14 @@ def check_unanswered(host: str, visit: HostVisit) -> Iterator[Finding]:
 
 
 def check_large_packets(host: str, visit: HostVisit) -> Iterator[Finding]:
-    """Check that full-size packets arrive. Otherwise connections open, but handshakes hang."""
+    """Yield an error if full-size packets from other members to this host are lost (MTU)."""
     losses = [reach.loss for reach in visit.reaches if reach.target == host and reach.loss]
     if losses:
         yield error("reach", packets.describe_losses(losses), str(packets.lower_mtu_action(losses)))
 
 
 def check_source_address(host: str, address: str, visit: HostVisit) -> Iterator[Finding]:
-    """Check that packets leave from the configured address. The other members reject any other."""
+    """Yield an error if the host's packets to other members have a source other than `address`."""
     source_addresses = {reach.leaves_from for reach in visit.reaches if reach.source == host}
     wrong_addresses = sorted(source_addresses - {"", address})
     if wrong_addresses and address in visit.hosts[host].addresses:
@@ -125,7 +125,7 @@ def check_time_service(facts: Facts) -> Iterator[Finding]:
 
 
 def check_clock(host: str, visit: HostVisit) -> Iterator[Finding]:
-    """Check that the host's clock is within a second of the others, allowing for slow replies."""
+    """Yield an error for each host whose clock differs from this host's by more than a second."""
     if host not in visit.clocks:
         return
     own_minimum, own_maximum = visit.clocks[host]
@@ -144,10 +144,10 @@ def check_clock(host: str, visit: HostVisit) -> Iterator[Finding]:
 
 
 def check_operator_clock(host: str, visit: HostVisit, desired: Desired) -> Iterator[Finding]:
-    """Compare the clock of the host with that of this machine, which signs the certificates.
+    """Report if the host's clock differs by over a minute from that of this machine.
 
-    A certificate is valid from the time of its signature. A host that is behind can wait for that
-    within limits.bootstrap, and `time.servers` can still correct it.
+    This machine signs the certificates, which are valid from that time. A host that is behind can
+    wait for that within limits.bootstrap, and `time.servers` can still correct it.
     """
     least_ahead, most_ahead = visit.clocks.get(host, (0, 0))
     difference = max(least_ahead, -most_ahead)

@@ -75,7 +75,7 @@ def check_programs(
 def check_missing(
     target: DesiredMember, lacks: Sequence[str], manager: str, preflight: DesiredPreflight
 ) -> Iterator[Finding]:
-    """Yield one finding that lists all required tools missing from the host, if there are any."""
+    """Yield one finding that lists the tools in `lacks` that this member needs, if any."""
     unused = (FOR_DOWNLOADS | FOR_SFTP) - {*preflight.programs, *download_programs(preflight.url)}
     if not target.data_volume:
         unused |= FOR_VOLUMES

@@ -29,9 +29,10 @@ from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 
 
 def run_preflight(desired: Desired, member: str | None, *, again: bool = False) -> str:
-    """Run the preflight and return the findings as JSON. Raise RefusalError if any stop the run.
+    """Check the hosts for `member`, or for all if None, and return the findings as JSON.
 
-    Set `again` for a member that has passed before. Unreachable hosts then do not stop the run.
+    Raise RefusalError if errors prevent the installation. Set `again` for a member that has passed
+    before: unreachable hosts are then tolerated.
     """
     all_names = {target.name for target in desired.members}
     names = {member} if member else all_names
@@ -51,7 +52,7 @@ def run_preflight(desired: Desired, member: str | None, *, again: bool = False) 
 def results_without_waiting(
     desired: Desired, gathered_by: str, *, again: bool
 ) -> dict[str, SharedResult]:
-    """Return the preflight output of each member that passes without waiting for any host."""
+    """Run the preflight without waiting for hosts, and return each passing member's output."""
     visit = _shared_visit(desired, gathered_by, {})
     if _hosts_missing_for_bootstrap(desired, visit):
         return {}
@@ -107,7 +108,7 @@ async def _wait_for_hosts(desired: Desired, names: set[str]) -> dict[str, float]
 
 
 def is_visit_outdated(visit: HostVisit, began: float, answered_at: dict[str, float]) -> bool:
-    """Return whether the cached facts are too old for a command that started at `began`.
+    """Return whether the cached host facts were gathered before the Unix time `began`.
 
     They are also outdated if a host that they list as unreachable has answered since.
     """

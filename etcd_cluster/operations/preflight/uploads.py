@@ -21,7 +21,7 @@ class Uploads(Connections):
     """Connections that can test uploads."""
 
     async def failed(self, names: Iterable[str]) -> dict[str, str]:
-        """Return the login output of each named host on which SFTP does not work, by name."""
+        """Return the hosts where SFTP fails, each with the text that its login shell printed."""
         members = tuple(names)
         results = await asyncio.gather(*map(self._test_sftp, members))
         by_name = zip(members, results, strict=True)

@@ -50,16 +50,16 @@ class Changes:
     restored: tuple[str, str] | None = None  # the recorded ID of the cluster, and the new one
 
     def text(self, *place: str | int) -> str:
-        """Return the configured value at this path, even if it is a secret."""
+        """Return the configured value at the path `place`, even a secret, or "" if unset."""
         return self.values.get(place, UNSET).text
 
     def previous_text(self, *place: str | int) -> str:
-        """Return the value that this path had in the last run."""
+        """Return the value at the configuration path `place` in the last finished `pulumi up`."""
         edited = (edit.before.text for edit in self.edits if edit.place == place)
         return next(edited, self.text(*place))
 
     def shown(self, *place: str | int) -> str:
-        """Return the configured value for display, with secrets hidden."""
+        """Return the value at the configuration path `place` for display, with secrets hidden."""
         return shown_text(place, self.values.get(place, UNSET))
 
     def names(self, key: str) -> list[str]:
@@ -95,7 +95,7 @@ def removal_note(changes: Changes) -> str:
 
 
 def with_secrets(values: Values, secrets: set[str]) -> dict[Place, ConfiguredValue]:
-    """Return the values, marking as secret those that match or overlap one of `secrets`."""
+    """Return the values, marking as secret each that contains or is part of one of `secrets`."""
     parts = {secret.strip().casefold() for secret in secrets} - {""}
 
     def has_secret(text: str) -> bool:

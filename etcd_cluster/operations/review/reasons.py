@@ -33,7 +33,7 @@ MACHINE_KEYS = (("image",), ("machine",), ("hypervisors",))
 
 
 def with_reason(changes: Changes, desired: Desired, step: steps.Step) -> steps.Step:
-    """Return the step with a reason. An existing reason is replaced only for firewall updates."""
+    """Return the plan step with its cause, such as an edited configuration key, as its reason."""
     if changes.is_first_run or (step.reason and not isinstance(step, steps.UpdateFirewall)):
         return step
     cause = _cause(step, changes, desired)

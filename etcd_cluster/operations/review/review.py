@@ -47,7 +47,7 @@ class Review:
 
     @property
     def text(self) -> str:
-        """The review as text, without the cautions. The plan comes last, where people look."""
+        """The review as text: cluster state, changes, remarks, then the plan or the refusal."""
         lines = [self.state, *_change_lines(self.changes), *map(wrap_for_pulumi, self.remarks)]
         if self.refusal:
             lines.append(wrap_for_pulumi(f"refused: {self.refusal}"))
@@ -77,7 +77,7 @@ class Review:
         }
 
     def stored(self) -> str:
-        """Serialize the review for `parse`.
+        """Return the review as a JSON string that `Review.parse` can read.
 
         The CLI that reads it can be of a different version than the Pulumi program. Version 0.5.0
         accepts no additional keys, and prints `steps` as text.
@@ -92,7 +92,7 @@ class Review:
 
     @classmethod
     def parse(cls, stored: str) -> Self:
-        """Deserialize a review that `stored` produced."""
+        """Return the review in a JSON string that `Review.stored` produced."""
         fields = json.loads(stored)
         changes = [ChangeRow(**row) for row in fields.pop("changes")]
         steps, _, effect = fields.pop("steps").partition("\n\n")

@@ -75,7 +75,7 @@ class _StoredValue(NamedTuple):
 
 
 async def read_on_host(name: str, file: str, hosts: Hosts) -> SnapshotContents:
-    """Read the contents of a snapshot on the member's host. Raise OperationError if invalid."""
+    """Return the version, users, alarm state and size of the snapshot `file` on the host `name`."""
     return await read_contents(file_reader(name, file, hosts))
 
 
@@ -90,7 +90,7 @@ def file_reader(name: str, file: str, hosts: Hosts) -> AsyncRead:
 
 
 async def read_contents(read: AsyncRead) -> SnapshotContents:
-    """Return the snapshot's contents, or raise OperationError if it is not a valid snapshot."""
+    """Return a snapshot's version, users, alarm state and size. Raise OperationError if damaged."""
     with _damage_as_error():
         return await _Database(read).read_contents()
 

@@ -56,7 +56,7 @@ def is_database(start: bytes) -> bool:
 
 
 def check_pages(read: Read, length: int) -> int:
-    """Check all pages and return how many bytes the database uses, or raise DamagedError."""
+    """Check the pages of a bbolt file, and return its used bytes, or raise DamagedError."""
     first = _read_meta(read, 0)
     page_size = first.page_size
     meta = current_meta(first, _read_meta(read, page_size))

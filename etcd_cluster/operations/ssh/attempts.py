@@ -51,10 +51,11 @@ class Attempts:
         return min(LONGEST, 2.0 ** (self.failures - 1))
 
     def pause_within(self, left: float) -> float:
-        """Return the delay before the next attempt within `left` seconds, or infinity if none.
+        """Return the seconds until the next connection attempt, or infinity to give up.
 
-        The last delay is shortened so that one attempt is made at the deadline, except after a
-        rejected login, where an early retry could trigger a block.
+        `left` is the time until the deadline. The last delay is shortened so that one attempt is
+        made at the deadline, except after a rejected login, where an early retry could trigger a
+        block.
         """
         if left < BOOTING or (self.refusal is not None and left < self.pause):
             return math.inf

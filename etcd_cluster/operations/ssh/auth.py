@@ -196,7 +196,7 @@ def failure_kind(error: Exception) -> str:
 
 
 def is_login_refused(error: Exception) -> bool:
-    """Return whether the error is a rejected login, for which waiting does not help."""
+    """Return whether retrying SSH is futile: a rejected or missing key, or no common algorithm."""
     if isinstance(error, NoAccessError):
         return error.refused
     if isinstance(error, asyncssh.PermissionDenied | asyncssh.KeyImportError):
@@ -205,7 +205,7 @@ def is_login_refused(error: Exception) -> bool:
 
 
 def is_host_present(error: Exception) -> bool:
-    """Return whether the host must be assumed to still exist after this error."""
+    """Return whether this SSH error means that the host must be treated as existing, not lost."""
     if is_login_refused(error) or isinstance(error, ClosedError):
         return True
     return isinstance(error, NoAccessError) and error.exists

@@ -123,14 +123,14 @@ class Connections:
             close_route(route)
 
     def hand_over(self) -> None:
-        """Keep the connection to the only host open for the next `Connections` to reuse."""
+        """Keep the SSH connection open for the next `Connections`. Requires exactly one host."""
         [access] = self._access.values()
         if access in self._open and not self._taken:
             keep_route(access, self._open)
             self._open = {}
 
     def count_silence(self, name: str, seconds: float) -> None:
-        """Shorten the host's connection timeout by `seconds`, leaving at least one attempt."""
+        """Wait `seconds` less for a host that has already been unreachable for that long."""
         dialer = self._dialers[self._access[name]]
         dialer.patience = max(0, dialer.patience - int(seconds))
         dialer.was_silent = True
@@ -149,11 +149,14 @@ class Connections:
         return asyncio.get_running_loop().time()
 
     async def lock(self, names: Iterable[str]) -> bool:
-        """Lock these hosts against other runs until this run ends. See `HostLocks.take`."""
+        """Lock the reachable hosts in `names` against other runs. Return whether a lock is new."""
         return await self._host_locks.take(names)
 
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:
-        """Run the script as root on the member's host. See `Hosts.run`."""
+        """Run the script as root on the member's host, and return its standard output.
+
+        Raise UnreachableError or ScriptError on failure. The default timeout is limits.step.
+        """
         if name in self._host_locks:
             script = script.with_signature(self._host_locks.run)
         key = ""

@@ -36,18 +36,18 @@ def _script(endpoint: str, arguments: str) -> Script:
 
 
 async def move_leader(through: str, endpoint: str, new_leader_id: str, hosts: Hosts) -> None:
-    """Transfer leadership to another voter. `endpoint` must be the leader; `through` need not."""
+    """Transfer leadership with etcdctl on the host `through`. `endpoint` is the leader's URL."""
     await hosts.run(through, _script(endpoint, f"move-leader {new_leader_id}"))
 
 
 async def remove_member(through: str, endpoint: str, member_id: str, hosts: Hosts) -> None:
-    """Remove a member from the cluster."""
+    """Remove a member with etcdctl on the host `through`, retrying transient errors."""
     script = _script(endpoint, f"member remove {member_id}")
     await _run_with_retries(through, script, hosts, PATIENCE)
 
 
 async def add_learner(through: str, endpoint: str, member: Member, hosts: Hosts) -> None:
-    """Add a member as a learner.
+    """Add a member as a learner, with etcdctl on the host `through`.
 
     The member may have been added even after an error, so check the member list before retrying.
     """
@@ -58,9 +58,9 @@ async def add_learner(through: str, endpoint: str, member: Member, hosts: Hosts)
 async def promote_learner(
     through: str, endpoint: str, member_id: str, hosts: Hosts, seconds: float
 ) -> None:
-    """Promote a learner to a voter.
+    """Promote a learner to a voter, with etcdctl on the host `through`.
 
-    Retry until the learner is in sync with the leader, which only etcd can tell.
+    Retry for up to `seconds` until the learner is in sync with the leader.
     """
     script = _script(endpoint, f"member promote {member_id}")
     await _run_with_retries(through, script, hosts, seconds)
@@ -72,12 +72,12 @@ async def run_downgrade(through: str, endpoint: str, arguments: str, hosts: Host
 
 
 async def disarm_alarms(through: str, endpoint: str, hosts: Hosts) -> None:
-    """Disarm all alarms."""
+    """Clear all etcd alarms, with etcdctl on the host `through`."""
     await hosts.run(through, _script(endpoint, "alarm disarm"))
 
 
 async def try_write(through: str, endpoint: str, hosts: Hosts) -> None:
-    """Write a test key, then delete it."""
+    """Write and delete a test key with etcdctl on the host `through`. Raise on failure."""
     await hosts.run(through, _script(endpoint, f"put {TEST_KEY} test"))
     await hosts.run(through, _script(endpoint, f"del {TEST_KEY}"))
 

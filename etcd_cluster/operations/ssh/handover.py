@@ -15,7 +15,7 @@ _kept: WeakKeyDictionary[asyncio.AbstractEventLoop, dict[SshAccess, Route]] = We
 
 
 def keep_route(access: SshAccess, route: Route) -> None:
-    """Keep a host's SSH connections open for reuse, and close them if not reused in time."""
+    """Keep a host's SSH connections open for `take_route`, and close them after SECONDS."""
     loop = asyncio.get_running_loop()
     close_route(take_route(access))
     _kept.setdefault(loop, {})[access] = route
@@ -23,12 +23,12 @@ def keep_route(access: SshAccess, route: Route) -> None:
 
 
 def take_route(access: SshAccess) -> Route:
-    """Return the kept connections for this host, if any. The caller must close them."""
+    """Return the connections that `keep_route` kept for a host, or {}. The caller closes them."""
     return _kept.get(asyncio.get_running_loop(), {}).pop(access, {})
 
 
 def close_route(route: Route) -> None:
-    """Abort the connections."""
+    """Abort the SSH connections to a host and to its jump hosts."""
     for connection in route.values():
         connection.abort()
 

@@ -42,7 +42,7 @@ def identity_keys(name: str, known: Sequence[asyncssh.SSHKeyPair]) -> list[async
 
 
 def identity_problem(name: str | None, offered: Sequence[asyncssh.SSHKeyPair]) -> str:
-    """Describe the problem with the identity file or an offered certificate, or return ""."""
+    """Return why the SSH identity file `name` or an offered certificate is unusable, or ""."""
     if name:
         path = _public_path(name)
         if problem := _validity_problem(_read_certificate(path), name):

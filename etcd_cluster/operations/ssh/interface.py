@@ -49,7 +49,7 @@ class Hosts(Protocol):
         """Start the script as root on the member's host. Raise the same errors as `run`."""
 
     async def lock(self, names: Iterable[str]) -> bool:
-        """Lock these hosts against other runs until this run ends. See `HostLocks.take`."""
+        """Lock the reachable hosts in `names` against other runs. Return whether a lock is new."""
 
     async def sleep(self, seconds: float) -> None:
         """Sleep for this many seconds."""

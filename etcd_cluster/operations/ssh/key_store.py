@@ -101,10 +101,10 @@ class KeyStore:
         return {entry.key: entry for entry in _entries(answer)}
 
     async def commit(self, writes: Sequence[KeyWrite]) -> int | None:
-        """Apply the writes atomically and return the revision, or None if a key has changed.
+        """Apply the writes atomically, unless a key has changed since it was read.
 
-        If it returns None, nothing was written. After an error other than TooLargeError, etcd may
-        still have applied the writes.
+        Return the new revision, or None if a key has changed and nothing was written. After an
+        error other than TooLargeError, etcd may still have applied the writes.
         """
         answer = await self._ask(list(map(_condition, writes)), list(map(_operation, writes)))
         return int(answer["header"]["revision"]) if answer.get("succeeded") else None

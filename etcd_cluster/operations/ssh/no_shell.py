@@ -45,6 +45,6 @@ def no_shell_error(name: str, user: str, output: str) -> UnreachableError:
 
 
 def no_shell_reason(user: str, output: str, otherwise: str) -> str:
-    """Return the cause and its fix. `otherwise` is used if the output shows no known cause."""
+    """Explain from the login's `output` why `user` got no root shell, or else use `otherwise`."""
     problems = (problem for pattern, problem in PROBLEMS.items() if re.search(pattern, output))
     return f"the user {user} {next(problems, otherwise)} (output: {output or 'none'})"

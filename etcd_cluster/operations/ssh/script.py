@@ -65,7 +65,7 @@ class Script:
 
     @property
     def shell_input(self) -> str:
-        """The input of `bash -s`: a line that prints BEGUN, then the text.
+        """The text to send to `bash -s`: it prints the start marker BEGUN and runs the script.
 
         A shell reads a pipe byte by byte, which is a quarter of an observation's CPU time, so
         `head` reads the text. It runs in a new shell, because `bash -s` crashes if `eval` redirects

@@ -44,7 +44,7 @@ def script_error(name: str, script: str, code: int, stderr: str) -> ScriptError:
 
 @asynccontextmanager
 async def time_limit(seconds: float, script: Script, key: str = "") -> AsyncIterator[None]:
-    """Cancel the block after `seconds`, with a TimeoutError that names the script and `key`."""
+    """Raise TimeoutError after `seconds`, naming the script and the limit's configuration `key`."""
     try:
         async with asyncio.timeout(seconds):
             yield
@@ -83,7 +83,10 @@ class SshSession:
             self._process.stdin.write("\n")
 
     async def ask(self, question: str, seconds: float) -> str:
-        """Send a request and return the answer. See `Session.ask` for the errors."""
+        """Send a request to the running script, and return its answer within `seconds`.
+
+        Raise ScriptError if the script has exited, and UnreachableError on any other failure.
+        """
         try:
             async with asyncio.timeout(seconds):
                 with suppress(BrokenPipeError):  # then its exit code has the reason

@@ -36,10 +36,10 @@ FindResults = Callable[[], dict[str, SharedResult]]
 def shared_result(
     question: str, desired_json: str, member: str, find: FindResults
 ) -> SharedResult | None:
-    """Return the member's result from a short-lived cache, calling `find` on a cache miss.
+    """Return the output of the command `question` for `member` from a short-lived cache.
 
-    Return None if there is no result for the member. Only successes are shared, because an
-    administrator may have fixed a failure since then.
+    On a cache miss, `find` computes the results of all members. Return None if `member` has none.
+    Only successes are shared, because an administrator may have fixed a failure since then.
     """
     try:
         cluster = lock_name_in_json(json.loads(desired_json))

@@ -15,7 +15,7 @@ Result = TypeVar("Result")
 
 
 def read_between_writes(read: Callable[[], Result], error_of: Callable[[Result], str]) -> Result:
-    """Call `read` and return its result, retrying if it collides with a checkpoint write."""
+    """Return the result of `read`, retrying if `error_of` shows that Pulumi is saving state."""
     for pause in PAUSES:
         result = read()
         if BEING_WRITTEN not in error_of(result):

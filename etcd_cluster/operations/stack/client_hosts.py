@@ -29,7 +29,7 @@ def with_client_hosts_of(newest: Desired, desired: Desired) -> Desired:
 
 
 def with_removed_client_hosts(desired: Desired, cluster: RecordedCluster) -> Desired:
-    """Add back the client hosts that only a failed or refused run removed from `desired`.
+    """Return `desired` plus the client hosts that a failed or refused `pulumi up` removed.
 
     `pulumi up` is refused during a restore, and the restore must start their API servers again.
     """
@@ -47,7 +47,7 @@ def with_removed_client_hosts(desired: Desired, cluster: RecordedCluster) -> Des
 
 
 def with_configured_clients(desired: Desired, spec: "ClusterSpec", *, drops_hosts: bool) -> Desired:
-    """Update the recorded client hosts with the configured SSH settings and commands.
+    """Return `desired` with its client hosts' SSH settings and commands taken from `spec`.
 
     With `drops_hosts`, omit the hosts that are no longer configured.
     """

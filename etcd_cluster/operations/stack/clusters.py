@@ -69,7 +69,10 @@ def find_cluster(resources: Resources, name: str) -> RecordedCluster:
 
 
 def choose_cluster(stack: str, resources: Resources, typed: str) -> RecordedCluster:
-    """Return the cluster that the user named, or the only one. Raise OperationError if unclear."""
+    """Return the stack's cluster named `typed`, or its only cluster if `typed` is empty.
+
+    Return a placeholder if it has none. Raise OperationError for an unknown or ambiguous choice.
+    """
     clusters = recorded_clusters(resources)
     return named_cluster(stack, clusters, typed) if clusters else no_cluster(resources, typed)
 
@@ -82,7 +85,7 @@ def no_cluster(resources: Resources, name: str = "") -> RecordedCluster:
 def named_cluster(
     stack: str, clusters: Mapping[str, RecordedCluster], typed: str
 ) -> RecordedCluster:
-    """Return the cluster named `typed`, or the only one. An unnamed cluster matches any name."""
+    """Return the cluster named `typed`, or the only one if it is empty, or raise OperationError."""
     name = known_spelling(typed, clusters) if typed else min(clusters)
     if "" in clusters:
         return clusters.get(name) or replace(clusters[""], name=typed)
@@ -102,7 +105,11 @@ def named_cluster(
 def counterpart(
     stack: str, clusters: Mapping[str, RecordedCluster], own: RecordedCluster
 ) -> RecordedCluster:
-    """Return the cluster in `stack` to compare with `own`, which belongs to another stack."""
+    """Return the cluster in `stack` that corresponds to `own`, a cluster of another stack.
+
+    That is the one with the same name, the only one, or the one that the stack file configures if
+    that is also true of `own`. Raise OperationError if there is none.
+    """
     if own.name in clusters:
         return clusters[own.name]
     for cluster in clusters.values():
@@ -163,6 +170,6 @@ def _name_of_rollout(resources: Resources) -> str:
 
 
 def _memory(parts: Resources) -> LastRun:
-    """Parse the component's outputs, or the stack's outputs if the component has none yet."""
+    """Return the outputs of the cluster's last finished run, from its component or the stack."""
     holders = [*of_type(parts, COMPONENT), *(one for one in parts if ROOT in one.urn)]
     return LastRun.parse(next((holder.outputs for holder in holders if holder.outputs), {}))

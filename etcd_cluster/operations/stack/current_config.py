@@ -17,7 +17,7 @@ PREFIX = f"{NAMESPACE}:"
 
 
 def read_spec(stack: str, cluster: str) -> ClusterSpec | None:
-    """Return the configuration, or None if it is unreadable, invalid or for another cluster."""
+    """Return the stack's configuration, or None if unreadable, invalid or not for `cluster`."""
     try:
         return read_valid_spec(stack, cluster)
     except (InvalidConfigError, OperationError):

@@ -7,6 +7,6 @@ OUTPUT = "etcd_cluster_profile"
 
 
 def default_profile(last: LastRun) -> Profile | None:
-    """Return the Kubernetes profile for a new cluster, or else the recorded default, if any."""
+    """Return the profile to use if none is set: Kubernetes for a new cluster, else as last run."""
     is_new = not (last.cluster_id or last.etcd_cluster_version)
     return KUBERNETES if is_new else last.etcd_cluster_profile

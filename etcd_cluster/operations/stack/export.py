@@ -28,7 +28,7 @@ from etcd_cluster.operations.state.fixes import UP, fix_option
 
 
 def read_desired(stack: str, cluster: str = "") -> Desired:
-    """Return the desired state of the last run, or raise OperationError if there is none.
+    """Return the newest desired state in the Pulumi stack, or raise OperationError if none.
 
     `cluster` can be omitted if the stack has only one cluster.
     """
@@ -36,7 +36,10 @@ def read_desired(stack: str, cluster: str = "") -> Desired:
 
 
 def read_cluster(stack: str, typed: str, *, secrets: bool = True) -> RecordedCluster:
-    """Read the cluster that the user named, or the only one. Raise OperationError if unclear."""
+    """Read the cluster `typed` from the stack's state, or its only cluster if `typed` is empty.
+
+    Return a placeholder if it has none. Raise OperationError for an unknown or ambiguous choice.
+    """
     resources = read_resources(stack, secrets=secrets)
     return _unless_later_version(stack, clusters.choose_cluster(stack, resources, typed))
 
@@ -48,7 +51,7 @@ def read_cluster_id(desired: Desired) -> str:
 
 
 def own_cluster(desired: Desired, resources: Resources) -> RecordedCluster:
-    """Return the recorded cluster that `desired` describes. It may have no resources yet."""
+    """Return the cluster of `desired` among the stack's `resources`, or an empty one if absent."""
     cluster = clusters.find_cluster(resources, desired.cluster)
     return _unless_later_version(desired.stack, cluster)
 
@@ -60,7 +63,7 @@ def _unless_later_version(stack: str, cluster: RecordedCluster) -> RecordedClust
 
 
 def read_resources(stack: str, *, secrets: bool = True) -> Resources:
-    """Return all resources of the stack. Raise OperationError if this version cannot read them.
+    """Return the stack's resources. Raise OperationError if unreadable or from a newer version.
 
     No passphrase is needed if `secrets` is false.
     """
@@ -133,7 +136,7 @@ def desired_state_commands(resources: Resources) -> Resources:
 
 
 def recorded_desired(command: RecordedResource) -> Desired:
-    """Return the desired state that this command last ran with."""
+    """Return the desired state that a Pulumi command resource received in its last run."""
     return with_stack_of(parse_desired(command.stdin), command.urn)
 
 

@@ -36,7 +36,7 @@ T = TypeVar("T")
 
 
 def run_signature(command: str, stack: str) -> str:
-    """Return a line that uniquely identifies this run: command, user, process and start time."""
+    """Return a line that identifies a lock holder: command, user, stack, process ID and time."""
     try:
         user = getpass.getuser()
     except (OSError, KeyError):  # the user ID has no name
@@ -52,7 +52,7 @@ def lock_name(desired: "Desired") -> str:
 
 
 def lock_name_in_json(desired: Mapping[str, Any]) -> str:
-    """Return the lock name for an unvalidated desired state. Raise KeyError if a key is missing."""
+    """Return the cluster's lock name from a desired state as parsed JSON, or raise KeyError."""
     stack = str(desired["stack"])
     return _lock_name(stack, desired["cluster"] if desired.get("by_name") else "")
 

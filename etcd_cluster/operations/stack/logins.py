@@ -59,7 +59,7 @@ def _with_keys(login: SshAccess, keys: Mapping[str | None, SecretStr | None]) ->
 
 
 def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> DesiredMember:
-    """Return the member with the configured host key, if its address is unchanged.
+    """Return the member with the SSH host key from `spec`, unless it is a VM, removed or moved.
 
     Without quorum, `pulumi up` is refused before it records the key of a reinstalled host.
     """

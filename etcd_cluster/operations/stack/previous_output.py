@@ -21,5 +21,5 @@ def previous_text(key: str) -> str:
 
 
 def join_output(machine: str) -> str:
-    """Return the JSON that the `join` command prints. Its new timestamp triggers the rollout."""
+    """Return the output of `join` as JSON: `machine`, and a timestamp that triggers a rollout."""
     return json.dumps({"machine": machine, "at": time.time_ns()})

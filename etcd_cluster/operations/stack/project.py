@@ -49,7 +49,7 @@ def project_file() -> Path:
 
 
 def promotion_circle(own: str, source: str) -> tuple[str, ...]:
-    """Return the stacks that form a promotion cycle, or () if there is none.
+    """Return the stacks in a cycle of `promotion.from` settings, or () if there is none.
 
     `own` is the full name of a stack that is promoted from `source`.
     """

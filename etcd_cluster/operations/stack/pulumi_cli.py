@@ -24,10 +24,10 @@ _shared_reads: dict[tuple[str, ...], Future[Finished]] = {}  # by the stack and 
 
 @contextmanager
 def read_stack_once(stack: str) -> Iterator[None]:
-    """Start reading the state and the configuration, and reuse both results in this context.
+    """Prefetch the stack's state and configuration, and reuse them within the `with` block.
 
-    Each read starts Pulumi and derives the key from the passphrase, which takes up to a second.
-    Use this only for a short command that changes nothing: it does not see later changes.
+    Each read starts Pulumi and derives the key from the passphrase, which takes up to a second. Use
+    this only for a short command that changes nothing: it does not see later changes.
     """
     for arguments in (READ_STATE, READ_CONFIG):
         _shared_reads[stack, *arguments] = _start_read(arguments, stack)

@@ -38,7 +38,7 @@ class PulumiRun:
 
     @property
     def typed_command(self) -> str:
-        """The command that the user ran, as advice refers to it."""
+        """The command to name in advice: 'pulumi up', 'pulumi destroy', or else "the command"."""
         if not self.engine:
             return "the command"
         return "'pulumi destroy'" if self.words & DESTROY else "'pulumi up'"
@@ -65,7 +65,7 @@ class PulumiRun:
         return True
 
     def add_row(self, kind: str, name: str, status: str) -> None:
-        """Add a row to Pulumi's table by logging to a made-up URN. The state is not affected."""
+        """Show a row with `status` in Pulumi's progress table, without creating a resource."""
         parent = f"etcd:process{os.getpid()}:Step{next(_rows)}"  # unique, as names can repeat
         urn = f"urn:pulumi:stack::project::{parent}${kind}::{name}"
         self.report(status, "INFO", urn, ephemeral=True)

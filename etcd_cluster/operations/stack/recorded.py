@@ -88,7 +88,7 @@ class RecordedInput:
 
     @classmethod
     def parse(cls, stdin: str) -> Self:
-        """Parse a command's recorded input, which may be empty."""
+        """Parse the JSON input of a Pulumi command resource. Invalid JSON gives the defaults."""
         values = _json_object(stdin)
         members = [_known_fields(RecordedMember, one) for one in values.get("members", ())]
         return _known_fields(cls, {**values, "members": members})
@@ -115,7 +115,7 @@ class RolloutOutput:
 
     @classmethod
     def parse(cls, stdout: str) -> Self:
-        """Parse a command's recorded output, which may be empty."""
+        """Parse the JSON that a rollout printed. Empty or invalid JSON gives the defaults."""
         values = _json_object(stdout)
         hosts = values.get("client_hosts") or {}
         delivered = {name: Delivered.model_validate(host) for name, host in hosts.items()}
@@ -155,7 +155,7 @@ class LastRun:
 
     @classmethod
     def parse(cls, outputs: Mapping[str, Any]) -> Self:
-        """Parse the outputs of a component or of a stack."""
+        """Parse the Pulumi outputs of a cluster component or a stack, ignoring unknown keys."""
         return _known_fields(cls, outputs)
 
 
@@ -176,7 +176,7 @@ class RecordedResource:
 
     @property
     def name(self) -> str:
-        """The logical name."""
+        """The resource's logical name in Pulumi, which is the last part of its URN."""
         return self.urn.rpartition("::")[2]
 
     @property
@@ -214,7 +214,7 @@ def exported_resources(exported: Mapping[str, Any]) -> Resources:
 
 
 def engine_resources(by_urn: Mapping[str, Mapping[str, Any]]) -> Resources:
-    """Return the resources that the Pulumi engine reported, given by URN."""
+    """Convert the resources that the Pulumi engine reports by URN to RecordedResource objects."""
     return [_known_fields(RecordedResource, {**one, "urn": urn}) for urn, one in by_urn.items()]
 
 
@@ -245,7 +245,7 @@ def stack_outputs(resources: Resources) -> Mapping[str, Any]:
 
 
 def rollout_output(resources: Resources, cluster: str) -> RolloutOutput:
-    """Return the output of the cluster's last rollout, or else that of its bootstrap."""
+    """Return what the cluster's last rollout printed, else its bootstrap, else an empty output."""
     commands = (
         find_resource(resources, LOCAL_COMMAND, cluster + end) for end in (ROLLOUT, BOOTSTRAP)
     )

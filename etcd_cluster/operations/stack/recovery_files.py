@@ -54,7 +54,7 @@ async def _write_and_verify(file: BinaryIO, parts: AsyncGenerator[bytes]) -> Non
 
 
 def save_page(path: Path, text: str) -> None:
-    """Write the recovery page to a new file that `pulumi up` never replaces.
+    """Write the disaster recovery instructions `text` to a new file that only its owner can read.
 
     Raise OperationError if it cannot be written.
     """
@@ -76,14 +76,14 @@ def _create_private_file(path: Path) -> BinaryIO:
 
 
 def prepare_folder(folder: Path) -> None:
-    """Create a stack's directory, and delete partial files left by a killed command."""
+    """Create a private, git-ignored directory, and delete any leftover *.part files in it."""
     create_private_folder(folder)
     for incomplete in folder.glob("*.part"):
         incomplete.unlink()
 
 
 def create_private_folder(path: Path) -> None:
-    """Create a directory in the project with mode 0700, and make git ignore its top level."""
+    """Create the relative `path` with mode 0700, and add a .gitignore to its first directory."""
     for directory in (*reversed(path.parents), path):
         directory.mkdir(mode=0o700, exist_ok=True)
     ignored = Path(path.parts[0], ".gitignore")

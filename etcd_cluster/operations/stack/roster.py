@@ -44,7 +44,10 @@ def read_roster(desired: Desired, own: str = "") -> Desired:
 
 
 def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNotes]:
-    """Return `recorded` updated from the stack's state and configuration, and notes on `own`."""
+    """Return `recorded` updated from the stack's state and configuration, and notes on `own`.
+
+    `own` is a member name, or "". The notes say, for example, whether its VM was deleted.
+    """
     try:
         resources = export.read_resources(recorded.stack)
         desired = with_newest_state(recorded, own, resources)
@@ -66,7 +69,7 @@ def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNote
 
 
 def with_newest_state(desired: Desired, own: str, resources: Resources) -> Desired:
-    """Return `desired` updated from the resources of its stack."""
+    """Return `desired` with the members and client hosts that the stack's state now records."""
     cluster = export.own_cluster(desired, resources)
     if own:
         if newest := export.newest_desired(cluster):

@@ -49,7 +49,7 @@ def recorded_domains(resources: Resources, cluster: str) -> dict[str, RecordedDo
 
 
 def hypervisor_of(member: str, resources: Resources, cluster: str) -> str:
-    """Return the hypervisor that the base volume of this VM is named after, or an empty string."""
+    """Return the name of the hypervisor that hosts the member's VM per the Pulumi state, or ""."""
     root = find_resource(resources, VOLUME, f"{cluster}-{member}-root")
     base = root.outputs.get("baseVolumeId", "")
     names = [

@@ -18,9 +18,10 @@ from etcd_cluster.operations.errors import RefusalError
 def choose_addresses(
     hosts: Sequence[SurveyedHost], request: InitRequest, of_members: Collection[Address] = ()
 ) -> list[str]:
-    """Return the member address for each host, asking the user if the choice is ambiguous.
+    """Return the IP address for etcd on each host, asking the user if several are possible.
 
-    Addresses in the same subnet as another member are preferred.
+    The subnets of earlier hosts and of the existing members' addresses (`of_members`) are
+    preferred. If no prompt is allowed, use the SSH address if it fits, or raise RefusalError.
     """
     possible = [possible_addresses(host, request.network) for host in hosts]
     uses = Counter(address.ip for addresses in possible for address in addresses)

@@ -67,7 +67,7 @@ class FoundCluster:
 
 
 def find_cluster(named: Sequence[SurveyedHost], survey: Survey) -> FoundCluster | None:
-    """Return the cluster that runs on the hosts, or None if no etcd listens on the peer port.
+    """Return the etcd cluster that already runs on the `named` hosts, or None if there is none.
 
     Raise OperationError if some of its members cannot be found.
     """
@@ -88,7 +88,10 @@ def find_cluster(named: Sequence[SurveyedHost], survey: Survey) -> FoundCluster 
 
 
 def _first_answer(named: Sequence[SurveyedHost], survey: Survey) -> FormerEtcd | None:
-    """Return the first running etcd that gives a member list, trying each address of each host."""
+    """Return the first etcd on the hosts that gives a member list, or None if none is found.
+
+    Each address of each host is tried. Raise OperationError if etcd runs but gives no list.
+    """
     hosts = {host.destination.typed: host for host in named}
     errors: dict[bool, OperationError] = {}  # keyed by whether etcd listens at that address
     for row in zip_longest(*map(_host_addresses, named)):
@@ -123,7 +126,7 @@ def _host_addresses(host: SurveyedHost) -> list[str]:
 def _member_hosts(
     former: FormerEtcd, named: Sequence[SurveyedHost], survey: Survey
 ) -> tuple[dict[str, SurveyedHost], dict[str, str]]:
-    """Return each member's host and address, connecting to hosts that the user did not list."""
+    """Return the running members' hosts and IP addresses by name, logging in to unlisted hosts."""
     by_address = {address: host for host in named for address in _host_addresses(host)}
     addresses = {}
     for name, peer_urls, _ in former.members:

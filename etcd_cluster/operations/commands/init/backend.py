@@ -37,7 +37,7 @@ def require_pulumi() -> None:
 
 
 def current_backend(project: Mapping[str, Any]) -> str:
-    """Return the URL of the project's backend, or "" if the user is not logged in to Pulumi.
+    """Return the URL of the project's Pulumi backend, or "" if none is set or logged in to.
 
     Raise RefusalError if the existing credentials do not work, because `log_in` would replace them.
     """
@@ -80,7 +80,10 @@ def _home() -> Path:
 
 
 def log_in() -> None:
-    """Run `pulumi login` for the local backend. Setting it in Pulumi.yaml would override logins."""
+    """Run `pulumi login` to keep the state on this machine, or raise OperationError.
+
+    A backend in Pulumi.yaml is not used for this, because it would override later logins.
+    """
     _require_success(run_pulumi("login", LOCAL_BACKEND), "keep the state on this machine")
 
 
@@ -90,7 +93,7 @@ def log_out() -> None:
 
 
 def needs_passphrase(backend: str) -> bool:
-    """Return whether to prompt for a passphrase. Pulumi Cloud manages its own encryption keys.
+    """Return whether to prompt for a passphrase: none is set, and the backend is not a service.
 
     Raise RefusalError if a passphrase is needed and there is no terminal.
     """
@@ -136,7 +139,7 @@ class NewStack:
         _require_success(process, f"create the stack {self.name}")
 
     def set_secret(self, path: str, value: str) -> None:
-        """Write an encrypted value to the stack's configuration."""
+        """Store `value` as a secret under the configuration key `path` of the stack."""
         arguments = ("config", "set", "--secret", "--path", f"{NAMESPACE}:{path}")
         process = self._run(*arguments, "--stack", self.name, stdin=value)
         _require_success(process, f"set {path}")
@@ -156,7 +159,7 @@ class NewStack:
 
 
 def missing_plugins() -> list[str]:
-    """Return the plugins that the first `pulumi up` has to download."""
+    """Return the required Pulumi plugins that are not installed, or [] if listing fails."""
     try:
         listed = json.loads(run_pulumi("plugin", "ls", "--json").stdout)
     except ValueError:

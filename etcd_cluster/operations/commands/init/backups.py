@@ -24,9 +24,9 @@ def backup_store(request: InitRequest) -> str:
 
 
 def sftp_host(store: str, jump: Destination | None) -> Destination | None:
-    """Return the SSH destination of an SFTP store, or None for other kinds of store.
+    """Return the SSH destination of an SFTP backup store, or None for other kinds of store.
 
-    The members must reach the store, so by default it is assumed to be behind their jump host.
+    `jump` is the members' jump host. It is used unless ~/.ssh/config sets a route to the store.
     """
     parts = SFTP.fullmatch(store)
     if parts is None:

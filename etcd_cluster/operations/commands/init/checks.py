@@ -22,7 +22,7 @@ from etcd_cluster.operations.state.desired import (
 
 
 def valid_spec(config: Mapping[str, object]) -> ClusterSpec:
-    """Parse the configuration, and raise InvalidInputError if `pulumi up` would reject it."""
+    """Parse the configuration except `backup`, or raise InvalidInputError if it is invalid."""
     # The user sets the credentials for the backup store later.
     without_backup = {key: value for key, value in config.items() if key != "backup"}
     try:

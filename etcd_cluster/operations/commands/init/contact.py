@@ -53,7 +53,7 @@ class FirstConnections(Connections):
         return "".join(fields[2:3])
 
     async def jump_address(self, name: str) -> str:
-        """Return the jump host's IP address, or its name if this machine does not resolve it."""
+        """Return the IP address of the jump host `name`, or its host name if behind a proxy."""
         access, connection = self._access[name], await self.log_in(name)
         if access.jump or access.proxy_command:
             return access.address  # it may not allow commands, so it cannot be asked
@@ -69,7 +69,7 @@ def _is_address(host: str) -> bool:
 async def gather_results(
     work: Mapping[Destination, Awaitable[T]],
 ) -> tuple[dict[Destination, T], dict[Destination, UnreachableError]]:
-    """Await the work for all hosts, and return the results and the connection errors by host."""
+    """Await each host's task, and return the results and the UnreachableErrors, both by host."""
     results: dict[Destination, T] = {}
     failures: dict[Destination, UnreachableError] = {}
     outcomes = await asyncio.gather(*work.values(), return_exceptions=True)
@@ -86,7 +86,7 @@ async def gather_results(
 async def read_host_keys(
     hosts: Sequence[Destination], tunnels: Mapping[Destination | None, Tunnel]
 ) -> dict[Destination, PresentedKey]:
-    """Return the key that each host presents, or raise OperationError listing all failed hosts."""
+    """Return each host's SSH host key, or raise OperationError listing all failed hosts."""
     scans = {host: _presented_key(host, tunnels.get(host.jump)) for host in hosts}
     presented, failures = await gather_results(scans)
     if not failures:
@@ -195,7 +195,7 @@ async def _connection_options(host: Destination, tunnel: Tunnel) -> AsyncIterato
 
 
 def bare_access(host: Destination) -> SshAccess:
-    """Return the host's SSH settings without keys and jump hosts."""
+    """Return the host's address, port, user and proxy command, without keys or jump hosts."""
     return SshAccess(
         address=host.hostname,
         port=host.port,

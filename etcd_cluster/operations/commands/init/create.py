@@ -28,7 +28,7 @@ HAS_ERRORS = 4  # exit code: the stack is written, but `pulumi up` would refuse 
 
 
 def create_stack(request: InitRequest) -> Answer:
-    """Create the stack, and return a report of the files, preflight findings and next commands."""
+    """Write a new Pulumi stack and project, and return a report with the next commands to run."""
     stack = request.stack or os.environ.get(VARIABLE) or DEFAULT_STACK
     if request.is_for_vms:
         propose = partial(propose_vm_stack, request, stack, requested_hypervisors(request))

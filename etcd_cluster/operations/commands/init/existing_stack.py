@@ -38,7 +38,7 @@ class ExistingStack:
         return f"Add these lines to {NAMESPACE}:members in {self.file}. Then run 'pulumi up'."
 
     def size_advice(self, added: int) -> list[str]:
-        """Return a warning line if `added` more members would make the member count even."""
+        """Return a warning line if `added` more members make the member count even, else []."""
         size = len(self.names) + added
         if not self.names or size % 2:
             return []
@@ -47,7 +47,7 @@ class ExistingStack:
 
 
 def read_stack(name: str) -> ExistingStack:
-    """Read the configuration of the named stack, or of the selected stack if `name` is empty."""
+    """Read the configuration of the stack `name`, else of the selected stack, if in a project."""
     if not name and not has_project():
         return ExistingStack()
     name = name or read_selected_stack()

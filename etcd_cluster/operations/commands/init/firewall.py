@@ -8,9 +8,10 @@ from etcd_cluster.operations.preflight.finding import Finding
 
 
 def agrees_to_open(findings: Sequence[Finding], *, yes: bool) -> bool:
-    """Ask whether to open the firewall, if it blocks etcd, and return whether the user agrees.
+    """Return whether the user agrees to open etcd's ports in the firewalls that block them.
 
-    --yes does not count as consent: scripts pass it only to accept host keys.
+    Return False without asking if none blocks them, if there is no terminal, or with --yes, which
+    scripts pass only to accept host keys.
     """
     lines = [f"{one.host}: {one.found}." for one in findings if one.check == "firewall"]
     if not lines or yes or not is_terminal():

@@ -59,7 +59,7 @@ def has_project() -> bool:
 
 
 def plan_folder(stack: str) -> ProjectFolder:
-    """Return the files to write for a stack. Raise OperationError if any would be overwritten."""
+    """Return the files that a new stack needs here. Raise RefusalError if one already exists."""
     if not re.fullmatch(STACK_NAME, stack):
         raise InvalidInputError(
             f"'{stack}' is not a valid name for a stack.\n"

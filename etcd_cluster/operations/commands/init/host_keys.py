@@ -103,7 +103,7 @@ def refuse_same_keys(keys: Sequence[tuple[str, str]]) -> None:
 
 
 def confirm_unknown_keys(presented: Mapping[Destination, PresentedKey], *, yes: bool) -> None:
-    """Show the keys missing from known_hosts. Raise OperationError unless the user accepts them."""
+    """Have the user (or `yes`) accept host keys not in known_hosts, or raise OperationError."""
     unknown = {host.typed: shown.key for host, shown in presented.items() if not shown.is_known}
     if not unknown:
         return

@@ -63,12 +63,12 @@ def _no_key_error(files: Sequence[Path]) -> RefusalError:
 
 
 def common_agent(hosts: Iterable[Destination]) -> str | None:
-    """Return the first IdentityAgent of the hosts and jump hosts. A stack supports only one."""
+    """Return the first IdentityAgent socket set for these hosts or their jump hosts, or None."""
     return next((hop.agent for host in hosts for hop in reversed(host.hops) if hop.agent), None)
 
 
 def _keys_of_ssh(host: Destination, *, has_agent: bool) -> list[LoginKey]:
-    """Return the SSH keys, certificates and agent that ssh would try for this host, best first."""
+    """Return the keys, certificates and agent that ssh would use for this host, in order."""
     beside = [Path(f"{file}{CERTIFICATE}") for file in host.identity_files]
     files = [key for file in host.identity_files if (key := _usable_key(file))]
     certificates = [
@@ -91,7 +91,7 @@ def _public_files(files: Sequence[Path]) -> list[LoginKey]:
 
 
 def _with_private_key(certificate: LoginKey, files: Sequence[LoginKey]) -> LoginKey:
-    """Attach the certificate's private key if it cannot be found from the certificate's path."""
+    """Return the SSH certificate with its private key from `files`, unless that is next to it."""
     if identity_keys(certificate.name, []):
         return certificate
     for secret in (key.private_key for key in files if key.private_key):

@@ -16,7 +16,7 @@ COMMANDS = {PROGRAM: "etcd_cluster.operations", "pip": "pip", "pip3": "pip"}  # 
 
 
 def create_environment(folder: Path, wheel: Path) -> None:
-    """Create a virtual environment with its own copy of this package.
+    """Create a virtual environment in `folder`, and unpack the etcd-cluster `wheel` into it.
 
     The environment finds all other packages in the current installation, so nothing is downloaded.
     Packages that pip installs into it later take precedence.

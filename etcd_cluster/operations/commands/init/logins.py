@@ -17,7 +17,7 @@ Secrets = Mapping[Place, SecretStr]  # by path below `ssh`
 
 
 def key_names(used: Mapping[Destination, LoginKey]) -> KeyNames:
-    """Assign each private key its name in `ssh.private_keys`, or None for the default key.
+    """Map each private key to a name for `ssh.private_keys`, or to None if it is the default.
 
     The first host's key is the default, unless some host works without a stored key.
     """
@@ -31,7 +31,7 @@ def key_names(used: Mapping[Destination, LoginKey]) -> KeyNames:
 
 
 def key_choices(used: Mapping[Destination, LoginKey], names: KeyNames) -> dict[Destination, Keys]:
-    """Return the `key` and `identity_file` settings of each host, omitting unneeded ones."""
+    """Return the `key` and `identity_file` settings that select the SSH key of each host."""
     choices = {}
     for host, key in used.items():
         both = {"key": names.get(key.private_key), "identity_file": key.identity_file}
@@ -42,7 +42,7 @@ def key_choices(used: Mapping[Destination, LoginKey], names: KeyNames) -> dict[D
 def login_secrets(
     names: KeyNames, password: SecretStr | None, by_member: Mapping[str, SecretStr | None]
 ) -> Secrets:
-    """Return the private keys and sudo passwords to store, by their path below `ssh`."""
+    """Return the SSH private keys and sudo passwords, by their configuration path below `ssh`."""
     secrets: dict[Place, SecretStr | None] = {("sudo_password",): password}
     for key, name in names.items():
         secrets[("private_keys", name) if name else ("private_key",)] = key

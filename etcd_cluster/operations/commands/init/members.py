@@ -82,7 +82,7 @@ def require_usable_size(count: int) -> None:
 
 
 def common_architecture(hosts: Sequence[SurveyedHost]) -> str:
-    """Return the release architecture, or raise RefusalError if no release runs on all hosts."""
+    """Return the hosts' architecture, "amd64" or "arm64". Raise RefusalError if mixed or other."""
     names = defaultdict(list)
     for host in hosts:
         names[host.description.architecture].append(host.destination.typed)
@@ -102,7 +102,7 @@ def common_architecture(hosts: Sequence[SurveyedHost]) -> str:
 
 
 def possible_addresses(host: SurveyedHost, network: Subnet | None) -> list[Interface]:
-    """Return the addresses that the member could listen on, SSH address first. Never empty."""
+    """Return the host's usable addresses for etcd, SSH address first. Raise an error if none."""
     devices = host.description.devices
     login = ip_address(host.login_address)
     if network is not None:
@@ -128,7 +128,7 @@ def possible_addresses(host: SurveyedHost, network: Subnet | None) -> list[Inter
 
 
 def member_names(hosts: Sequence[SurveyedHost], taken: Collection[str] = ()) -> list[str]:
-    """Return a member name for each host: its host name if valid and unique, or else m1, m2, ..."""
+    """Return a member name per host: its host name or SSH alias if usable, else m1, m2, ..."""
     choices = [_possible_names(host) for host in hosts]
     uses = Counter(name.lower() for names in choices for name in names)
     uses.update(name.lower() for name in taken)

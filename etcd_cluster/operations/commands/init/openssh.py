@@ -192,7 +192,7 @@ def read_known_keys(name: str, files: Sequence[Path]) -> list[KnownKey]:
 
 
 def _moved_folders() -> tuple[Path, Path] | None:
-    """Return the account's ~/.ssh per /etc/passwd and $HOME/.ssh, if the latter is another one.
+    """Return the .ssh directories in the home from /etc/passwd and in $HOME, if they differ.
 
     Return None if $HOME/.ssh is the same or missing. OpenSSH ignores HOME, but the shell does not.
     """

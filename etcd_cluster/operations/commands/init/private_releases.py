@@ -8,7 +8,7 @@ from etcd_cluster.operations.commands.init.software import BUNDLED, PROJECT_RELE
 
 
 def with_copied_releases(config: Keys) -> tuple[Keys, dict[Path, bytes]]:
-    """Return `config` with archive paths changed to copies in the project, and the files to write.
+    """Return `config` pointing to project copies of its release archives, and the new files.
 
     This applies only to etcd and restic archives in the home directory or an installed bundle.
     """

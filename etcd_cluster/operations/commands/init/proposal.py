@@ -58,7 +58,7 @@ class StackProposal:
 
 
 def requested_hosts(request: InitRequest) -> list[Destination]:
-    """Return the resolved hosts. Raise InvalidInputError for mistakes that are visible offline."""
+    """Resolve the host arguments as ssh would, and validate the options without connecting."""
     hosts = resolve_hosts(request.typed_hosts)
     require_sources(request)
     return hosts
@@ -137,7 +137,7 @@ def _members(
 
 
 def _for_adoption(config: Keys, cluster: FoundCluster) -> Keys:
-    """Return `config` plus the running cluster's names and settings. The user must set `adopt`."""
+    """Return `config` with the running cluster's names and settings, but without `adopt`."""
     keys = adoption_keys(cluster.answering, config["members"])
     for key in ("certificates", "settings"):
         keys[key] = config[key] | keys.get(key, {})

@@ -45,7 +45,7 @@ class InitResult:
 
     @property
     def has_errors(self) -> bool:
-        """Whether the preflight or a refusal stops `pulumi up`."""
+        """Whether preflight errors or obstacles to the adoption would stop `pulumi up`."""
         levels = {finding.level for finding in self.proposal.findings}
         return "error" in levels or bool(self.proposal.refusals)
 
@@ -57,7 +57,7 @@ class InitResult:
 
 
 def result_json(result: InitResult) -> str:
-    """Format the result as JSON."""
+    """Format the report on the stack that `init` created as JSON."""
     content = {
         "stack": result.stack,
         "files": result.folder.new_names,
@@ -72,7 +72,7 @@ def result_json(result: InitResult) -> str:
 
 
 def result_text(result: InitResult) -> str:
-    """Format the result as human-readable text."""
+    """Format the report on the stack that `init` created as human-readable text."""
     sections = [
         _members_table(result.proposal),
         "\n".join(_labelled(label, text) for label, text in _choices(result)),

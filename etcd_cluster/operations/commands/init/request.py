@@ -144,7 +144,7 @@ def _add_vm_arguments(parser: ArgumentParser) -> None:
 
 
 def parse_folder(text: str) -> str:
-    """Parse a directory argument, which need not exist. Raise ArgumentTypeError for a file."""
+    """Return a directory argument, which need not exist. Reject an empty text or a file."""
     folder = text.strip()
     if not folder or os.path.isfile(folder):
         raise ArgumentTypeError(f"'{text}' is not a folder; name a new one, such as company-ca")

@@ -49,7 +49,7 @@ class Publisher:
     file: str  # with {version} and {architecture}
 
     def newest_file(self, names: Iterable[str], architecture: str) -> str:
-        """Return the newest release among `names` for this architecture, or "" if there is none."""
+        """Return the file name in `names` of the newest release for `architecture`, or ""."""
         by_version = {}
         for name in names:
             version = _version_in(name)
@@ -91,7 +91,7 @@ def require_source(publisher: Publisher, typed: str | None) -> None:
 
 
 def find_etcd(typed: str | None, architecture: str) -> Keys:
-    """Locate the etcd release, and return the `release` configuration without `delivery`."""
+    """Return the `release` configuration for the --release value `typed`, without `delivery`."""
     directory = Path(os.path.expanduser(typed or "."))
     if typed and not _typed_version(typed) and os.path.isfile(directory / "etcd"):
         return _binaries_source(directory, architecture)
@@ -112,7 +112,10 @@ def find_etcd(typed: str | None, architecture: str) -> Keys:
 
 
 def find_file(publisher: Publisher, typed: str | None, architecture: str) -> Keys:
-    """Locate a release and return its `sha256` and `archive` or `url`. Prefer a local file."""
+    """Return `sha256` and `archive` or `url` for the release at a version, path or URL.
+
+    If `typed` is empty, use the newest local release file, or else the default version.
+    """
     if not typed:
         typed = _newest_local_file(publisher, architecture) or publisher.default
     if version := _typed_version(typed):
@@ -320,7 +323,7 @@ def _printed_version(etcd: Path) -> str:
 
 
 def project_path(path: Path) -> str:
-    """Return the path relative to the project, so that it can be moved, or absolute if outside."""
+    """Return the path relative to the current directory if it is inside it, else absolute."""
     absolute = Path(os.path.abspath(path))
     here = Path.cwd()
     return str(absolute.relative_to(here) if absolute.is_relative_to(here) else absolute)

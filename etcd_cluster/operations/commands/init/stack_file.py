@@ -33,7 +33,7 @@ def cluster_name(stack: str) -> str:
 
 
 def stack_text(config: Mapping[str, object]) -> str:
-    """Return the stack file's text. `config` must contain no namespace prefixes and no secrets."""
+    """Return the text of Pulumi.<stack>.yaml for a secret-free `config` with unprefixed keys."""
     parts = [HEADING, "config:\n"]
     for key, value in config.items():
         if key in COMMENTS:
@@ -43,7 +43,7 @@ def stack_text(config: Mapping[str, object]) -> str:
 
 
 def members_text(members: Mapping[str, Keys]) -> str:
-    """Return the members as YAML, indented for pasting below `members`."""
+    """Return the entries as YAML, indented for pasting below `members` or `hypervisors`."""
     return _indented_yaml(dict(members), "    ").rstrip("\n")
 
 

@@ -87,7 +87,7 @@ class Survey:
         self._trust(presented)
 
     def trust_jumps(self, last_jumps: Sequence[Destination]) -> None:
-        """Verify host keys and find credentials for every hop that leads to these jump hosts."""
+        """Verify host keys and find SSH keys for these jump hosts and their own jump hosts."""
         for level in zip_longest(*(jump.hops for jump in last_jumps)):
             jumps = list(dict.fromkeys(filter(None, level)))
             self._trust(asyncio.run(self._read_keys(jumps)))
@@ -100,14 +100,14 @@ class Survey:
         return [SurveyedJump(hop, self.jump_addresses[hop], self.trusted[hop]) for hop in last.hops]
 
     def agent_keys(self, used: Mapping[Destination, LoginKey]) -> Keys:
-        """Return the `agent` setting for `ssh` if these keys need a non-default SSH agent."""
+        """Return {"agent": SOCKET} if the `used` keys need a non-default SSH agent, else {}."""
         if all(key.private_key for key in used.values()):
             return {}
         agent = identities.common_agent(self.candidates)
         return {"agent": agent} if agent else {}
 
     def describe_hosts(self, hosts: Sequence[Destination]) -> list[SurveyedHost]:
-        """Log in to the hosts and describe them, trying SSH keys and asking for sudo passwords."""
+        """Log in to the hosts and return their names and addresses, or raise OperationError."""
         print_progress(f"logging in to {len(hosts)} {'hosts' if hosts[1:] else 'host'}")
         described, failures = asyncio.run(self._with_first_keys(hosts, self._describe))
         can_ask = is_terminal() and not self.yes
@@ -127,7 +127,7 @@ class Survey:
         return self.describe_hosts(hosts)
 
     def connections(self, hosts: Sequence[Destination]) -> FirstConnections:
-        """Return a set of connections for these hosts."""
+        """Return lazily opened SSH connections to these hosts, for use in `async with`."""
         return FirstConnections({_connection_name(host): self.login(host) for host in hosts})
 
     def _describe_with_password(self, host: Destination) -> SurveyedHost:
@@ -141,7 +141,7 @@ class Survey:
         return described[host]
 
     def login(self, host: Destination) -> SshAccess:
-        """Return the host's SSH settings, with the key and the password that were tried last."""
+        """Return the host's SSH settings, with the SSH key and sudo password tried last."""
         password = self.passwords.get(host, self.sudo_password)
         return copy_with(
             bare_access(host),
@@ -191,7 +191,7 @@ class Survey:
     async def _with_first_keys(
         self, hosts: Sequence[Destination], work: Work[T]
     ) -> tuple[dict[Destination, T], dict[Destination, UnreachableError]]:
-        """Run `work` with the first key that each host accepts. Return results and failures."""
+        """Run `work` on each host with the first SSH key it accepts. Return results and errors."""
         results: dict[Destination, T] = {}
         failures: dict[Destination, UnreachableError] = {}
         untried = {host: list(self.candidates[host]) for host in hosts}

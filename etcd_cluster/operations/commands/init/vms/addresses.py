@@ -22,9 +22,9 @@ FIRST_CHOICE = 101
 
 
 def with_answers(request: InitRequest, places: Sequence[NamedHypervisor]) -> InitRequest:
-    """Complete the request by asking for the network settings that libvirt does not know.
+    """Return `request` plus the VMs' network settings, asking for those that libvirt lacks.
 
-    `places` lists the hypervisor of each VM.
+    `places` lists the hypervisor of each VM. Raise InvalidInputError if no prompt is allowed.
     """
     lacks_subnet = any("subnet" not in place.keys for place in places)
     lacks_addresses = not request.addresses and not all(map(_dhcp_ranges, places))
@@ -72,7 +72,7 @@ def with_typed_keys(hypervisor: NamedHypervisor, request: InitRequest) -> NamedH
 def declare_vms(
     places: Sequence[NamedHypervisor], typed: Sequence[Address], taken: set[Address]
 ) -> list[Keys]:
-    """Return the configuration of one VM per entry in `places`, with a given or free IP address."""
+    """Return a `members` entry for a VM on each of `places`, with a `typed` or free IP address."""
     if typed and len(typed) != len(places):
         raise InvalidInputError(
             f"--addresses needs one address for each VM: {len(places)}, not {len(typed)}."
@@ -87,7 +87,7 @@ def declare_vms(
 
 
 def _dhcp_ranges(place: NamedHypervisor) -> list[tuple[Address, Address]]:
-    """Return the subnet's DHCP ranges, the only ones where libvirt knows which address is free."""
+    """Return the first and last address of each libvirt DHCP range in the VMs' subnet."""
     if place.network is None or "subnet" not in place.keys:
         return []
     subnet = ip_network(place.keys["subnet"])

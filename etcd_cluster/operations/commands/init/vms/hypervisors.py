@@ -41,7 +41,7 @@ class NamedHypervisor:
 
 
 def requested_uris(request: InitRequest) -> list[str]:
-    """Return the hypervisor URIs. Raise OperationError for mistakes that are visible offline."""
+    """Return the hypervisor URIs. Raise OperationError if invalid or a local tool is missing."""
     uris = request.typed_hosts
     for uri in uris:
         try:
@@ -62,7 +62,7 @@ def requested_uris(request: InitRequest) -> list[str]:
 
 
 def read_facts(names: Mapping[str, str]) -> dict[str, HypervisorFacts]:
-    """Return the facts for each URI in `names`, or raise OperationError listing unreadable ones."""
+    """Read the hypervisors in `names` (URI to name). Return facts by URI, or raise an error."""
     print_progress(f"reading {', '.join(names)}")
     readings = asyncio.run(read_hypervisors(dict.fromkeys(names, Interest())))
     facts = {uri: one for uri, one in readings.items() if isinstance(one, HypervisorFacts)}
@@ -77,7 +77,7 @@ def read_facts(names: Mapping[str, str]) -> dict[str, HypervisorFacts]:
 
 
 def refuse_unread(errors: Mapping[tuple[str, str], HypervisorError]) -> None:
-    """Raise OperationError if there are virsh errors. `errors` is keyed by name and URI."""
+    """Raise OperationError listing the unreadable hypervisors, given by (name, URI), if any."""
     problems = [
         connection_problem(name, uri, error) or f"virsh cannot read {uri}: {error}"
         for (name, uri), error in errors.items()

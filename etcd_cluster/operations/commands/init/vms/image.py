@@ -41,7 +41,7 @@ def require_source(typed: str | None) -> None:
 
 
 def pin_image(typed: str | None) -> PinnedImage:
-    """Verify the image and pin its SHA-256 checksum. A download is cached for `pulumi up`."""
+    """Return the `image` configuration with its SHA-256 for a file or URL, downloading a URL."""
     source = typed or DEFAULT_IMAGE
     try:
         return _pin_url(source) if is_url(source) else _pin_file(Path(os.path.expanduser(source)))

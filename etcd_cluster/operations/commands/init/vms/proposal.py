@@ -43,7 +43,7 @@ FOR_EMULATION: Keys = {
 
 
 def requested_hypervisors(request: InitRequest) -> list[str]:
-    """Return the hypervisor URIs. Raise OperationError for mistakes that are visible offline."""
+    """Return the hypervisor URIs, after validating the options of `init` without connecting."""
     require_sources(request)
     image.require_source(request.image)
     size, count = _cluster_size(request), len(request.typed_hosts)

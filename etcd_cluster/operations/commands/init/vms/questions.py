@@ -20,7 +20,10 @@ def can_ask(request: InitRequest) -> bool:
 def choose_one(
     subject: str, option: str, choices: Sequence[str], request: InitRequest, hint: str = ""
 ) -> str:
-    """Return the only choice, or ask the user for a name if there is not exactly one."""
+    """Return the only entry of `choices`, or else ask the user to name the `subject`.
+
+    If no prompt is allowed, raise InvalidInputError that advises the command-line `option`.
+    """
     if len(choices) == 1:
         return choices[0]
     found = f"libvirt shows {', '.join(choices) or 'none that fits'}. {hint}".strip()
