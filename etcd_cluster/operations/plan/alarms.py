@@ -64,7 +64,7 @@ def refuse_small_quota(observation: Observation, desired: Desired) -> Refusal | 
 def refuse_pause_in_alarm(
     observation: Observation, desired: Desired, paused: Collection[str]
 ) -> Refusal | None:
-    """Return a refusal if `pause_after` would stop the run before an alarm is disarmed."""
+    """Return a refusal if holding back the `paused` members would keep an etcd alarm active."""
     if not paused or not ended_alarms(observation, desired):
         return None
     return refusals.refusal(

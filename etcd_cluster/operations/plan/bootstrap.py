@@ -31,7 +31,7 @@ from etcd_cluster.operations.state.unreachable import (
 
 
 def plan_bootstrap(observation: Observation, desired: Desired) -> Plan | Refusal:
-    """Plan a new cluster when no host has data. Refuse unless every host is reachable."""
+    """Plan a new cluster, or refuse if a host is unreachable or runs an unmanaged etcd."""
     if observation.unreachable:
         fix = _options_to_reach_all(observation, desired)
         return refusals.unreachable_before_bootstrap(observation, fix)

@@ -21,7 +21,7 @@ from etcd_cluster.operations.state.observed import Observation, ObservedHost
 def refuse_missing_files(
     observation: Observation, names: Iterable[str], fix: Fix = INSTALL_AGAIN
 ) -> Refusal | None:
-    """Return a refusal if one of these hosts lacks files that its member needs to start.
+    """Return a refusal if a reachable host in `names` lacks files that etcd needs to start.
 
     This prevents the removal of a member that could not rejoin.
     """

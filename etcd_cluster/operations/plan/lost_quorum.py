@@ -131,7 +131,7 @@ def _majority_text(desired: Desired) -> str:
 
 
 def restore_from_damaged(observation: Observation, desired: Desired) -> Fix:
-    """Return the option to restore a damaged member's database, if no member has intact data."""
+    """Return the option to restore a damaged member's database, or () if any has intact data."""
     damaged = [
         name
         for name in members_with_data(observation)

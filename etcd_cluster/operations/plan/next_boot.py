@@ -9,7 +9,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def with_boot_steps(planned: Plan | Refusal, observation: Observation) -> Plan | Refusal:
-    """Prepend any steps that running members need to enable systemd units or fix file owners."""
+    """Prepend steps that enable systemd units and fix file owners on running members, if due."""
     return planned if isinstance(planned, Refusal) else (*_boot_steps(observation), *planned)
 
 

@@ -25,9 +25,9 @@ from etcd_cluster.operations.state.unreachable import fix_before_new_cluster
 
 
 def refuse_unusable_data(observation: Observation) -> Refusal | None:
-    """Return a refusal if a host has data from before a restore, or may only look empty.
+    """Return a refusal if a host has data from before a restore, or an unmounted data disk.
 
-    A host may only look empty if it has no member identity and its data disk is not mounted.
+    An unmounted disk counts only on a host without a member identity, which then looks empty.
     """
     return _refuse_previous_data(observation) or _refuse_unmounted(observation)
 

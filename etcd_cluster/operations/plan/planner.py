@@ -69,7 +69,7 @@ def plan_reachable(observation: Observation, desired: Desired) -> Plan | Refusal
 
 
 def plan_until_recorded(observation: Observation, desired: Desired) -> Plan | Refusal:
-    """Plan the creation of the cluster, stopping once a host has recorded the cluster's ID."""
+    """Plan the creation of the cluster, or refuse; no steps once a host has a member identity."""
     if observation.identities:
         return (
             refuse_any_change(observation, desired)
@@ -80,7 +80,7 @@ def plan_until_recorded(observation: Observation, desired: Desired) -> Plan | Re
 
 
 def plan_early_joins(observation: Observation, desired: Desired, *names: str) -> Plan | Refusal:
-    """Plan the `join` command, which Pulumi runs before the rollout."""
+    """Plan to add these members before the rollout; no steps during a bootstrap or adoption."""
     if not observation.identities or members_to_take_over(observation, desired):
         return ()  # the rollout bootstraps these members, or takes them over
     refusal = refuse_any_change(observation, desired) or refuse_small_quota(observation, desired)
@@ -90,7 +90,7 @@ def plan_early_joins(observation: Observation, desired: Desired, *names: str) ->
 def plan_early_leave(
     observation: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
 ) -> Plan | Refusal:
-    """Plan the `leave` command, which Pulumi runs before it replaces a machine."""
+    """Plan to remove the member `name` before Pulumi replaces its machine, or refuse."""
     refusal = refuse_during_restore(observation, desired) or refusals.mixed_up_hosts(
         observation.mixed_up
     )
@@ -116,7 +116,7 @@ def refuse_replaced(
 
 
 def refuse_any_change(observation: Observation, desired: Desired) -> Refusal | None:
-    """Return a refusal if an unfinished restore or a wrong host forbids even starting a member."""
+    """Return a refusal if a restore is unfinished, or a host has foreign or unusable data."""
     return refuse_during_restore(observation, desired) or refuse_hosts(observation, desired)
 
 

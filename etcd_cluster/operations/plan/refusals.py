@@ -104,7 +104,7 @@ def _correct_addresses_option() -> FixOption:
 
 
 def nothing_to_plan_from(unchecked: Iterable[str]) -> Refusal:
-    """Return the refusal for an empty member list, or for hosts that were not checked."""
+    """Return the refusal for the `unchecked` hosts or, if there are none, for no members."""
     if names := comma_list(unchecked):
         return refusal(
             f"no plan, because the hosts of these members were not checked: {names}.",
@@ -115,7 +115,7 @@ def nothing_to_plan_from(unchecked: Iterable[str]) -> Refusal:
 
 
 def cluster_lost(known_cluster: str, names: Iterable[str], restore: Fix) -> Refusal:
-    """Return the refusal for a stack whose configured members are all outside its cluster."""
+    """Return the refusal for a stack in which no configured host belongs to `known_cluster`."""
     return refusal(
         f"none of the configured members ({comma_list(names)}) "
         f"belongs to this stack's cluster, {known_cluster}. "
@@ -341,7 +341,7 @@ def _start_over_option(holders: Iterable[str]) -> FixOption:
 
 
 def two_clusters(memberships: Iterable[str], others: Iterable[str]) -> Refusal:
-    """Return the refusal for hosts with different cluster IDs; `others` are the outsiders."""
+    """Return the refusal for hosts in several clusters; `others` are those in the wrong one."""
     finish = ByHand(
         task="finish_restore_by_hand", words=f"restore and start all members ({RECOVERY_PAGE})"
     )
@@ -399,7 +399,7 @@ def copy_of_member(name: str, original: str) -> Refusal:
 
 
 def mixed_up_hosts(hosts: Collection[Unreachable]) -> Refusal | None:
-    """Return a refusal if `hosts` is not empty: their SSH settings lead to another member."""
+    """Return the refusal for `hosts` whose SSH settings reach another member; None if empty."""
     if not hosts:
         return None
     reasons = ", and ".join(host.reason for host in hosts)
@@ -437,7 +437,7 @@ def unreachable_host(observation: Observation, fix: Fix, issues: Iterable[Health
 
 
 def lasting_alarms(alarms: Iterable[str], stack: str, *, is_corrupt: bool) -> Refusal:
-    """Return the refusal for a CORRUPT alarm, which also blocks reads, or else for NOSPACE."""
+    """Return the refusal for an etcd alarm: CORRUPT if `is_corrupt`, otherwise NOSPACE."""
     reported = "; ".join(alarms)
     if is_corrupt:
         words = (

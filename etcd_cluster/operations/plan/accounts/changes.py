@@ -30,7 +30,7 @@ ROOT_USER = DesiredUser(name=ROOT, has_all=True)
 def plan_grants(
     accounts: Accounts, desired: Desired, passwordless: Iterable[str] = ()
 ) -> list[GiveRights]:
-    """Plan the steps that create missing users and grant missing permissions."""
+    """Plan to add missing etcd users and permissions, and to recreate `passwordless` users."""
     users = (ROOT_USER, *desired.users)
     grants = [_plan_grant(accounts, user) for user in users]
     renewals = [plan_renewal(user) for user in users if user.name in passwordless]
@@ -144,7 +144,7 @@ def _plan_revocation(accounts: Accounts, user: DesiredUser) -> TakeRights | None
 
 
 def plan_deletion(accounts: Accounts, name: str) -> TakeRights:
-    """Plan the deletion of a user and of its own role."""
+    """Plan to delete an etcd user and the role that this tool created for it, where they exist."""
     requests = [f"user delete -- {name}"] if name in accounts.users else []
     if own_role(name) in accounts.roles:
         requests.append(f"role delete -- {own_role(name)}")

@@ -132,7 +132,7 @@ def _configured_names(desired: Desired) -> set[str]:
 
 
 def _served_users(observed: ObservedAccounts, desired: Desired) -> list[str]:
-    """Return the common names of server certificates that have, or will get, permissions."""
+    """Return the common names of server certificates that have, or will get, etcd permissions."""
     if observed.accounts is None:
         return []
     configured = _configured_names(desired)

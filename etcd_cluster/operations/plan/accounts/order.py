@@ -40,7 +40,10 @@ from etcd_cluster.operations.state.observed import Observation
 def with_account_steps(
     plan: Plan | Refusal, observation: Observation, desired: Desired
 ) -> Plan | Refusal:
-    """Add the steps for etcd's users to the plan, if the observation includes the users."""
+    """Return the plan with the steps that update etcd's users added, or a refusal.
+
+    The plan is unchanged if the users were not observed, or `authentication` is not configured.
+    """
     observed = observation.authentication
     if isinstance(plan, Refusal) or observed is None or desired.authentication is None:
         return plan
@@ -63,7 +66,7 @@ def with_account_steps(
 
 
 def plan_restored_accounts(observation: Observation, desired: Desired) -> Plan | Refusal:
-    """Plan the steps that give a restored, healthy cluster exactly the desired users."""
+    """Plan the configured etcd users after a restore, deleting all others unless `adopt` is set."""
     observed = observation.authentication
     if observed is None or desired.authentication is None:
         return ()
@@ -99,7 +102,7 @@ def _plan_changes(
 
 
 def refuse_unread(observed: ObservedAccounts) -> Refusal:
-    """Return the refusal for a failure to read etcd's users, which the next step depends on."""
+    """Return the refusal for a run that needs etcd's users but could not read them."""
     problem = f"the users of etcd cannot be read: {observed.complaint}."
     if observed.is_denied:
         return refusal(f"{problem} No host has a tools certificate for root.", DISABLE_AS_ROOT)
@@ -107,7 +110,7 @@ def refuse_unread(observed: ObservedAccounts) -> Refusal:
 
 
 def watch_reminders(steps: Iterable[Step]) -> Iterator[str]:
-    """Yield a warning if these steps revoke permissions of clients that may be connected."""
+    """Yield a warning about clients' open watches if these steps revoke access to etcd."""
     kinds = set(map(type, steps))
     if kinds & {TakeRights, DropPassword, EnableAuthentication} and Bootstrap not in kinds:
         yield OPEN_WATCHES

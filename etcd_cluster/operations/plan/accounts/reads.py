@@ -22,12 +22,12 @@ Unrelated = ClientStep | MoveLeader | RecordMembers | Roll | UpdateFirewall
 
 
 def begins_unrelated(planned: Plan | Refusal) -> bool:
-    """Return whether the first step neither changes nor depends on etcd's users."""
+    """Return whether the plan has a first step that neither changes nor needs etcd's users."""
     return not isinstance(planned, Refusal) and bool(planned) and isinstance(planned[0], Unrelated)
 
 
 def next_steps(planned: Plan) -> Plan:
-    """Return the steps to run next: the first, or all leading user changes of the same type."""
+    """Return the first step of a nonempty plan, or all leading etcd user changes of one type."""
     first = planned[0]
     if not isinstance(first, ChangeUser):
         return (first,)

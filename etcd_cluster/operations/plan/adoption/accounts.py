@@ -47,7 +47,7 @@ def refuse_former_accounts(
 
 
 def password_warnings(observed: ObservedAccounts | None, desired: Desired) -> Iterator[str]:
-    """Yield a warning if an adopted cluster has passwords that are not in the configuration."""
+    """Yield a warning if passwords from before an adoption work but are not configured."""
     if observed and observed.stray_passwords and desired.adopt:
         yield (
             f"the former passwords of these users still work, from every client: "

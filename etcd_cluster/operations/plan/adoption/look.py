@@ -10,7 +10,7 @@ OLDEST_MINOR, NEXT_MINOR = "3.4", "3.5"  # taking over 3.4 also upgrades it to 3
 
 
 def minor_for_takeover(version: str) -> str:
-    """Return the minor version of etcd to install when adopting a member that runs `version`."""
+    """Return the minor version of etcd that adopts `version`: the same one, but 3.5 for 3.4."""
     minor = minor_version(version)
     return NEXT_MINOR if minor == OLDEST_MINOR else minor
 

@@ -15,7 +15,7 @@ from etcd_cluster.operations.state.adoption.urls import (
 
 
 def served_names(former: FormerEtcd) -> list[str]:
-    """Return the names and addresses in the server certificate that other hosts can use."""
+    """Return the non-loopback names and addresses in the server certificate of this etcd."""
     listed = (*former.server.names, *former.server.addresses) if former.server else ()
     names = {name.removesuffix(".") for name in listed} - ALL_ADDRESSES
     return sorted(name for name in names if not is_loopback(name))
@@ -41,5 +41,5 @@ def name_owners(former: FormerEtcd) -> Mapping[str, str]:
 
 
 def peer_addresses(former: FormerEtcd, peer_urls: str) -> list[str]:
-    """Return the addresses of the member with these peer URLs."""
+    """Return the IP addresses that these comma-separated peer URLs resolve to for `former`."""
     return [address for url in split_urls(peer_urls) for address in addresses_of(former, url)]

@@ -41,7 +41,7 @@ IGNORED_CERTIFICATES = AdoptionObstacle(
 
 
 def find_obstacles(former: FormerEtcd, member: Member, clock: float) -> list[AdoptionObstacle]:
-    """Return the independent problems that prevent taking over this etcd as `member`."""
+    """Return what prevents adopting this running etcd as `member` at the Unix time `clock`."""
     now = datetime.fromtimestamp(clock, UTC)
     of_requests = (
         list(_tls_obstacles(former))

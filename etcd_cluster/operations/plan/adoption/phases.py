@@ -85,7 +85,11 @@ def former_certificates_warning(expires: datetime, folder: str, *, by_hand: bool
 
 
 def adoption_verdict(obstacles: Collection[str], accepted: Collection[str], folder: str) -> str:
-    """Return the message on whether clients still need an adopted cluster's old certificates."""
+    """Return the result of checking whether clients need an adopted cluster's old certificates.
+
+    The check failed if there are `obstacles`. `accepted` lists the clients that connected, and
+    `folder` contains the new client files.
+    """
     if obstacles:
         lines = "".join(f"\n  - {line}" for line in obstacles)
         return (

@@ -91,7 +91,7 @@ def _endpoint_name(former: FormerEtcd) -> str:
 
 
 def configuration_lines(formers: Collection[FormerEtcd], desired: Desired) -> list[str]:
-    """Return the YAML lines that adopt this cluster, indented to go under `config:`."""
+    """Return the YAML lines, indented for `config:`, that adopt the cluster of `formers`."""
     [former, *_] = formers
     lines = [f'  {NAMESPACE}:adopt: "{former.cluster_id}"']
     for key, value in adoption_keys(formers, _listed_members(former, desired)).items():
@@ -101,7 +101,7 @@ def configuration_lines(formers: Collection[FormerEtcd], desired: Desired) -> li
 
 
 def members_lines(former: FormerEtcd, desired: Desired) -> list[str]:
-    """Return the YAML lines of `members` for this cluster, with the configured SSH settings."""
+    """Return the YAML lines of the key `members` that list the cluster `former` belongs to."""
     return _key_lines("members", _listed_members(former, desired))
 
 

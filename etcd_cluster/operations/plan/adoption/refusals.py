@@ -110,7 +110,7 @@ def refuse_other_etcd(observation: Observation, desired: Desired) -> Refusal | N
 
 
 def refuse_unfinished_takeover(observation: Observation, desired: Desired) -> Refusal | None:
-    """Return a refusal if the takeover of a member was interrupted."""
+    """Return a refusal if the adoption of a member was interrupted and is not finished."""
     names = [host.name for host in observation.hosts if unfinished_takeover(host, desired)]
     if not names:
         return None
@@ -120,7 +120,7 @@ def refuse_unfinished_takeover(observation: Observation, desired: Desired) -> Re
 def refuse_adopted_by_other(
     observation: Observation, desired: Desired, foreign: tuple[str, ...]
 ) -> Refusal | None:
-    """Return a refusal if another stack has adopted this stack's cluster on these hosts."""
+    """Return a refusal if another stack has adopted this stack's cluster on a `foreign` host."""
     is_adopted = any(ADOPTED in (observation[name].token or "") for name in foreign)
     if not is_adopted or desired.known_cluster not in observation.cluster_ids:
         return None
@@ -137,7 +137,10 @@ def refuse_adopted_by_other(
 
 
 def adoption_options(theirs: Observation, desired: Desired) -> Fix:
-    """Return the fix option to adopt another stack's cluster, if `theirs` shows it is healthy."""
+    """Return the fix option to adopt `theirs`, another stack's cluster, or () if impossible.
+
+    That cluster must be healthy, and this stack must not have a cluster yet.
+    """
     obstacle = (
         _refuse_begun_restore(theirs)
         or _refuse_two_minors({name: status.version for name, status in theirs.statuses.items()})
@@ -151,7 +154,7 @@ def adoption_options(theirs: Observation, desired: Desired) -> Fix:
 
 
 def takeover_refusals(observation: Observation, desired: Desired) -> list[Refusal]:
-    """Return the independent refusals that prevent the takeover of the next member."""
+    """Return the refusals that prevent adopting the next member; empty if it can proceed."""
     formers = former_etcds(observation)
     first = (
         _refuse_pause(desired)
@@ -253,7 +256,7 @@ def _refuse_other_cluster(desired: Desired, formers: Formers) -> Refusal | None:
 def refuse_obstacles(
     observation: Observation, desired: Desired, formers: Formers
 ) -> Refusal | None:
-    """Return a refusal if one of these etcd processes cannot be taken over in its current setup."""
+    """Return a refusal if the setup of an etcd process in `formers` prevents its adoption."""
     obstacles = [
         (name, obstacle)
         for name, former in formers.items()
@@ -324,7 +327,7 @@ def _has_configured_members(former: FormerEtcd, desired: Desired) -> bool:
 
 
 def _refuse_two_minors(versions: Mapping[str, str]) -> Refusal | None:
-    """Return a refusal if no single release can take over all of these versions."""
+    """Return a refusal if adopting these members would need two minor versions of etcd."""
     if len(set(map(look.minor_for_takeover, versions.values()))) <= 1:
         return None
     running = "; ".join(group_by_text(versions.items()))
@@ -401,7 +404,7 @@ def no_former_certificates(names: tuple[str, ...]) -> Refusal:
 def refuse_restore_on_new_hosts(
     observation: Observation, desired: Desired, names: Iterable[str]
 ) -> Refusal | None:
-    """Return a refusal if a restore involves a host without the adopted cluster's certificates."""
+    """Return a refusal if a host to restore lacks the pre-adoption certificates still in use."""
     new = tuple(
         name for name in names if desired.adopt and not own_takeover(observation[name], desired)
     )

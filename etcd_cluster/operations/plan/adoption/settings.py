@@ -60,7 +60,7 @@ KEYS: Mapping[str, tuple[str, Callable[[str], object]]] = {
 
 
 def former_settings(options: Options) -> dict[str, tuple[str, object]]:
-    """Map each etcd option that `settings` supports to its (key, value) in `settings`."""
+    """Map each non-default etcd option that `settings` supports to its (key, value) there."""
     options = chosen_options(options)
     keys = dict(KEYS)
     keys[RETENTION] = ("auto_compaction", partial(_compaction, options))
@@ -75,7 +75,7 @@ def former_settings(options: Options) -> dict[str, tuple[str, object]]:
 
 
 def former_extra(options: Options, minor: str) -> dict[str, tuple[str, str]]:
-    """Map each etcd option that `settings.extra` supports to its (name, value) there."""
+    """Map each etcd option that `settings.extra` allows for etcd `minor` to its (name, value)."""
     chosen = chosen_options(options)
     extra = {}
     for offered in offered_options(options):
@@ -98,7 +98,7 @@ def differing_settings(options: Options, settings: Settings) -> dict[str, object
 
 
 def has_no_quota(options: Options) -> bool:
-    """Return whether the database can grow without a limit."""
+    """Return whether these etcd options disable the database quota with a negative value."""
     return options.get(QUOTA, "").startswith("-")
 
 

@@ -71,7 +71,7 @@ def _plan_peer_urls(observation: Observation, desired: Desired) -> list[Step]:
 
 
 def _plan_unfinished(observation: Observation, desired: Desired) -> Plan | Refusal:
-    """Plan the step that finishes or reverts an interrupted takeover.
+    """Plan to finish or revert the interrupted adoption of a member; () if there is none.
 
     It does not need a healthy cluster, because it stops no member that is voting.
     """

@@ -118,7 +118,7 @@ def plan_kubeadm_configs(observation: Observation, desired: Desired) -> Plan:
 
 
 def config_problem(node: ComparedConfig) -> ClientProblem | None:
-    """Return the problem with a kubeadm-config ConfigMap that the user must fix, if any."""
+    """Return the problem if kubeadm's ConfigMap needs manual editing or repair, else None."""
     client = node.target.client
     if client.update_kubeadm_config and node.config.problem:
         words = f"this ConfigMap cannot be read on {node.target.host.name}: {node.config.problem}"

@@ -57,7 +57,10 @@ from etcd_cluster.operations.state.observed import Entry, Observation
 def with_client_steps(
     planned: Plan | Refusal, observation: Observation, desired: Desired
 ) -> Plan | Refusal:
-    """Add the steps that update client hosts to the plan for the members."""
+    """Return the plan with the steps that update client hosts added, or a refusal.
+
+    If `planned` refuses only because of unreachable members, due client renewals replace it.
+    """
     if not observed_pairs(observation, desired):
         return planned
     if isinstance(planned, Refusal):
@@ -112,13 +115,13 @@ def with_endpoint_steps(
 
 
 def plan_plain_endpoints(observation: Observation, desired: Desired) -> Plan:
-    """Plan to remove lost members from the endpoints of clients that a restore did not stop."""
+    """Plan to update the endpoints file of clients other than kubeadm's API servers."""
     updates = plan_updates(observation, with_only_endpoints(desired), configured_urls(desired))
     return tuple(step for step in updates.steps if ENDPOINTS in step.files)
 
 
 def client_problems(observation: Observation, desired: Desired) -> list[ClientProblem]:
-    """Return the problems of client hosts that will still be outdated after the plan."""
+    """Return a problem for each client host that a run cannot bring fully up to date."""
     return plan_updates(observation, desired, configured_urls(desired)).problems
 
 
@@ -146,7 +149,7 @@ def _client_steps(observation: Observation, desired: Desired, endpoints: Sequenc
 
 
 def _with_other_trust(observation: Observation, desired: Desired) -> set[str]:
-    """Return the hosts with an outdated CA bundle, which may reject the restarted members."""
+    """Return the client hosts with an outdated CA bundle, which may reject restarted members."""
     pairs = observed_pairs(observation, desired)
     return {
         host.name
@@ -156,7 +159,7 @@ def _with_other_trust(observation: Observation, desired: Desired) -> set[str]:
 
 
 def _with_dead_password(observation: Observation, desired: Desired) -> set[str]:
-    """Return the hosts that cannot log in because etcd already has their new password."""
+    """Return the client hosts that still have an old password, while etcd has the new one."""
     observed = observation.authentication
     if observed is None or not (observed.is_enabled and observed.has_gateway):
         return set()
@@ -168,7 +171,7 @@ def _with_dead_password(observation: Observation, desired: Desired) -> set[str]:
 
 
 def _with_ending_names(observation: Observation, desired: Desired) -> set[str]:
-    """Return the hosts that must switch to a member's address before it loses a DNS name.
+    """Return the client hosts that may use a DNS name that a member's certificate will lose.
 
     After an unfinished change, a client can still use the endpoints of its previous files.
     """
@@ -195,7 +198,7 @@ def _refuse_lost_names(observation: Observation, desired: Desired) -> Refusal | 
 
 
 def _users_of(entries: Sequence[Entry], observation: Observation, desired: Desired) -> set[str]:
-    """Return the hosts that use these members as endpoints, or would after a rollback."""
+    """Return the client hosts that have these members as endpoints, or may after a rollback."""
     urls = {url for entry in entries for url in endpoints_of(entry, observation, desired)}
     return {
         host.name
@@ -221,7 +224,7 @@ def first_place(planned: Plan, is_wanted: Callable[[Step], bool]) -> int:
 
 
 def is_change(step: Step) -> bool:
-    """Return whether the step starts a change to healthy members, as opposed to a repair."""
+    """Return whether the step is part of a rollout to healthy members, rather than a repair."""
     if isinstance(step, Roll):
         return not step.reason
     return isinstance(step, MoveLeader | Downgrade | Pause)
@@ -299,7 +302,7 @@ def _last_endpoints(name: str, observation: Observation, desired: Desired) -> tu
 
 
 def _plan_renewals(refusal: Refusal, observation: Observation, desired: Desired) -> Plan:
-    """Plan client certificate renewals if the refusal is only about unreachable members."""
+    """Plan client certificate renewals if `refusal` is only about unreachable members, else ()."""
     if (
         not observation.has_quorum
         or desired.revokes_clients

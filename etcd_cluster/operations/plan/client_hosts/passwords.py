@@ -42,7 +42,10 @@ from etcd_cluster.operations.state.observed import Observation
 def with_passwords_on_hosts(
     planned: Plan | Refusal, observation: Observation, desired: Desired
 ) -> Plan | Refusal:
-    """Return the plan without the steps that would leave a client host unable to log in."""
+    """Return the plan with each password change merged with its delivery to client hosts.
+
+    Steps that would lock out a client host are dropped. If no step is left, return a refusal.
+    """
     observed = observation.authentication
     if isinstance(planned, Refusal) or observed is None or not desired.authentication:
         return planned
@@ -136,7 +139,7 @@ def _with_updates(
 
 
 def password_notes(observation: Observation, desired: Desired) -> list[str]:
-    """Return a note about hosts whose password differs from etcd's after a restore.
+    """Return a note about client hosts whose password differs from etcd's after a restore.
 
     A restore sets the newest password, even that of a failed run, but delivers it to no host.
     """

@@ -33,7 +33,10 @@ def describe_leaving(
 def with_steps_after_leaving(
     planned: Plan, observation: Observation, desired: Desired, joining: Collection[str]
 ) -> Plan | Refusal:
-    """Add client updates to the plan, assuming that clients dropped the `joining` members."""
+    """Add client updates to the plan, as if no client had a `joining` member as an endpoint.
+
+    Return a refusal instead if losing such an endpoint would lock out a client.
+    """
     leaving = _leaving_entries(observation, desired, joining)
     for entry in leaving:
         removal = RemoveMember(members=(entry.name,), peer_url=entry.peer_url)

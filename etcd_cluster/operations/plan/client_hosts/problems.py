@@ -62,7 +62,7 @@ def remove_host_option(target: ClientTarget, when: str = "the host is gone for g
 
 
 def repair_action(target: ClientTarget, part: Literal["host", "client", "kubelet"]) -> RepairClient:
-    """Return the action that repairs this part of the client host."""
+    """Return the fix action that asks the user to repair a client's host, process or kubelet."""
     return RepairClient(client=target.client.name, host=target.host.name, part=part)
 
 
@@ -76,7 +76,7 @@ def unreachable_client(target: ClientTarget, reason: str) -> ClientProblem:
 
 
 def unreadable_client(target: ClientTarget, reason: str) -> ClientProblem:
-    """Return the problem for a host with unreadable files, such as a link root won't follow."""
+    """Return the problem for a client host whose files cannot be read because of `reason`."""
     return ClientProblem(name=target.name, words=reason, fix=_repair_by_hand(target))
 
 
@@ -187,7 +187,7 @@ def no_kubelet(target: ClientTarget) -> ClientProblem:
 
 
 def not_working(target: ClientTarget, reason: str) -> ClientProblem:
-    """Return the problem for a failing client that new files from this run would not repair."""
+    """Return the problem for a client that already fails for `reason`, which no update fixes."""
     return ClientProblem(
         name=target.name,
         words=reason,
@@ -207,7 +207,7 @@ def changed_files(target: ClientTarget) -> ClientProblem:
 def last_ready(
     target: ClientTarget, others: Collection[tuple[ClientTarget, ObservedClientHost]]
 ) -> ClientProblem:
-    """Return the problem for an API server that cannot restart because `others` are not ready."""
+    """Return the problem for an API server that must restart but is the only ready one."""
     repairs = [
         repair_action(other, "host" if host.unreachable else "client") for other, host in others
     ]
@@ -226,7 +226,7 @@ def last_ready(
 
 
 def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal:
-    """Refuse to remove the only members that a client knows, as it cannot be updated."""
+    """Return the refusal to remove the only members that a non-updatable client host knows."""
     return refusal(
         f"{comma_list(leaving)} cannot leave: {problem.name} knows no other member, "
         f"and cannot get new endpoints now.\n{problem.headline}",
@@ -236,7 +236,7 @@ def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal
 
 
 def refuse_lost_names(names: Collection[str], problem: ClientProblem) -> Refusal:
-    """Refuse to drop the only DNS names that a client knows, as it cannot be updated."""
+    """Return the refusal to drop DNS names from certificates while a client has no others."""
     keep = ByHand(task="keep_names", words="add each of these names to `names` of its member")
     return refusal(
         f"the certificates cannot lose {comma_list(names)}: {problem.name} has no other endpoint, "
@@ -256,7 +256,10 @@ def refuse_missing_password(problem: ClientProblem) -> Refusal:
 
 
 def refuse_password_change(client: str, key: str, problem: ClientProblem) -> Refusal:
-    """Refuse to change a client's password because one of its hosts cannot get new credentials."""
+    """Return the refusal to change a client's password while one of its hosts cannot get it.
+
+    `key` is the client's configuration key to revert: "password" or "gateway".
+    """
     revert = RevertKeys(keys=(client_key(client, key),))
     return refusal(
         f"the password of {client} is not changed: {problem.name} would be locked out "

@@ -19,7 +19,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 
 def own_api_servers(observation: Observation, desired: Desired) -> dict[str, ApiServer]:
-    """Return the API servers on reachable hosts that use this cluster, by name."""
+    """Return the reachable Kubernetes API servers that use this cluster, by client host name."""
     return {
         host.name: host.api_server
         for _, host in observed_pairs(observation, desired)
@@ -28,7 +28,7 @@ def own_api_servers(observation: Observation, desired: Desired) -> dict[str, Api
 
 
 def refuse_manifest_copies(observation: Observation, desired: Desired) -> Refusal | None:
-    """Return a refusal if a manifest copy would keep an API server of this cluster running."""
+    """Return a refusal if a stray static pod manifest would keep an API server from stopping."""
     nodes = [
         (target, host)
         for target, host in observed_pairs(observation, desired)

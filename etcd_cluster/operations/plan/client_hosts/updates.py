@@ -79,7 +79,10 @@ def plan_updates(observation: Observation, desired: Desired, urls: Sequence[str]
 def renewal_step(
     target: ClientTarget, host: ObservedClientHost, desired: Desired
 ) -> UpdateClient | None:
-    """Return the step that renews a client's certificate and key without a restart, if any."""
+    """Return the step that updates a client's files, except ca.crt, without a restart.
+
+    Return None if they are current, or if the client may not work after such an update.
+    """
     files = tuple(name for name in changed_texts(host, target) if name != CA)
     server = host.api_server
     if not files or host.needs_reload or not uses_this_cluster(host, desired):
@@ -100,12 +103,12 @@ def renewal_step(
 
 
 def may_switch(target: ClientTarget, observation: Observation) -> bool:
-    """Return whether `switch_to` allows the client to move from another etcd to this cluster."""
+    """Return whether the client's `switch_to` key allows it to move here from another etcd."""
     return bool(target.texts) and target.client.switch_to in observation.cluster_ids
 
 
 def _turn(host: ObservedClientHost) -> tuple[bool, bool]:
-    """Return a sort key: unfinished changes first, then API servers that are not ready."""
+    """Return a sort key: client hosts with unfinished updates, then unready API servers, first."""
     is_down = host.api_server is not None and not host.api_server.is_ready
     return not host.is_unchecked, not is_down
 
@@ -256,7 +259,7 @@ def _reason(
 def endpoint_changes(
     before: Collection[str], after: Collection[str], observation: Observation, desired: Desired
 ) -> list[str]:
-    """Describe how the endpoints change, for the reason of a step."""
+    """Return a one-item list that describes the change of a client's endpoints for a plan."""
     served = {name for host in observation.hosts for name in host.names} - {"localhost"}
     has_names = any(member.endpoint_name for member in desired.voters)
     if has_names or not served.isdisjoint(map(host_in, before)):

@@ -34,7 +34,7 @@ def access_findings(observation: Observation, desired: Desired) -> Iterator[Clus
 
 
 def denied_users(observation: Observation, desired: Desired) -> tuple[str, ...]:
-    """Return the sorted users of the stack's certificates that lack the needed permissions."""
+    """Return the sorted etcd users that this stack's certificates use but that lack access."""
     users = [
         tools_user(name)
         for name, inspection in observation.inspections.items()

@@ -26,7 +26,7 @@ from etcd_cluster.operations.state.space import space_warnings
 
 
 def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding, ...]:
-    """Return everything that needs attention, even if the plan has no step or refusal."""
+    """Return the cluster's warnings and notices, apart from health issues and planned steps."""
     # Hosts of another stack cause a refusal. Their problems are for that stack to report.
     own_clusters = (desired.known_cluster, desired.restored_cluster)
     own = observation.without_inspections(

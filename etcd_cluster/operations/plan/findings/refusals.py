@@ -23,7 +23,7 @@ def refuse_findings(problem: str, found: Iterable[ClusterFinding]) -> Refusal | 
 
 
 def is_reported(finding: ClusterFinding, issues: Collection[HealthIssue], fix: Fix) -> bool:
-    """Return whether a refusal or an error with these issues and this fix covers the finding."""
+    """Return whether an error message with these `issues` and `fix` already states `finding`."""
     if finding.kind == "client_host":  # its fix is specific to the host
         return bool(finding.fix) and all(option in fix for option in finding.fix)
     same = [one for one in issues if one.words == finding.detail or one.headline == finding.words]
@@ -31,7 +31,7 @@ def is_reported(finding: ClusterFinding, issues: Collection[HealthIssue], fix: F
 
 
 def refuse_reboots(observation: Observation, names: Collection[str]) -> Refusal | None:
-    """Return a refusal if these members would not survive a reboot, or another's port is closed."""
+    """Return a refusal if one of `names` would not survive a reboot, or others block clients."""
     found = [one for one in boot_findings(observation) if one.members[0] in names]
     found += [one for one in client_port_findings(observation) if set(one.members) != set(names)]
     return refuse_findings("a reboot would make a member unavailable to its clients.", found)

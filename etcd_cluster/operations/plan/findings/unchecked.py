@@ -26,7 +26,7 @@ WAIT = fix_option(Wait(until="the next check"), when="the host was only busy")
 
 
 def unchecked_findings(observation: Observation) -> Iterator[ClusterFinding]:
-    """Yield a finding for each failed probe, grouping hosts that have the same reason."""
+    """Yield a finding for each check that could not run on reachable hosts, grouped by reason."""
     names_by_words = defaultdict(list)
     for name, probe, reason in sorted(_failures(observation)):
         if name not in observation.why_unreachable:  # then its health issue has the reason

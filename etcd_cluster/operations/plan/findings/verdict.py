@@ -76,7 +76,7 @@ def judge_cluster(observation: Observation, desired: Desired) -> Verdict:
 
 
 def verdict_text(verdict: Verdict, desired: Desired) -> str:
-    """Return the closing message of a command that changes a cluster."""
+    """Return the message that the cluster is healthy, or why it needs attention."""
     if not verdict.problems:
         return f"{desired.cluster} is healthy: {verdict.state}"
     lead = (
@@ -87,10 +87,10 @@ def verdict_text(verdict: Verdict, desired: Desired) -> str:
 
 
 def code_after_change(problems: Sequence[str]) -> int:
-    """Return the exit code of a user's command that completed its work.
+    """Return the exit code of a completed command: 4 if a client port is closed, else 0.
 
-    Only a closed client port is an error. Other problems may be what the user asked for, such as a
-    pause or a skipped member. `problems` must come from a Verdict, not from parsed JSON.
+    Other problems may be what the user asked for, such as a pause or a skipped member. `problems`
+    must come from a Verdict, not from parsed JSON.
     """
     return (
         EXIT_NEEDS_ATTENTION

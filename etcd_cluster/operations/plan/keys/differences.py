@@ -43,7 +43,7 @@ class Difference(NamedTuple):
 
     @property
     def request_size(self) -> int:
-        """The maximum number of bytes that this key adds to a request or its response."""
+        """The maximum number of bytes that this etcd key adds to a request or its response."""
         return self.size + self.live_size + len(self.key) + OVERHEAD
 
 
@@ -129,7 +129,7 @@ def batches(
     count_of: Callable[[Item], int] = lambda _: 1,
     most_bytes: int = MOST_BYTES,
 ) -> Iterator[list[Item]]:
-    """Yield the items in order, in batches that each fit into one transaction."""
+    """Yield the items in order, in transaction-sized batches. An oversized item goes alone."""
     batch: list[Item] = []
     size = count = 0
     for item in items:
@@ -146,7 +146,7 @@ def batches(
 
 
 def ranges_of(differences: Iterable[Difference]) -> list[KeyRange]:
-    """Return ranges that cover exactly these keys as of the comparison, merging adjacent ones."""
+    """Return etcd key ranges that cover these keys, merging those adjacent in the comparison."""
     ranges: list[KeyRange] = []
     following = None
     for difference in sorted(differences, key=lambda one: one.position):
@@ -157,9 +157,9 @@ def ranges_of(differences: Iterable[Difference]) -> list[KeyRange]:
 
 
 def size_after(differences: Sequence[Difference], *, file_size: int, used: int) -> int:
-    """Return an upper bound for the size that etcd checks against its quota after the writes.
+    """Return an upper bound in bytes for the database size after these etcd keys are written.
 
-    etcd adds the size of each request to the size of its database file.
+    `used` is the part of `file_size` in use. etcd's quota check adds the request size to the file.
     """
     written = sum(difference.size + OVERHEAD for difference in differences)
     return max(file_size, (used or file_size) + PAGE_WASTE * written) + min(written, MOST_BYTES)

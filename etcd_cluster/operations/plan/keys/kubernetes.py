@@ -123,16 +123,16 @@ def possible_roots(key: bytes) -> list[bytes]:
 
 
 def is_like_object(value: bytes) -> bool:
-    """Return whether this value looks like one that an API server wrote."""
+    """Return whether an etcd value looks like a stored Kubernetes object, encrypted or not."""
     return value.startswith(BEGINNINGS) or (value.startswith(b"{") and b'"apiVersion"' in value)
 
 
 def possible_owner_keys(
     owner: OwnerReference, dependent: ObjectKey, samples: Iterable[ObjectKey]
 ) -> list[bytes]:
-    """Return the keys that the owner could have. `samples` contains one object of each kind.
+    """Return the etcd keys under which the owner of a Kubernetes object could be stored.
 
-    An owner reference has the kind in the singular, but a key has it in the plural.
+    `samples` has one key per kind, as owner references use the singular and keys the plural.
     """
     group = owner.api_version.rpartition("/")[0].encode() + b"/"
     stem = IRREGULAR_FOLDERS.get(owner.kind, owner.kind.lower().encode()[:-1])
@@ -145,7 +145,7 @@ def possible_owner_keys(
 
 
 def encryption_of(value: bytes) -> bytes:
-    """Return the value's prefix that names the encryption provider and key; empty if plain."""
+    """Return the prefix of a Kubernetes value that names its encryption key; b"" if plain."""
     beginning = ENCRYPTION.match(value)
     return beginning[0] if beginning else b""
 

@@ -47,7 +47,7 @@ class ObjectMetadata(NamedTuple):
 
 
 def read_metadata(value: bytes) -> ObjectMetadata | None:
-    """Parse an object's metadata. Return None if the value is encrypted or in an unknown form."""
+    """Parse a stored Kubernetes object's metadata; None if it is encrypted or unreadable."""
     try:
         return _from_protobuf(value) if value.startswith(PROTOBUF) else _from_json(value)
     except (ValueError, LookupError, AttributeError, TypeError, RecursionError):
@@ -55,7 +55,7 @@ def read_metadata(value: bytes) -> ObjectMetadata | None:
 
 
 def is_finished_job(value: bytes) -> bool:
-    """Return whether this Job is complete or has failed, so that it starts no more pods."""
+    """Return whether a stored Kubernetes Job is complete or has failed; False if unreadable."""
     try:
         conditions = _messages(value.removeprefix(PROTOBUF), *JOB_CONDITIONS)
         holding = {_text(one, 1) for one in conditions if _text(one, 2) == "True"}
@@ -65,7 +65,7 @@ def is_finished_job(value: bytes) -> bool:
 
 
 def number_at(value: bytes, path: tuple[int, ...]) -> int | None:
-    """Return the integer at `path` in a built-in object, or None if unset or unreadable."""
+    """Return the integer at a path of protobuf field numbers in a Kubernetes object, or None."""
     try:
         [message] = _messages(value.removeprefix(PROTOBUF), *path[:-1])
         number = dict(_fields(message)).get(path[-1])

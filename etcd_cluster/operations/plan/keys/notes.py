@@ -31,7 +31,7 @@ OWN_MANAGERS = (
 
 
 def object_notes(writes: Sequence[Difference], doomed: Sequence[bytes]) -> Iterator[str]:
-    """Yield notes about the risks that `restore-keys` cannot check or prevent."""
+    """Yield warnings about restoring these Kubernetes objects; `doomed` will be deleted again."""
     objects = objects_of(writes)
     if not objects:
         return

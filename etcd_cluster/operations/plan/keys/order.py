@@ -38,7 +38,10 @@ STAGE_OF = {kind: stage for stage, kinds in enumerate(STAGES) for kind in kinds}
 
 
 def plan_transactions(writes: Sequence[Difference]) -> list[Transaction]:
-    """Group the writes into ordered transactions. A run can be repeated after any of them."""
+    """Group the etcd keys to restore into transactions, with owners before their dependents.
+
+    An interrupted restore can be repeated after any of them.
+    """
     owners = restored_owners(writes)
     groups: list[list[Difference]] = []
     for family in sorted(_families(writes, owners), key=_family_rank):
@@ -52,7 +55,7 @@ def writes_of(transactions: Iterable[Transaction]) -> list[Difference]:
 
 
 def restored_owners(writes: Sequence[Difference]) -> dict[bytes, list[bytes]]:
-    """Map the key of each dependent to the keys of its owners among these writes."""
+    """Map the etcd key of each owned Kubernetes object to its owners' keys among `writes`."""
     objects = objects_of(writes)
     by_uid = {(stored.parts.root, stored.metadata.uid): key for key, stored in objects.items()}
     owners: dict[bytes, list[bytes]] = {}

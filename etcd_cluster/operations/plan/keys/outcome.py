@@ -43,12 +43,15 @@ class KeyOutcome:
 
 
 def is_transient(write: Difference) -> bool:
-    """Return whether Kubernetes routinely deletes or replaces this key, so that is no loss."""
+    """Return whether Kubernetes routinely deletes or recreates the object under this etcd key."""
     return write.stored is not None and write.stored.is_transient
 
 
 def doomed_keys(objects: Mapping[bytes, StoredObject], live_uids: Collection[str]) -> list[bytes]:
-    """Return the keys of objects that Kubernetes will delete once its controllers see them."""
+    """Return the keys of restored objects that Kubernetes will delete again, unless transient.
+
+    Their deletion had started, or no owner survives in `objects` or is in `live_uids`.
+    """
     staying = {key: one for key, one in objects.items() if not one.metadata.is_deleting}
     # An encrypted object with the name of an owner counts as this owner.
     encrypted = [one.parts for one in objects.values() if not one.is_readable]

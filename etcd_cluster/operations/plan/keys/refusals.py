@@ -66,7 +66,7 @@ def refuse_without_quorum(observation: Observation, desired: Desired) -> Refusal
 def refuse_full_cluster(
     writes: Sequence[Difference], observation: Observation, desired: Desired
 ) -> Refusal | None:
-    """Return a refusal if there is an alarm, or exceeding the quota could stop all writes."""
+    """Return a refusal if etcd has an alarm, or if `writes` could fill the database quota."""
     if alarms := cluster_alarms(observation):
         problem = f"{desired.cluster} accepts no writes: {'; '.join(alarms)}."
         return Refusal(problem=problem, fix=(_status_option(desired),))
@@ -90,7 +90,7 @@ def refuse_full_cluster(
 
 
 def needed_containers(writes: Sequence[Difference]) -> set[bytes]:
-    """Return the keys of the namespaces and CRDs that these objects need."""
+    """Return the etcd keys of the namespaces and CRDs that the objects in `writes` need."""
     definitions = {stored.parts.definition for stored in objects_of(writes).values()}
     return (definitions - {b""}) | _needed_namespaces(writes)
 

@@ -33,7 +33,7 @@ class CreatedObject(NamedTuple):
 
 
 def refuse_undo(objects: Sequence[CreatedObject], *, is_chosen: bool) -> Refusal | None:
-    """Return a refusal if deleting these objects in etcd is unsafe.
+    """Return a refusal if deleting restored Kubernetes objects directly in etcd is unsafe.
 
     `is_chosen` means that the user named their prefixes explicitly.
     """

@@ -41,7 +41,10 @@ from etcd_cluster.operations.state.observed import Observation
 def plan_defrag(
     observation: Observation, desired: Desired, names: Collection[str], done: Sequence[Step]
 ) -> Plan | Refusal:
-    """Plan to defragment these members one at a time, even if the database is full."""
+    """Plan to defragment the members in `names` one at a time, skipping those in `done`.
+
+    Refuse if the cluster is unhealthy. A full database alone does not count as unhealthy.
+    """
     if unreachable := refuse_unreachable(observation, desired):
         may_pause = desired.may_interrupt or has_spare_member(observation, desired)
         names = observation.reached.keys() & names
@@ -57,7 +60,10 @@ def plan_defrag(
 def plan_free_space(
     observation: Observation, desired: Desired, names: Collection[str], done: Sequence[Step]
 ) -> Plan | Refusal:
-    """Plan a snapshot, compaction and defragmentation. An alarm stays if that is not enough."""
+    """Plan a snapshot, compaction, defragmentation and test write, skipping steps in `done`.
+
+    An alarm is disarmed only if the data then fits into the quota.
+    """
     defrag = plan_defrag(observation, desired, names, done)
     if isinstance(defrag, Refusal):
         return defrag
@@ -112,7 +118,7 @@ def plan_reboot(
 
 
 def remaining_members(kind: type[Step], names: Collection[str], done: Sequence[Step]) -> list[str]:
-    """Return the sorted members for which no step of this kind is done yet."""
+    """Return the sorted `names` that have no step of type `kind` in `done`."""
     finished = {step.members[0] for step in done if isinstance(step, kind)}
     return sorted(set(names) - finished)
 

@@ -43,7 +43,7 @@ def refuse_departed(
 def refuse_replaced_data(
     observation: Observation, desired: Desired, names: Collection[str]
 ) -> Refusal | None:
-    """Return a refusal if the data on these members' machines is still needed."""
+    """Return a refusal if replacing the machines of `names` could lose data that is needed."""
     holders = [name for name in _data_holders(observation, desired) if name in names]
     set_back = [set_back_action(desired.target(name)) for name in holders]
     return _refuse_loss(holders, (*set_back, UP), observation) if holders else None

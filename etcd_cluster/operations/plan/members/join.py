@@ -125,7 +125,7 @@ def refuse_moved(observation: Observation, desired: Desired) -> Refusal | None:
 
 
 def refuse_renamed(observation: Observation, desired: Desired) -> Refusal | None:
-    """Return a refusal if a peer URL has a different member name in the configuration.
+    """Return a refusal if etcd and the configuration use different names for one peer URL.
 
     etcd identifies members by their peer URL.
     """
@@ -197,7 +197,7 @@ def _learners(observation: Observation, desired: Desired) -> frozenset[str]:
 
 
 def _removal_steps(observation: Observation, desired: Desired) -> Plan:
-    """Plan the removal of failed members and of learners that are no longer configured.
+    """Plan to remove members that are down or still learners, and no longer configured.
 
     etcd allows one learner at a time, so such a learner blocks the next one.
     """
@@ -217,7 +217,6 @@ def _removal_steps(observation: Observation, desired: Desired) -> Plan:
 
 
 def _join_steps(observation: Observation, desired: Desired, name: str) -> Plan:
-    """Plan the remaining steps of this member's join."""
     host = observation[name]
     members = (name,)
     entry = listed_entry(observation, desired, name)

@@ -65,7 +65,7 @@ def can_skip_leave(
 
 
 def why_nothing_to_leave(observation: Observation, desired: Desired, name: str) -> str:
-    """Return why the member has no cluster to leave, or "" if it must leave."""
+    """Return why the member `name` need not be removed from a cluster, or "" if it must be."""
     if name in observation.foreign_hosts(desired.token_prefix, desired.known_cluster):
         return f"{name} {FOREIGN}"
     if not _is_cluster_seen(observation, name):

@@ -32,7 +32,10 @@ def plan_membership(
 def plan_joins(
     observation: Observation, desired: Desired, *names: str, rule: JoinRule = None
 ) -> Plan | Refusal:
-    """Plan the joins of these members, one at a time."""
+    """Plan the joins of `names`, one at a time, after any joins that are already under way.
+
+    A refusal, including one from the extra check `rule`, is returned only if there is no step.
+    """
     steps: list[Step] = []
     first_refusal: Refusal | None = None
     for name in _join_order(observation, desired, names):
@@ -109,5 +112,5 @@ def refuse_minority(observation: Observation, desired: Desired) -> Refusal | Non
 
 
 def _may_be_learner(host: ObservedHost) -> bool:
-    """Return whether the member may be a learner. If etcd is down, an identity proves a voter."""
+    """Return whether etcd reports a learner, or is silent on a host without a member identity."""
     return host.status.learner if host.status else host.identity is None

@@ -49,7 +49,7 @@ def unreachable_newcomer(host: Unreachable, fix: Fix) -> Refusal:
 def joining_unseen_cluster(
     name: str, unreachable_text: str, bring_back: FixOption, stack: str
 ) -> Refusal:
-    """Refuse a join because no reachable host belongs to the stack's cluster."""
+    """Return the refusal to add a member when no reachable host is in the stack's cluster."""
     return refusal(
         f"{name} cannot join yet: no reachable host belongs to this stack's cluster, "
         f"and these hosts are unreachable: {unreachable_text}.",
@@ -135,7 +135,7 @@ def removing_from_a_weak_cluster(names: Iterable[str], issues: Iterable[HealthIs
 def leaving_unseen_cluster(
     name: str, unreachable: Mapping[str, str], bring_back: FixOption, stack: str
 ) -> Refusal:
-    """Refuse a leave because unreachable hosts may run a cluster that needs the member."""
+    """Return the refusal to remove a member that a cluster on unreachable hosts may need."""
     reasons = "; ".join(f"{other}: {reason}" for other, reason in sorted(unreachable.items()))
     return refusal(
         f"{name} cannot leave yet: no reachable host reports a cluster, "
@@ -150,7 +150,7 @@ def leaving_unseen_cluster(
 def leaving_without_quorum(
     member: DesiredMember, others: Iterable[str], issues: Iterable[HealthIssue], stack: str
 ) -> Refusal:
-    """Refuse a leave because the cluster has no quorum."""
+    """Return the refusal to remove a member from a cluster that has no quorum."""
     return refusal(
         f"{member.name} cannot leave: the cluster of {comma_list(others)} has no quorum, "
         "and without quorum it cannot remove a member.",
@@ -163,7 +163,7 @@ def leaving_without_quorum(
 def leaving_a_weak_cluster(
     member: DesiredMember, absent: Collection[str], issues: Iterable[HealthIssue]
 ) -> Refusal:
-    """Refuse a leave because another member is missing or unhealthy."""
+    """Return the refusal to remove a member while others are `absent` or unhealthy."""
     problem = (
         f"{member.name} cannot leave yet: "
         "other members are missing or unhealthy, and the cluster could lose its quorum."
@@ -178,7 +178,7 @@ def leaving_a_weak_cluster(
 
 
 def leaving_last(member: DesiredMember) -> Refusal:
-    """Refuse a leave because no other voter responds."""
+    """Return the refusal to remove a member when no other voting member responds."""
     name = member.name
     snapshot = ByHand(task="take_snapshot", words="take a snapshot")
     return refusal(
@@ -205,7 +205,7 @@ def stopping_needed_member(
 
 
 def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: str) -> Refusal:
-    """Refuse to stop a member because a quorum may exist, though no reachable host reports it."""
+    """Return the refusal to stop a member that a quorum on unreachable hosts may need."""
     return _without_quorum(
         f"{name} cannot be stopped: "
         f"no reachable host reports a cluster, but a cluster may need {name}.",
@@ -235,7 +235,6 @@ def _can_bring_vote(issue: HealthIssue) -> bool:
 
 
 def _without_journals(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
-    """Return the issues without duplicates and without their journal excerpts."""
     return tuple(dict.fromkeys(issue.without_journal() for issue in issues))
 
 

@@ -15,7 +15,7 @@ from etcd_cluster.operations.state.rebuilds import is_rebuild_due, last_rebuild
 
 
 def plan_rebuilds(observation: Observation, desired: Desired) -> Plan:
-    """Plan the due rebuilds, one member at a time. Earlier steps make all members healthy."""
+    """Plan to remove and re-add, without data, each serving member whose `rebuild` changed."""
     steps: list[Step] = []
     for host in observation.hosts_with_quorum:
         entry = listed_entry(observation, desired, host.name)

@@ -27,7 +27,7 @@ from etcd_cluster.operations.state.observed import Entry, Observation
 def refuse_replacements(
     observation: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Refusal | None:
-    """Return the first refusal for recreating the `recreated` machines and adding `joining`."""
+    """Return a refusal if it is unsafe to recreate these machines or add the `joining` members."""
     return (
         refuse_renamed(observation, desired)
         or _refuse_new_address(observation, desired, {*recreated} - {*joining})
@@ -41,10 +41,10 @@ def refuse_replacements(
 def may_prepare_restore(
     observation: Observation, desired: Desired, recreated: Collection[str]
 ) -> bool:
-    """Return whether `pulumi up --skip-preview` must install its files although it is refused.
+    """Return whether a refused `pulumi up` may still install the files that a restore needs.
 
-    A restore gets its hosts, SSH credentials and files only from such a run. That run must not
-    replace a reachable machine, or write to the host of another member or stack.
+    A restore gets its hosts, SSH credentials and files only from `pulumi up --skip-preview`. That
+    run must not replace a reachable machine, or write to the host of another member or stack.
     """
     has_existed = desired.known_cluster or observation.identities
     needs_restore = restoring_members(observation) or (has_existed and not observation.has_quorum)
@@ -106,7 +106,6 @@ def _refuse_stops(
 
 
 def _with_voter(observation: Observation, member: Member) -> Observation:
-    """Return a copy of the observation with this member listed as a voter."""
     entry = Entry(
         id="",
         name=member.name,

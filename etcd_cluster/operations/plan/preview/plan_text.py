@@ -25,7 +25,7 @@ class PlanText:
 
     @property
     def line(self) -> str:
-        """The whole plan in one line."""
+        """The text of all steps, then any effect on availability, in one line."""
         steps = ", then ".join(self.steps) or NOTHING_TO_CHANGE
         return f"{steps}; {self.effect}" if self.effect else steps
 

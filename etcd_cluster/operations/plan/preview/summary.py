@@ -88,7 +88,6 @@ def _voters(observation: Observation, desired: Desired) -> frozenset[str]:
 
 
 def _voter_problems(observation: Observation, desired: Desired) -> list[str]:
-    """Return a line for each unhealthy voter."""
     joined = only_voters(observation, desired)
     lost = _voters(observation, desired).difference(names_of(joined.members))
     problems = [f"{name}: the data is missing" for name in sorted(lost)]
@@ -99,13 +98,13 @@ def _voter_problems(observation: Observation, desired: Desired) -> list[str]:
 
 
 def describe_steps(steps: Sequence[Step], size: int) -> PlanText:
-    """Return the text of all steps, and of how the restarts affect availability."""
+    """Return the text of the steps, and how restarts affect a cluster of `size` members."""
     texts = tuple(text for step in steps for text in step.texts)
     return PlanText(texts, _effect_of_restarts(size) if any(map(_is_restart, steps)) else "")
 
 
 def stops_service(steps: Sequence[Step], size: int) -> bool:
-    """Return whether the cluster loses quorum during one of these steps."""
+    """Return whether a restart among these steps costs a cluster of `size` members its quorum."""
     return size - 1 < quorum_of(size) and any(map(_is_restart, steps))
 
 

@@ -31,7 +31,7 @@ from etcd_cluster.operations.state.unreachable import bring_back_option
 def abort_participants(
     observation: Observation, desired: Desired, lost: Collection[str]
 ) -> Desired | Refusal:
-    """Return the desired state limited to the members that take part in the abort, or refuse."""
+    """Return `desired` limited to the restore's members that are not `lost`, or a refusal."""
     begun = begun_restore(observation)
     if begun is None:
         return _refuse_without_restore(observation, desired)

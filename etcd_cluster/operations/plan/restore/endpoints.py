@@ -12,7 +12,7 @@ from etcd_cluster.operations.state.observed import Observation
 def endpoint_reminders(
     done: Iterable[Step], observation: Observation, desired: Desired
 ) -> list[str]:
-    """Return a reminder to update endpoints if these steps replaced the last lost member."""
+    """Return a reminder for non-kubeadm clients if `done` replaced the last lost member."""
     if any(client.kind == "kubeadm" for client in desired.declared):
         return []  # the plan gives them the endpoints
     joined = {name for step in done if isinstance(step, RecordNewMember) for name in step.members}

@@ -69,7 +69,7 @@ def not_as_configured(restored: Desired, desired: Desired) -> tuple[str, ...]:
 
 
 def can_read(file_set: FileSet, snapshot_minor: str) -> bool:
-    """Return whether the etcd in this file set can start with data of that minor version."""
+    """Return whether the etcd release in `file_set` is at least version `snapshot_minor`."""
     return version_numbers(minor_version(file_set.version)) >= version_numbers(snapshot_minor)
 
 

@@ -112,7 +112,7 @@ def refuse_wrong_lost(
     expected: set[str],
     usable: set[str],
 ) -> Refusal | None:
-    """Return a refusal if `lost` names a `usable` host, or omits an unreachable `expected` one."""
+    """Return a refusal if --lost names a `usable` host or omits an unreachable `expected` one."""
     if answering := usable.intersection(lost):
         really_lost = sorted(set(lost) - answering)
         option = ("--lost", ",".join(really_lost)) if really_lost else ()
@@ -169,7 +169,6 @@ def _options_to_reach(observation: Observation, desired: Desired, lost: Collecti
 
 
 def _again_with_lost(names: Iterable[str], lost: Collection[str]) -> Again:
-    """Return the action that reruns the command with these names added to --lost."""
     all_lost = ",".join(sorted({*lost, *names}))
     return Again(remove=("--lost",) if lost else (), add=("--lost", all_lost))
 

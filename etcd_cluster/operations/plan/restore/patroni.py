@@ -41,12 +41,12 @@ class PatroniSigns:
 
 
 def role_keys(scopes: Sequence[str]) -> list[str]:
-    """Return the keys that a restore deletes for the Patroni clusters with these prefixes."""
+    """Return Patroni's leader, sync, failover and failsafe keys under each of these prefixes."""
     return [scope + name for scope in scopes for name in ROLE_KEYS]
 
 
 def refuse_running_patroni(signs: PatroniSigns, *, is_serving: bool) -> Refusal | None:
-    """Return a refusal unless Patroni is known to be stopped. Pausing it requires `is_serving`."""
+    """Return a refusal unless Patroni is known to be stopped. `is_serving` means etcd is up."""
     if not signs.lines():
         return None
     problem = (

@@ -86,7 +86,7 @@ def plan_restore(
 def plan_preparation(
     observation: Observation, desired: Desired, snapshot: Snapshot
 ) -> Plan | Refusal:
-    """Plan only the preparation step of a restore, which does not affect the running cluster."""
+    """Plan only to unpack the snapshot next to the live data; no steps if that is done."""
     planned = plan_restore(observation, desired, snapshot)
     if isinstance(planned, Refusal):
         return planned
@@ -96,7 +96,7 @@ def plan_preparation(
 
 
 def is_restored(observation: Observation, sha256: str) -> bool:
-    """Return whether the cluster was already restored from this snapshot.
+    """Return whether every reachable host has data restored from the snapshot with this hash.
 
     Another restore would lose what was written since then.
     """

@@ -29,7 +29,7 @@ GROWTH = 256 * KIB  # the restore and the first start write to the database too
 
 
 def starting_quota(restored: Desired, last_good: Mapping[str, LastGood]) -> int:
-    """Return the lowest database quota that any member starts with after a restore, or 0."""
+    """Return the lowest database quota, in bytes, that a member starts with after a restore."""
     quotas = []
     for member in restored.members:
         previous = last_good.get(member.name)
@@ -42,7 +42,7 @@ def starting_quota(restored: Desired, last_good: Mapping[str, LastGood]) -> int:
 def refuse_full_database(
     size: int, quota: int, observation: Observation, desired: Desired
 ) -> Refusal | None:
-    """Return a refusal if the cluster accepts writes now, but would be full after the restore.
+    """Return a refusal if a snapshot of `size` bytes would fill a writable cluster's `quota`.
 
     Any other cluster gets only the warning: without quorum, no run can change its quota.
     """

@@ -73,7 +73,7 @@ def refuse_distant_minors(desired: Desired) -> Refusal | None:
 
 
 def refuse_authentication(accounts: Accounts | None, desired: Desired) -> Refusal | None:
-    """Return a refusal if the users in the snapshot would lock out the stack's certificates."""
+    """Return a refusal if a snapshot's etcd users, `accounts`, would lock out this stack."""
     names = locked_out_users(accounts, desired) if accounts else []
     if not names:
         return None

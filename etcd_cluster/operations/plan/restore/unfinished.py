@@ -54,7 +54,7 @@ def restore_command(desired: Desired, *options: str) -> Command:
 
 
 def abort_obstacle(observation: Observation) -> str:
-    """Return why the restore cannot be aborted, or "" if it can."""
+    """Return why the unfinished restore cannot be aborted; "" if it can, or if there is none."""
     begun = begun_restore(observation)
     if begun is None:
         return ""
@@ -78,7 +78,7 @@ def abort_obstacle(observation: Observation) -> str:
 
 
 def begun_restore(observation: Observation) -> RestoreRecord | None:
-    """Return the record of the unfinished restore, or None if there is none."""
+    """Return the details that a host saved about an unfinished restore, or None if none has."""
     return next((host.restore for host in observation.hosts if host.has_begun_restore), None)
 
 
@@ -119,7 +119,7 @@ def is_finished_somewhere(observation: Observation, token: str) -> bool:
 
 
 def is_committed(observation: Observation) -> bool:
-    """Return whether the restore has passed its check and started to open client ports."""
+    """Return whether a restore has started to open client ports, so that it cannot be aborted."""
     begun = begun_restore(observation)
     is_finished = begun is not None and is_finished_somewhere(observation, begun.token)
     return is_finished or "impossible" in map(undo_state, observation.hosts)

@@ -18,7 +18,7 @@ from etcd_cluster.operations.state.rebuilds import is_repaired_by_rebuild
 
 
 def can_start(observation: Observation, desired: Desired, target: DesiredMember) -> bool:
-    """Return whether the member is stopped, and has its data and the desired file set."""
+    """Return whether the member is stopped and has its data, current files and a writable disk."""
     host = observation[target.name]
     if host.unit.is_started or host.read_only or is_outdated(host, target):
         return False
@@ -59,7 +59,7 @@ def plan_start_outdated(observation: Observation, down: Collection[str]) -> Plan
 
 
 def plan_frozen_restart(observation: Observation, desired: Desired) -> Plan:
-    """Plan to restart frozen members with their current file set, as after a crash.
+    """Plan to kill and restart members whose etcd process hangs, keeping their current files.
 
     They do not vote, so the restart needs no quorum and may restore it.
     """

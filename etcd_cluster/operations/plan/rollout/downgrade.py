@@ -41,7 +41,7 @@ def steps_before_join(observation: Observation) -> Plan:
 def steps_before_restarts(
     observation: Observation, desired: Desired, unhealthy: Collection[str]
 ) -> Plan:
-    """Plan the step, if any, that must run before a member switches to another release."""
+    """Plan to start, cancel or finish etcd's data migration before a release change, if needed."""
     names = desired.names
     wanted = _desired_minor(desired)
     running = _running_minors(observation)

@@ -67,7 +67,10 @@ MAX_ENTRIES_BEHIND = 1000
 
 
 def plan_rollout(observation: Observation, desired: Desired, rule: JoinRule) -> Plan | Refusal:
-    """Plan the steps from the running cluster to the desired one; none if they match."""
+    """Plan the steps that make an existing cluster match `desired`, or refuse.
+
+    `rule` is an additional check that can refuse the join of a member.
+    """
     planned = _plan_changes(observation, desired, rule)
     if isinstance(planned, Refusal) or observation.unreachable:
         return planned
@@ -136,7 +139,7 @@ def _plan_changes(observation: Observation, desired: Desired, rule: JoinRule) ->
 def _plan_without_unreachable(
     observation: Observation, desired: Desired, refusal: Refusal
 ) -> Plan | Refusal:
-    """Plan for the reachable members if none has to stop. Otherwise return the refusal."""
+    """Plan the changes that are safe without the unreachable members, or return `refusal`."""
     is_recorded = all(map(_is_recorded, observation.hosts)) and not _plan_new_ids(
         observation, desired
     )
@@ -338,7 +341,7 @@ def plan_leader_move(observation: Observation, name: str, unhealthy: Collection[
 
 
 def new_leader(observation: Observation, name: str, unhealthy: Collection[str]) -> str | None:
-    """Return the first other healthy member that has no broken link and is not lagging.
+    """Return a healthy successor for the leader `name` with no lag or broken link, or None.
 
     A small lag is tolerated, because the hosts are not read at the same instant.
     """

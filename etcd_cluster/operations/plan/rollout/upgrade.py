@@ -125,7 +125,7 @@ def refuse_minor_during_bootstrap(observation: Observation, desired: Desired) ->
 
 
 def first_of_minor(observation: Observation, target: DesiredMember) -> str:
-    """Return the new minor version if this member is the first to run it, else ""."""
+    """Return `target`'s desired minor version if it is newer than all running ones, else ""."""
     wanted = _desired_version(target)
     if wanted is None:
         return ""
@@ -181,7 +181,6 @@ def _member_hosts(observation: Observation) -> list[ObservedHost]:
 
 
 def _running_versions(observation: Observation) -> dict[str, Version]:
-    """Return the running version of each member for which it is known."""
     versions = {}
     for host in _member_hosts(observation):
         if version := _running_version(host):

@@ -52,7 +52,7 @@ def accepted_clients(trials: Iterable[Trial]) -> set[str]:
 
 
 def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
-    """Return whether a CA rotation must also test this member without the previous CA.
+    """Return whether a CA rotation must also test the next member without the previous CA.
 
     `connected` lists its clients. The check passes only after all members were tried, because a
     client may know only one of them and share its address with others. After a failure, a member
@@ -65,7 +65,7 @@ def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
 
 
 def obstacles(trials: Sequence[Trial], generation: int) -> list[str]:
-    """Return why members must keep the previous CA, with one line per client or member."""
+    """Return one line per client or member that prevents removing the previous CA."""
     lines: dict[str, str] = {}
     for trial in trials:
         for client, rejections in trial.rejections_by_client().items():
