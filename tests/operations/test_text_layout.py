@@ -10,7 +10,7 @@ import pytest
 from etcd_cluster.etcd.text_layout import wrap_for_pulumi, wrap_text
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.state import fixes
-from etcd_cluster.operations.state.fixes import AGAIN, UP, MoveAoption, OnHost, fix_option
+from etcd_cluster.operations.state.fixes import AGAIN, UP, MoveAway, OnHost, fix_option
 from tests.operations.layout_rules import check_layout
 from tests.sources import PROJECT, source_files
 
@@ -72,7 +72,7 @@ def test_prose_is_broken_but_no_path_and_no_command(monkeypatch) -> None:
 
 def test_the_command_that_moves_files_aside_works_when_pasted(tmp_path) -> None:
     (tmp_path / "a b").write_text("kept")
-    command = MoveAoption(members=("m1",), paths=(f"{tmp_path}/a b", f"{tmp_path}/missing")).command
+    command = MoveAway(members=("m1",), paths=(f"{tmp_path}/a b", f"{tmp_path}/missing")).command
     subprocess.run(["sh", "-ec", command.replace("/root/", f"{tmp_path}/")], check=True)
     assert [file.read_text() for file in tmp_path.glob("etcd-aside.*/*")] == ["kept"]
 

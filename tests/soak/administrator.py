@@ -102,7 +102,7 @@ class Administrator:
         match action:
             case fixes.BringBack(members=names):  # he brings back what he can
                 return bool({*names} & self.hosts.off - self.hosts.lost) or not {*names} & self._gone()
-            case fixes.OnHost(members=names) | fixes.MoveAoption(members=names):
+            case fixes.OnHost(members=names) | fixes.MoveAway(members=names):
                 return not {*names} & self.hosts.off
             case fixes.Repair(members=names):
                 return bool(self._repairs(names))
@@ -145,7 +145,7 @@ class Administrator:
                 self.hosts.run(name, f"rm {path}/{BALLAST}")
             case fixes.Wait():
                 time.sleep(WAIT)
-            case fixes.BringBack() | fixes.SwitchOff() | fixes.OnHost() | fixes.MoveAoption():
+            case fixes.BringBack() | fixes.SwitchOff() | fixes.OnHost() | fixes.MoveAway():
                 self._on_hosts(action)
             case _:
                 self._configure(action)
@@ -188,7 +188,7 @@ class Administrator:
         copy.write_bytes(base64.b64decode(self.hosts.run(action.member, f"base64 {action.path}").stdout))
         self._copies[action.to] = str(copy)
 
-    def _on_hosts(self, action: fixes.BringBack | fixes.SwitchOff | fixes.OnHost | fixes.MoveAoption) -> None:
+    def _on_hosts(self, action: fixes.BringBack | fixes.SwitchOff | fixes.OnHost | fixes.MoveAway) -> None:
         self.site.disturbed()
         for name in action.members:
             match action:
@@ -199,7 +199,7 @@ class Administrator:
                 case fixes.OnHost(command=command):
                     done = self.hosts.run(name, command)
                     self.site.say(f"    {name}$ {command}: exit {done.returncode}", done.stdout + done.stderr)
-                case fixes.MoveAoption():
+                case fixes.MoveAway():
                     self.hosts.run(name, action.command)
 
     def _configure(self, action: Action) -> None:

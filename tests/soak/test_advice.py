@@ -21,9 +21,7 @@ ACTIONS = (
     fixes.Pulumi(arguments=("up", "--skip-preview")),
     fixes.Command(arguments=("restore", "--from", "m3", "--lost", "m1,m2"), stack="prod"),
     fixes.OnHost(members=BOTH, command="systemctl disable --now etcd"),
-    fixes.MoveAoption(
-        members=BOTH, paths=("/opt/etcd/identity.json", "/opt/etcd/initial.yml", "/opt/etcd/data/member")
-    ),
+    fixes.MoveAway(members=BOTH, paths=("/opt/etcd/identity.json", "/opt/etcd/initial.yml", "/opt/etcd/data/member")),
     fixes.BringBack(members=BOTH),
     fixes.SwitchOff(members=("m1",)),
     fixes.Repair(members=BOTH),

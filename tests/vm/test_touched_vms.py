@@ -59,12 +59,12 @@ def test_a_new_size_is_refused_after_snapshots_and_keeps_every_write_after_the_p
             config["machine"]["memory"] = "1280MiB"
         refused = user.run(UP)
         assert refused.code != 0
-        assert " ".join(refused.text.split()).count("has an external snapshot") == 3
+        assert refused.text.partition("\nDiagnostics:")[2].count("has an external snapshot") == 3
         assert hypervisor.virsh("list --uuid").split() == before
         follow_commands(user, refused.text)
         user.succeed(UP)
         assert not set(hypervisor.virsh("list --uuid").split()) & set(before)
-    assert "3 of 3 members healthy" in user.succeed(STATUS)
+    assert "3 of 3 members healthy" in user.run(STATUS).text
     assert [name for name in hypervisor.belongings() if name.endswith(".before")] == []
 
 

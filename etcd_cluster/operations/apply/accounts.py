@@ -23,7 +23,7 @@ from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import UNLOCK, Accounts, desired_passwords, is_denial
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, FixOption, MoveAoption, fix_option
+from etcd_cluster.operations.state.fixes import UP, FixOption, MoveAway, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 TOOLS_FILES = tuple(str(paths.SSL / name) for name in (paths.TOOLS_CERTIFICATE, paths.TOOLS_KEY))
@@ -137,4 +137,4 @@ def _undone_error(error: ScriptError | UnreachableError) -> OperationError:
 
 def _reinstall_option(names: tuple[str, ...]) -> FixOption:
     note = "These files were changed on the host, and 'pulumi up' installs them again."
-    return fix_option(MoveAoption(members=names, paths=TOOLS_FILES), UP, note=note)
+    return fix_option(MoveAway(members=names, paths=TOOLS_FILES), UP, note=note)

@@ -21,7 +21,7 @@ from etcd_cluster.operations.state.fixes import (
     CopyFile,
     Fix,
     FixOption,
-    MoveAoption,
+    MoveAway,
     OnHost,
     Pulumi,
     RaiseKey,
@@ -95,7 +95,7 @@ def _disable_etcd(names: Iterable[str]) -> OnHost:
 def set_aside(names: Iterable[str], *paths: str) -> tuple[Action, ...]:
     """Return the actions that stop and disable etcd on these hosts and move `paths` aside."""
     members = tuple(sorted(names))
-    return _disable_etcd(members), MoveAoption(members=members, paths=paths)
+    return _disable_etcd(members), MoveAway(members=members, paths=paths)
 
 
 def _correct_addresses_option() -> FixOption:
@@ -271,7 +271,7 @@ def foreign_data(names: Iterable[str]) -> Refusal:
     return refusal(
         f"{DATA} on {comma_list(members)} was not created by this program.",
         fix_option(
-            MoveAoption(members=members, paths=(DATA,)), AGAIN, when="you do not need this data"
+            MoveAway(members=members, paths=(DATA,)), AGAIN, when="you do not need this data"
         ),
     )
 

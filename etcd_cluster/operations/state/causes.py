@@ -20,7 +20,7 @@ from etcd_cluster.operations.state.fixes import (
     Fix,
     FixOption,
     FreeSpace,
-    MoveAoption,
+    MoveAway,
     OnHost,
     Wait,
     fix_option,
@@ -227,7 +227,7 @@ def changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
 
     `pulumi up` reinstalls missing files, but keeps modified ones, which may be intentional.
     """
-    actions: list[Action] = [MoveAoption(members=(name,), paths=changed)]
+    actions: list[Action] = [MoveAway(members=(name,), paths=changed)]
     if any(path.startswith(UNITS) for path in changed):
         actions.append(OnHost(members=(name,), command="systemctl daemon-reload"))
     return (fix_option(*actions, UP, when="you do not need these changes"),)

@@ -99,7 +99,7 @@ class Local(Record):
         return with_commands(ON_THIS_MACHINE, self.command)
 
 
-class MoveAoption(Record):
+class MoveAway(Record):
     """Move these files and directories out of their place on the hosts, if they exist."""
 
     action: Literal["move_away"] = "move_away"
@@ -341,7 +341,7 @@ Action = Annotated[
     | Command
     | OnHost
     | Local
-    | MoveAoption
+    | MoveAway
     | CopyFile
     | BringBack
     | SwitchOff

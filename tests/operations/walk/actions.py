@@ -61,7 +61,7 @@ def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] 
         case fixes.BringBack():
             machines = [world.machines[name] for name in action.members]
             return [partial(bring_back, machine) for machine in machines if machine.power != "lost"] or None
-        case fixes.SwitchOff() | fixes.ReplaceHosts() | fixes.OnHost() | fixes.MoveAoption():
+        case fixes.SwitchOff() | fixes.ReplaceHosts() | fixes.OnHost() | fixes.MoveAway():
             works = [_on_host(world, action, name) for name in action.members]
         case fixes.Mount() | fixes.FreeSpace() | fixes.WriteHostKey() | fixes.CopyFile():
             works = [_on_host(world, action, action.member)]
@@ -154,7 +154,7 @@ def _on_host(world: World, action: fixes.Action, name: str) -> Work | None:
             return partial(setattr, machine, "full", False)
         case fixes.CopyFile():
             return partial(_copy, world, name, action.to) if machine.data and machine.disk == "mounted" else None
-        case fixes.MoveAoption():
+        case fixes.MoveAway():
             return partial(_move_away, machine, action.paths)
         case _:
             return _shell(world, name, action.command)

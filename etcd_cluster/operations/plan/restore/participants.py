@@ -28,7 +28,7 @@ from etcd_cluster.operations.state.fixes import (
     ByHand,
     Command,
     Fix,
-    MoveAoption,
+    MoveAway,
     SwitchOff,
     fix_option,
 )
@@ -207,7 +207,7 @@ def _refuse_too_few(
     if not abort_obstacle(observation):
         return refusal(problem, fix_option(restore_command(desired, "--abort"), AGAIN))
     if is_committed(observation):  # so the restored data is in place on the remaining hosts
-        forget = MoveAoption(members=restoring_members(observation), paths=(RESTORE,))
+        forget = MoveAway(members=restoring_members(observation), paths=(RESTORE,))
         status = Command(arguments=("status",), stack=desired.stack)
         note = "It shows how the cluster can continue with the restored data."
         return refusal(problem, fix_option(forget, status, note=note))
