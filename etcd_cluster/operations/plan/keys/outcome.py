@@ -48,9 +48,10 @@ def is_transient(write: Difference) -> bool:
 
 
 def doomed_keys(objects: Mapping[bytes, StoredObject], live_uids: Collection[str]) -> list[bytes]:
-    """Return the keys of restored objects that Kubernetes will delete again, unless transient.
+    """Return the keys of restored objects that Kubernetes will delete again.
 
-    Their deletion had started, or no owner survives in `objects` or is in `live_uids`.
+    Their deletion had started, or no owner survives in `objects` or is in `live_uids`. Objects that
+    Kubernetes routinely deletes and recreates are not returned.
     """
     staying = {key: one for key, one in objects.items() if not one.metadata.is_deleting}
     # An encrypted object with the name of an owner counts as this owner.
