@@ -65,7 +65,7 @@ def test_hosts_that_refuse_the_login_are_not_reported_as_a_missing_cluster(
     monkeypatch.setattr(roster, "observe", refuses)
     assert look() is None
     output = capsys.readouterr().err
-    assert "c was not checked: m1: the host rejects the SSH key; m2: the host rejects the SSH key; m3" in output
+    assert "c was not checked: m1, m2, m3: the host rejects the SSH key" in output
     assert "no cluster yet" not in output
 
 

@@ -41,6 +41,7 @@ def use_kernel_of_the_lab(user: Workstation) -> None:
     shutil.copytree(PROJECT / ".cache/image", user.folder / ".cache/image", ignore=shutil.ignore_patterns("root-*"))
     with user.edited() as config:
         config |= {key: dev[f"etcd-cluster:{key}"] for key in ("image", "machine", "settings", "allow")}
+        config["limits"] |= {"connect": "180s", "observe": "300s"}  # emulated VMs that also serve a writer
 
 
 def follow_commands(user: Workstation, output: str) -> None:
@@ -52,7 +53,7 @@ def test_a_new_size_is_refused_after_snapshots_and_keeps_every_write_after_the_p
     hypervisor = user.hypervisor
     members = json.loads(user.succeed("pulumi stack output members --json"))
     urls = {name: member["client_url"] for name, member in members.items()}
-    with writing_to(urls, user.folder / ".clients/production/admin", seconds=SECONDS, rate=2, enter=hypervisor.enter):
+    with writing_to(urls, user.folder / ".clients/production/admin", seconds=SECONDS, rate=1, enter=hypervisor.enter):
         before = hypervisor.virsh("list --uuid").split()
         hypervisor.virsh(*(f"snapshot-create-as {vm} before --disk-only --atomic" for vm in before))
         with user.edited() as config:

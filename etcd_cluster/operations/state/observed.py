@@ -20,6 +20,7 @@ from etcd_cluster.operations.state.backups.store import ObservedStore, judged_at
 from etcd_cluster.operations.state.client_hosts.hosts import ObservedClientHost
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.inspection import Inspection, Probe
+from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 from etcd_cluster.operations.state.vms import VmState
 
@@ -356,7 +357,7 @@ class Observation(Record):
     @property
     def unreachable_text(self) -> str:
         """The unreachable hosts and their reasons, in one line."""
-        return "; ".join(f"{name}: {reason}" for name, reason in self.why_unreachable.items())
+        return "; ".join(group_by_text(self.why_unreachable.items()))
 
     @property
     def unreachable_problem(self) -> str:

@@ -31,7 +31,7 @@ def test_the_command_names_the_member_that_is_left_and_the_lost_ones() -> None:
 def test_a_preview_that_cannot_plan_names_the_command_too() -> None:
     _, desired = confirmed()
     found = preview(alone(), desired)
-    assert found.blind == "m2: no route to host; m3: no route to host"
+    assert found.blind == "m2, m3: no route to host"
     bring_back = "To fix this:\n  1. Make the hosts of m2, m3 reachable.\n  2. Run the command again."
     assert found.advice == f"{bring_back}\n{printed(alone(), desired)}"
 
