@@ -1,5 +1,7 @@
 """Lists the files of the project without git, which knows nothing of an unpacked archive."""
 
+import ast
+import gc
 from collections.abc import Iterator
 from fnmatch import fnmatch
 from functools import cache
@@ -29,3 +31,13 @@ def _files_below(folder: Path) -> Iterator[Path]:
 def _is_ignored(path: Path) -> bool:
     names = [path.name, f"{path.name}/"] if path.is_dir() else [path.name]
     return any(fnmatch(name, pattern) for name in names for pattern in IGNORED)
+
+
+def parse_file(path: Path) -> ast.Module:
+    """Return the syntax tree of a Python file."""
+    # Garbage of earlier tests can log a traceback, which parses too. Python 3.11 then raises SystemError here.
+    gc.disable()
+    try:
+        return ast.parse(path.read_text())
+    finally:
+        gc.enable()

@@ -1,7 +1,6 @@
 """The shape of the project, as docs/architecture.md promises it."""
 
 import ast
-import gc
 import graphlib
 import re
 from collections import Counter
@@ -11,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.sources import PROJECT, source_files
+from tests.sources import PROJECT, parse_file, source_files
 
 PACKAGE = "etcd_cluster"
 LINKED = {"components", "config"}  # folders of the top level, which are imported by their links in the package
@@ -117,12 +116,7 @@ def tracked(suffix: str) -> list[Path]:
 
 @cache
 def parsed(path: Path) -> ast.Module:
-    # Garbage of earlier tests can log a traceback, which parses too. Python 3.11 then raises SystemError here.
-    gc.disable()
-    try:
-        return ast.parse(path.read_text())
-    finally:
-        gc.enable()
+    return parse_file(path)
 
 
 @cache

@@ -16,6 +16,7 @@ from etcd_cluster.operations.apply.reconcile import converge
 from tests import released
 from tests.operations.commands.calls import answer_on
 from tests.operations.world import world
+from tests.sources import parse_file
 
 MODELS = {  # command -> the model that it prints
     "observe": "etcd_cluster.operations.state.observed:Observation",
@@ -114,7 +115,7 @@ def typed_places(place: str, value: object) -> Iterator[str]:
 def task_names(program: Path) -> set[str]:
     """Return the literal text of each argument for a parameter or field named `task`. No schema lists these names."""
     files = [file for folder in ("components", "etcd_cluster/operations") for file in (program / folder).rglob("*.py")]
-    nodes = [node for file in files for node in ast.walk(ast.parse(file.read_text()))]
+    nodes = [node for file in files for node in ast.walk(parse_file(file))]
     positions = {node.name: parameters(node).index("task") for node in nodes if "task" in parameters(node)}
     arguments = [node.value for node in nodes if isinstance(node, ast.keyword) and node.arg == "task"]
     for call in (node for node in nodes if isinstance(node, ast.Call)):

@@ -6,7 +6,7 @@ import pty
 import subprocess
 import sys
 
-from tests.sources import PROJECT, source_files
+from tests.sources import PROJECT, parse_file, source_files
 
 STARTS = ("subprocess.run", "subprocess.Popen", "subprocess.call", "subprocess.check_", "asyncio.create_subprocess")
 STARTS += ("os.exec", "os.system", "os.spawn", "os.posix_spawn", "os.popen")
@@ -47,7 +47,7 @@ def test_every_process_starts_in_a_new_session() -> None:
         str(path.relative_to(PROJECT))
         for path in product
         if any(start in path.read_text() for start in STARTS)
-        for node in ast.walk(ast.parse(path.read_text()))
+        for node in ast.walk(parse_file(path))
         if isinstance(node, ast.Call) and ast.unparse(node.func).startswith(STARTS)
         if "start_new_session" not in {keyword.arg for keyword in node.keywords}
     }

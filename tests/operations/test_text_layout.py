@@ -12,7 +12,7 @@ from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.state import fixes
 from etcd_cluster.operations.state.fixes import AGAIN, UP, MoveAway, OnHost, fix_option
 from tests.operations.layout_rules import check_layout
-from tests.sources import PROJECT, source_files
+from tests.sources import PROJECT, parse_file, source_files
 
 ACTIONS = get_args(get_args(fixes.Action)[0])
 LONG = " ".join(["a condition with many words"] * 6)
@@ -85,7 +85,7 @@ def test_no_message_tells_the_reader_to_run_a_command_within_a_sentence() -> Non
         for path in source_files()
         if path.suffix == ".py" and path.relative_to(PROJECT).parts[0] in {"etcd_cluster", "components", "config"}
         if "un '" in path.read_text()
-        for node in ast.walk(ast.parse(path.read_text()))
+        for node in ast.walk(parse_file(path))
         if isinstance(node, ast.Constant) and isinstance(node.value, str) and inline.search(node.value)
     }
     assert found == set()

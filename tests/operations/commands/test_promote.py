@@ -98,7 +98,7 @@ def test_a_key_that_was_not_copied_is_not_refused(
 @pytest.mark.usefixtures("project")
 def test_a_stack_without_a_file_is_named() -> None:
     with pytest.raises(
-        OperationError, match=r"Pulumi.prodution.yaml does not exist. Correct --to, or create the stack"
+        OperationError, match=r"Pulumi.prodution.yaml does not exist.\nCorrect --to, or create the stack"
     ):
         answer_of("promote", "--from", "staging.json", "--to", "prodution")
 

@@ -43,7 +43,7 @@ def test_a_stack_without_a_release_gets_the_source_of_the_other_one() -> None:
         == THERE["url"]
     )
     with pytest.raises(
-        OperationError, match=r"runs etcd 3\.6\.17, but no .* Write it .*: version: 3\.6\.17, sha256: cdcd"
+        OperationError, match=r"runs etcd 3\.6\.17, but no .*\nWrite it .*: version: 3\.6\.17, sha256: cdcd"
     ):
         config_changes.release_changes(read({}), read({"release": HERE}), runs(), FakeFiles())
 

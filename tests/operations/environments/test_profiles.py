@@ -41,13 +41,13 @@ def waiting(own: History, new: dict[str, str], staging: History, *exceptions: st
 @pytest.mark.parametrize("recorded", [KUBERNETES, RELEASED], ids=["today", "0.2.0"])
 def test_a_change_from_the_value_of_the_profile_to_the_default_of_etcd_waits(recorded: dict[str, str]) -> None:
     history = run((0, recorded))
-    assert waiting(history, SLOW, history).startswith(f"{WATCH}: 5s -> 10m\n    staging runs 5s, and has never run")
+    assert waiting(history, SLOW, history).startswith(f"{WATCH}: 5s -> 10m\n    - staging runs 5s, and has never run")
     assert not waiting(history, SLOW, run((0, SLOW)))
     assert not waiting(history, SLOW, run((0, ETCD)))
 
 
 def test_a_change_to_the_value_of_the_profile_waits() -> None:
-    assert waiting(run((0, SLOW)), KUBERNETES, run((0, ETCD))).startswith(f"{WATCH}: 10m -> 5s\n    staging runs 10m")
+    assert waiting(run((0, SLOW)), KUBERNETES, run((0, ETCD))).startswith(f"{WATCH}: 10m -> 5s\n    - staging runs 10m")
     assert not waiting(run((0, SLOW)), KUBERNETES, run((0, RELEASED)))
 
 

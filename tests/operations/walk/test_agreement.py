@@ -26,6 +26,7 @@ from tests.operations.walk.laws import BrokenLawError
 from tests.operations.walk.stack import CLIENT_HOSTS, Declared
 from tests.operations.walk.vm_state import Hardware
 from tests.operations.walk.world import Machine, World
+from tests.sources import parse_file
 
 PLAN = Path(steps.__file__).parent
 COMPONENTS = Path(probe.__file__).parents[1]
@@ -118,7 +119,7 @@ NOT_IN_EVERY_PREVIEW = {"check", "refuse_like_preview", "refuse_unfit_hypervisor
 
 def functions_in(folder: Path):
     for file in folder.rglob("*.py"):
-        for node in ast.walk(ast.parse(file.read_text())):
+        for node in ast.walk(parse_file(file)):
             if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                 called = {
                     ast.unparse(call.func).split(".")[-1] for call in ast.walk(node) if isinstance(call, ast.Call)
