@@ -12,7 +12,8 @@ WRONG_ADVICE = ("copy of", "clone of m", "systemctl", "reinstalled", "restore")
 
 
 def text_of(output: str) -> str:
-    return " ".join(output.split())
+    """Return the messages in one line, without the stack outputs that Pulumi prints after them."""
+    return " ".join(output.partition("\nOutputs:")[0].split())
 
 
 @contextmanager
