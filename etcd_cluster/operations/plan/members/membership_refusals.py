@@ -30,6 +30,7 @@ from etcd_cluster.operations.state.fixes import (
     set_back_action,
 )
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
+from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import Unreachable
 
 # Machines are replaced before the plan starts, so other members can be repaired only by a run
@@ -136,7 +137,7 @@ def leaving_unseen_cluster(
     name: str, unreachable: Mapping[str, str], bring_back: FixOption, stack: str
 ) -> Refusal:
     """Return the refusal to remove a member that a cluster on unreachable hosts may need."""
-    reasons = "; ".join(f"{other}: {reason}" for other, reason in sorted(unreachable.items()))
+    reasons = "; ".join(group_by_text(sorted(unreachable.items())))
     return refusal(
         f"{name} cannot leave yet: no reachable host reports a cluster, "
         f"and these hosts are unreachable: {reasons}. Their cluster may need {name}.",

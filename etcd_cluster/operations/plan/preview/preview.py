@@ -48,6 +48,7 @@ from etcd_cluster.operations.state.fixes import UP, Fix, fix_option
 from etcd_cluster.operations.state.health import HealthIssue, health_issues, repair_action
 from etcd_cluster.operations.state.links import repair_links_action
 from etcd_cluster.operations.state.member_list import listed_entry, matches_entry
+from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.unreachable import bring_back_option, replace_lost_fix
 
@@ -174,7 +175,9 @@ def _preview_unreachable(
             bring_back_option(observation, desired, unreachable),
             *replace_lost_fix(desired, unreachable),
         )
-    reasons = [f"{name}: {observation.unreachable_host(name).reason}" for name in unreachable]
+    reasons = group_by_text(
+        (name, observation.unreachable_host(name).reason) for name in unreachable
+    )
     advice = problem_with_fix(_describe_fixes(issues), fix)
     planned = plan(observation, desired)
     steps = None
