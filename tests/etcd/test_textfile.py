@@ -162,7 +162,7 @@ def test_nothing_is_written_if_another_user_has_replaced_the_directory_by_a_link
     os.lchown(host.exporter, 65534, 65534)
     done = host.attempt(host.root / "textfile/write")
     assert done.returncode == 1
-    assert f"{host.exporter} is a link of another user than root" in done.stderr
+    assert f"{host.exporter} is a symbolic link that is not owned by root" in done.stderr
     assert not list(elsewhere.iterdir())
 
 
