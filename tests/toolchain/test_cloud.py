@@ -143,7 +143,7 @@ def test_compare_and_promote_take_the_other_stack_from_the_same_organization(pro
         project.has_run(stack, config)
         project.configure(stack.rpartition("/")[2], config)
     compared = project.operate("compare", "--stack", "acme/production", "--with", "staging", "--json")
-    _, result = compared.text.split("\n", 1)  # the first line says what these stacks have not recorded
+    result = compared.text[compared.text.index("\n{") :]  # a message before it says what these stacks have not recorded
     assert json.loads(result) == {"settings.max_wals": {"acme/production": "5", "staging": "6"}}
     promoted = project.operate("promote", "--from", "staging", "--to", "acme/production")
     assert promoted.code == 0, promoted.text
