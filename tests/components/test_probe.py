@@ -215,7 +215,7 @@ def test_a_slow_host_discards_no_other_answer_and_is_left_to_the_rollout(monkeyp
     assert probe.is_repair_needed(looked)
     probe.print_preview(looked, [])
     printed = capsys.readouterr().err
-    assert f"{', '.join(slow)}: it has not answered within 0.01 s" in printed
+    assert f"{', '.join(sorted(slow))}: it has not answered within 0.01 s" in printed
     assert "not checked" not in printed
 
 

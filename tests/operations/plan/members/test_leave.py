@@ -43,7 +43,7 @@ def test_no_member_leaves_while_all_other_hosts_are_unreachable() -> None:
     for blind in (nobody, alone):
         steps = plan_leave(blind, wanted, "m1")
         assert isinstance(steps, Refusal)
-        assert "m2: gone" in steps.words
+        assert "m2, m3: gone" in steps.words
 
 
 def test_an_only_member_on_an_unreachable_host_has_no_cluster_to_leave() -> None:
