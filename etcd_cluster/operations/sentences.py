@@ -17,14 +17,6 @@ def count_text(count: int, singular: str, plural: str = "") -> str:
     return f"{count} {plural or singular + 's'}"
 
 
-def join_sentences(*texts: str) -> str:
-    """Join the non-empty texts with spaces, adding none after a line break."""
-    whole = ""
-    for text in filter(None, texts):
-        whole += text if text.endswith("\n") else f"{text} "
-    return whole.removesuffix(" ")
-
-
 def problem_with_fix(problem: str, fix: Iterable["FixOption"]) -> str:
     """Return the problem and, below it, each way to fix it. Secrets in URLs become `[secret]`."""
     options = [option.text(is_first=not number) for number, option in enumerate(fix)]

@@ -97,8 +97,7 @@ def cannot_reach_mirror(work: HypervisorWork) -> bool:
 
 def check_nftables(work: HypervisorWork, image: ImageFacts) -> Iterator[Finding]:
     """Check that new VMs include nftables or can install it."""
-    is_proven = any(vm.is_established and not vm.image for vm in work.vms.values())
-    if not cannot_reach_mirror(work) or image.shows_nftables or is_proven:
+    if not cannot_reach_mirror(work) or image.shows_nftables or work.is_image_proven:
         return
     key = "gateway" if work.spec.nameservers else "nameservers"
     found = f"its VMs cannot install nftables without {key}"

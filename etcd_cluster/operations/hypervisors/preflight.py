@@ -93,9 +93,8 @@ def _findings(
         yield from network_checks.check_reach(work)
         yield from network_checks.check_forwarding(work)
     if any(vm.root_volume for vm in work.vms.values()):
-        is_proven = any(vm.is_established and not vm.image for vm in work.vms.values())
         findings = check_image(work.cluster, image)
-        yield from (one for one in findings if one.level == "error" or not is_proven)
+        yield from (one for one in findings if one.level == "error" or not work.is_image_proven)
     yield from network_checks.check_other_vms(work, all_vms)
 
 

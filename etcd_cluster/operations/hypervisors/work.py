@@ -58,6 +58,11 @@ class HypervisorWork:
         """Whether a member already has a VM on this hypervisor, so its network works."""
         return any(vm.is_established for vm in self.vms.values())
 
+    @property
+    def is_image_proven(self) -> bool:
+        """Whether a member of the cluster already runs from the configured image here."""
+        return any(vm.is_established and not vm.image for vm in self.vms.values())
+
     def reservation(self, member: str) -> DhcpHost:
         """Return the DHCP reservation for this member's VM."""
         declared = self.cluster.vm_members[member]
