@@ -12,6 +12,8 @@ from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 
+SECONDS_TO_EXIT = 2  # limited, because a daemon such as an SSH master can keep the pipes open
+
 
 @asynccontextmanager
 async def detached_process(
@@ -33,6 +35,9 @@ async def detached_process(
         if process.returncode is None:
             with suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGKILL)
+            # asyncio prints a traceback if the process or its pipes outlive the event loop.
+            with suppress(TimeoutError):
+                await asyncio.wait_for(process.communicate(), SECONDS_TO_EXIT)
 
 
 async def run_detached(

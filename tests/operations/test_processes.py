@@ -1,11 +1,14 @@
 """No child process can stop a run by using the terminal."""
 
 import ast
+import asyncio
 import os
 import pty
+import signal
 import subprocess
 import sys
 
+from etcd_cluster.operations.processes import detached_process
 from tests.sources import PROJECT, parse_file, source_files
 
 STARTS = ("subprocess.run", "subprocess.Popen", "subprocess.call", "subprocess.check_", "asyncio.create_subprocess")
@@ -13,7 +16,7 @@ STARTS += ("os.exec", "os.system", "os.spawn", "os.posix_spawn", "os.popen")
 IN_THE_FOREGROUND = {  # Pulumi never starts these commands
     "etcd_cluster/operations/commands/bundle/install.py": "pip and Pulumi print their progress",
     "etcd_cluster/operations/commands/bundle/wheels.py": "pip may ask for the password of an index",
-    "etcd_cluster/operations/commands/run_etcdctl.py": "etcdctl replaces this process, and may ask for a password",
+    "etcd_cluster/operations/commands/etcdctl/binary.py": "etcdctl replaces this process, and may ask for a password",
 }
 # As the polkit agent of virsh does.
 VIRSH = f"""#!{sys.executable}
@@ -71,3 +74,14 @@ def test_a_program_that_changes_the_terminal_does_not_stop_a_background_run(tmp_
         os.close(master)
         os.close(terminal)
     assert done.returncode == 0
+
+
+def test_a_killed_process_has_ended_before_the_event_loop_closes() -> None:
+    """Otherwise, asyncio prints a traceback when the command exits."""
+
+    async def start_and_leave() -> int | None:
+        async with detached_process("sleep", "60") as process:
+            pass
+        return process.returncode
+
+    assert asyncio.run(start_and_leave()) == -signal.SIGKILL
