@@ -39,9 +39,9 @@ def command_plugin(binaries: Path, request: pytest.FixtureRequest) -> Iterator[P
         yield plugin
 
 
-@pytest.fixture(scope="session")
-def tls_plugin(binaries: Path) -> Iterator[Plugin]:
-    with Plugin(binaries / "pulumi-resource-tls") as plugin:
+@pytest.fixture(scope="session", params=[None, *OFFICIAL], ids=TOOLCHAINS)
+def tls_plugin(binaries: Path, request: pytest.FixtureRequest) -> Iterator[Plugin]:
+    with Plugin((request.param or binaries) / "pulumi-resource-tls") as plugin:
         yield plugin
 
 

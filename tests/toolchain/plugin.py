@@ -109,8 +109,11 @@ class Plugin:
         checked, _ = self.check(token, inputs)
         request = provider_pb2.DiffRequest(id="an-id", urn=urn(token), olds=struct(state), news=struct(checked))
         response = self._call("Diff", request)
-        assert bool(response.detailedDiff) == (response.changes == provider_pb2.DiffResponse.DIFF_SOME)
-        return {name: provider_pb2.PropertyDiff.Kind.Name(diff.kind) for name, diff in response.detailedDiff.items()}
+        kinds = {name: provider_pb2.PropertyDiff.Kind.Name(diff.kind) for name, diff in response.detailedDiff.items()}
+        if not kinds:  # the official tls plugin only lists the names
+            kinds = dict.fromkeys(response.diffs, "UPDATE") | dict.fromkeys(response.replaces, "UPDATE_REPLACE")
+        assert bool(kinds) == (response.changes == provider_pb2.DiffResponse.DIFF_SOME)
+        return kinds
 
     def update(self, token: str, state: Properties, inputs: Properties, *, preview: bool = False) -> dict[str, Any]:
         """Update the resource, and return its new state."""

@@ -91,9 +91,14 @@ def test_one_attempt_ends_after_its_timeout(command_plugin: Plugin, host: SshSer
         assert 0.9 < time.monotonic() - started < 14  # the default is 15
 
 
-@pytest.mark.parametrize("kind", ["ssh-ed25519", "ssh-rsa"])
-def test_the_pinned_host_key_is_requested_and_trusted(command_plugin: Plugin, host: SshServer, kind: str) -> None:
-    assert said(command_plugin, host.connection(hostKey=host.host_key(kind))) == "there"
+def test_the_pinned_host_key_is_requested_and_trusted(command_plugin: Plugin, host: SshServer) -> None:
+    assert said(command_plugin, host.connection(hostKey=host.host_key("ssh-ed25519"))) == "there"
+
+
+def test_a_pinned_rsa_key_fails_because_servers_refuse_sha1(command_plugin: Plugin, host: SshServer) -> None:
+    """This is why the configuration refuses RSA host keys."""
+    with pytest.raises(Refused, match="no common algorithm for host key"):
+        said(command_plugin, host.connection(hostKey=host.host_key("ssh-rsa")))
 
 
 def test_another_host_key_is_refused(command_plugin: Plugin, host: SshServer) -> None:

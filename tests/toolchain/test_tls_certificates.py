@@ -93,8 +93,8 @@ def test_an_authority_can_sign_and_has_the_sha1_of_its_key(authority: dict[str, 
     assert is_secret(authority["privateKeyPem"])
 
 
-@pytest.mark.parametrize(("asked", "found"), [(-1, None), (0, 0), (2, 2)])
-def test_the_path_length_is_that_of_the_input(tls_plugin: Plugin, asked: int, found: int | None) -> None:
+@pytest.mark.parametrize(("asked", "found"), [(-1, None), (0, None), (2, 2)])
+def test_only_a_positive_path_length_is_a_constraint(tls_plugin: Plugin, asked: int, found: int | None) -> None:
     _, state = tls_plugin.create(SELF, authority_inputs(tls_plugin, maxPathLength=asked))
     assert extension(state, x509.BasicConstraints).path_length == found
 
@@ -175,18 +175,28 @@ def test_all_other_changes_create_a_new_certificate(tls_plugin: Plugin, authorit
     assert set(tls_plugin.changes(LOCAL, leaf, {**inputs, **changed}).values()) == {"UPDATE_REPLACE"}
 
 
+@pytest.mark.parametrize("name", ["caCertPem", "caPrivateKeyPem", "certRequestPem"])
+@pytest.mark.parametrize(("form", "newline"), [("{}", "\r\n"), ("subject=CN\n{}", "\n"), ("{}\n", "\n")])
+def test_a_recorded_pem_with_crlf_or_other_text_is_only_updated(tls_plugin, authority, name, form, newline) -> None:
+    clean = leaf_inputs(tls_plugin, authority)
+    untidy = clean | {name: form.format(revealed(clean[name])).replace("\n", newline)}
+    _, leaf = tls_plugin.create(LOCAL, untidy)
+    assert tls_plugin.changes(LOCAL, leaf, clean) == {name: "UPDATE"}
+    updated = tls_plugin.update(LOCAL, leaf, clean)
+    assert (updated["certPem"], revealed(updated[name])) == (leaf["certPem"], revealed(clean[name]))
+    assert tls_plugin.changes(LOCAL, updated, untidy) == {name: "UPDATE_REPLACE"}
+
+
 @pytest.mark.parametrize(
     ("changes", "reason"),
     [
-        ({"caCertPem": "nothing"}, 'caCertPem: there is no PEM block in it; a block of type "CERTIFICATE" is needed'),
-        ({"allowedUses": ["serving"]}, "allowedUses: has to be one of"),
-        ({"validityPeriodHours": -1}, "validityPeriodHours: has to be a number of at least 0"),
-        ({"caPrivateKeyPemWo": "x"}, '"caPrivateKeyPemWo" is not supported'),
+        ({"caCertPem": "nothing"}, '(caCertPem|CA certificate PEM): .* type "CERTIFICATE"'),
+        ({"allowedUses": ["serving"]}, "allowed(U|_u)ses.* be one of"),
+        ({"validityPeriodHours": -1}, "(validityPeriodHours|validity_period_hours).* at least 0"),
     ],
 )
 def test_the_error_for_an_invalid_certificate_has_the_reason(
     tls_plugin: Plugin, authority: dict[str, Any], changes: dict[str, object], reason: str
 ) -> None:
-    with pytest.raises(Refused) as refused:
+    with pytest.raises(Refused, match=reason):
         tls_plugin.create(LOCAL, {**leaf_inputs(tls_plugin, authority), **changes})
-    assert reason in str(refused.value)

@@ -1,5 +1,7 @@
 """tls PrivateKey and CertRequest: cryptography checks the keys and requests."""
 
+import re
+
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import serialization
@@ -81,7 +83,8 @@ def test_the_state_has_the_defaults_and_any_change_replaces_the_key(tls_plugin: 
     assert tls_plugin.changes(KEY, state, {"algorithm": "ECDSA"}) == {}
     assert tls_plugin.changes(KEY, state, {"algorithm": "ECDSA", "ecdsaCurve": "P224"}) == {}
     changed = {"algorithm": "RSA", "ecdsaCurve": "P256"}
-    assert tls_plugin.changes(KEY, state, changed) == {"algorithm": "UPDATE_REPLACE", "ecdsaCurve": "UPDATE_REPLACE"}
+    changes = tls_plugin.changes(KEY, state, changed)  # the official plugin also lists the outputs
+    assert [changes.get(name) for name in (*changed, "rsaBits")] == ["UPDATE_REPLACE", "UPDATE_REPLACE", None]
 
 
 def test_a_state_of_the_official_plugin_causes_no_change(tls_plugin: Plugin) -> None:
@@ -93,16 +96,24 @@ def test_a_state_of_the_official_plugin_causes_no_change(tls_plugin: Plugin) -> 
 @pytest.mark.parametrize(
     ("inputs", "reason"),
     [
-        ({}, "algorithm is required"),
-        ({"algorithm": "DSA"}, 'algorithm: has to be one of ["RSA" "ECDSA" "ED25519"]'),
-        ({"algorithm": "ECDSA", "ecdsaCurve": "P1"}, 'ecdsaCurve: has to be one of ["P224" "P256" "P384" "P521"]'),
-        ({"algorithm": "RSA", "bits": 1}, '"bits" is not supported'),
+        ({}, "algorithm is required|required property 'algorithm'"),
+        ({"algorithm": "DSA"}, r'algorithm.* be one of:? \["RSA" "ECDSA" "ED25519"]'),
+        ({"algorithm": "ECDSA", "ecdsaCurve": "P1"}, r'ecdsa(C|_c)urve.* be one of:? \["P224" "P256" "P384" "P521"]'),
     ],
 )
 def test_the_error_for_an_invalid_key_has_the_reason(
     tls_plugin: Plugin, inputs: dict[str, object], reason: str
 ) -> None:
-    assert tls_plugin.check(KEY, inputs)[1] == [reason]
+    [failure] = tls_plugin.check(KEY, inputs)[1]
+    assert re.search(reason, failure)
+
+
+def test_unknown_inputs_are_ignored(tls_plugin: Plugin) -> None:
+    key = new_key(tls_plugin, algorithm="ED25519", bits=1)
+    assert "bits" not in key
+    subject = {"commonName": "m1", "name": "other"}
+    _, state = tls_plugin.create(REQUEST, {"privateKeyPem": key["privateKeyPem"], "subject": subject})
+    assert x509.load_pem_x509_csr(state["certRequestPem"].encode()).subject.rfc4514_string() == "CN=m1"
 
 
 def test_a_request_has_the_names_of_its_inputs(tls_plugin: Plugin) -> None:
@@ -138,9 +149,8 @@ def test_a_new_or_unknown_key_or_name_creates_a_new_request(tls_plugin: Plugin) 
 @pytest.mark.parametrize(
     ("inputs", "reason"),
     [
-        ({"privateKeyPem": "nothing"}, "privateKeyPem: there is no PEM block in it"),
-        ({"ipAddresses": ["10.1.2.300"]}, 'ipAddresses: "10.1.2.300" is not an IP address'),
-        ({"subject": {"name": "m1"}}, '"name" is not one of'),
+        ({"privateKeyPem": "nothing"}, "privateKeyPem: there is no PEM block in it|parse private key PEM"),
+        ({"ipAddresses": ["10.1.2.300"]}, '"10.1.2.300" is not an IP address|Invalid IP address.*"10.1.2.300"'),
     ],
 )
 def test_the_error_for_an_invalid_request_has_the_reason(

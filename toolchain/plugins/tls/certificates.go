@@ -16,8 +16,8 @@ import (
 
 var selfSignedCert = kind{
 	inputs: certificateInputs(map[string]input{
-		"privateKeyPem":     {required: true},
-		"subject":           {refuse: unknownNames},
+		"privateKeyPem":     {required: true, isPEM: true},
+		"subject":           {refuse: notMapping},
 		"dnsNames":          {},
 		"ipAddresses":       {},
 		"uris":              {},
@@ -31,9 +31,9 @@ var selfSignedCert = kind{
 
 var locallySignedCert = kind{
 	inputs: certificateInputs(map[string]input{
-		"caCertPem":       {required: true},
-		"caPrivateKeyPem": {required: true},
-		"certRequestPem":  {required: true},
+		"caCertPem":       {required: true, isPEM: true},
+		"caPrivateKeyPem": {required: true, isPEM: true},
+		"certRequestPem":  {required: true, isPEM: true},
 	}),
 	computed: append([]string{"caKeyAlgorithm"}, certificateOutputs...),
 	secrets:  []string{"caPrivateKeyPem"},
@@ -123,8 +123,7 @@ func (s settings) complete(template *x509.Certificate, public crypto.PublicKey) 
 		template.IsCA = true
 	}
 	if length := s.number("maxPathLength"); length >= 0 && template.IsCA {
-		template.MaxPathLen = length
-		template.MaxPathLenZero = length == 0
+		template.MaxPathLen = length // as in the official plugin, 0 sets no constraint
 	}
 	if s.flag("isCaCertificate") || s.flag("setSubjectKeyId") {
 		template.SubjectKeyId, err = subjectKeyID(public)

@@ -3,6 +3,7 @@ package main
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	provider "github.com/pulumi/pulumi-go-provider"
@@ -22,9 +23,25 @@ func (k kind) changes(state, inputs property.Map, ignored []string) map[string]p
 		if !is.HasComputed() && reflect.DeepEqual(plain(was), plain(is)) {
 			continue
 		}
-		changes[name] = provider.PropertyDiff{Kind: difference(wasThere, isThere, !input.updates), InputDiff: true}
+		changes[name] = provider.PropertyDiff{Kind: difference(wasThere, isThere, input.replaces(was)), InputDiff: true}
 	}
 	return changes
+}
+
+// replaces returns whether a change of this input from the recorded value needs a new resource.
+//
+// The official plugin takes a recorded PEM with CRLF or surrounding text for the checksum that its early
+// versions stored, and only updates it (internal/provider/common.go of terraform-provider-tls 4.2.1).
+func (i input) replaces(recorded property.Value) bool {
+	if !i.isPEM || !recorded.IsString() {
+		return !i.updates
+	}
+	lines := strings.Split(strings.TrimSuffix(recorded.AsString(), "\n"), "\n")
+	return isBoundary(lines[0], "BEGIN") && isBoundary(lines[len(lines)-1], "END")
+}
+
+func isBoundary(line, word string) bool {
+	return strings.HasPrefix(line, "-----"+word+" ") && strings.HasSuffix(line, "-----")
 }
 
 func difference(wasThere, isThere, replaces bool) provider.DiffKind {

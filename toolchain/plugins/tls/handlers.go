@@ -85,7 +85,7 @@ func update(_ context.Context, req provider.UpdateRequest) (provider.UpdateRespo
 	}
 	state := req.State.Delete("__pulumi_raw_state_delta") // the official plugin's own, of the state before
 	for name, value := range k.settings(req.Inputs) {
-		if k.inputs[name].updates {
+		if !k.inputs[name].replaces(req.State.Get(name)) {
 			state = state.Set(name, value)
 		}
 	}

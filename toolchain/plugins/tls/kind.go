@@ -24,6 +24,8 @@ type kind struct {
 type input struct {
 	required bool
 	updates  bool
+	// isPEM is true if a change replaces the resource only when the recorded value is plain PEM.
+	isPEM bool
 	// otherwise is the value if none is given.
 	otherwise property.Value
 	// refuse returns why a value cannot be taken, or nothing.
@@ -101,12 +103,8 @@ func (k kind) failures(given property.Map) []provider.CheckFailure {
 		failures = append(failures, provider.CheckFailure{Property: name, Reason: reason})
 	}
 	for name, value := range given.AllStable {
-		input, known := k.inputs[name]
-		switch {
-		case name == "__defaults" || value.IsNull():
-		case !known:
-			fail(name, fmt.Sprintf("%q is not supported", name))
-		case input.refuse != nil && !value.HasComputed():
+		// The official plugin ignores inputs that it does not know.
+		if input := k.inputs[name]; input.refuse != nil && !value.IsNull() && !value.HasComputed() {
 			if reason := input.refuse(value); reason != "" {
 				fail(name, fmt.Sprintf("%s: %s", name, reason))
 			}

@@ -8,15 +8,14 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"slices"
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 )
 
 var certRequest = kind{
 	inputs: map[string]input{
-		"privateKeyPem": {required: true},
-		"subject":       {refuse: unknownNames},
+		"privateKeyPem": {required: true, isPEM: true},
+		"subject":       {refuse: notMapping},
 		"dnsNames":      {},
 		"ipAddresses":   {},
 		"uris":          {},
@@ -77,19 +76,9 @@ func (s settings) names() (names, error) {
 
 var emailAddress = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 1}
 
-var subjectNames = []string{
-	"commonName", "country", "emailAddress", "locality", "organization", "organizationalUnit", "postalCode", "province",
-	"serialNumber", "streetAddresses",
-}
-
-func unknownNames(value property.Value) string {
+func notMapping(value property.Value) string {
 	if !value.IsMap() {
 		return "has to be a mapping"
-	}
-	for name := range value.AsMap().AllStable {
-		if !slices.Contains(subjectNames, name) {
-			return fmt.Sprintf("%q is not one of %q", name, subjectNames)
-		}
 	}
 	return ""
 }
