@@ -24,7 +24,7 @@ help: ## show this list
 .venv/.stamp: requirements-dev.txt pyproject.toml etcd_cluster/version.py
 	test -x $(BIN)/pip || $(PYTHON) -m venv .venv
 	$(BIN)/pip install --quiet --require-hashes --requirement requirements-dev.txt
-	$(BIN)/pip install --quiet --no-deps --no-build-isolation --editable .
+	$(BIN)/pip install --quiet --quiet --no-deps --no-build-isolation --editable .
 	touch $@
 
 venv: .venv/.stamp ## create the Python environment, with the command etcd-cluster

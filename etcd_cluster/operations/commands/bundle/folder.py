@@ -35,7 +35,6 @@ class BundleRequest(CommandOptions):
 def write_bundle(request: BundleRequest) -> dict[str, str]:
     """Write the offline bundle, reusing valid archives, and return each file's SHA-256 by path."""
     folder = request.folder
-    wheels.require_pip()
     wheels.require_other_source(folder, request.wheels)
     print_progress("reading the published checksums")
     releases = [

@@ -1,8 +1,6 @@
 """Downloads the Python packages of a bundle with pip."""
 
-import importlib.util
 import os
-import shlex
 import shutil
 import subprocess
 import sys
@@ -17,7 +15,6 @@ from etcd_cluster.operations.commands.shared import own_package
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.invocation import PROGRAM
 from etcd_cluster.operations.progress import print_progress
-from etcd_cluster.operations.state.fixes import AGAIN, Local, fix_option
 from etcd_cluster.operations.web_trust import authority_files
 
 PIP = (sys.executable, "-m", "pip")
@@ -34,15 +31,6 @@ def platform_tags(platform: str) -> list[str]:
     machine = "x86_64" if architecture == "amd64" else "aarch64"
     minors = reversed(range(FIRST_MANYLINUX, OLDEST_GLIBC[1] + 1))
     return [*(f"manylinux_2_{minor}_{machine}" for minor in minors), f"manylinux2014_{machine}"]
-
-
-def require_pip() -> None:
-    """Raise OperationError if pip is missing, as in an environment that uv created."""
-    if importlib.util.find_spec("pip") is None:
-        install = Local(command=shlex.join([sys.executable, "-m", "ensurepip"]))
-        raise OperationError(
-            "a bundle needs pip, and this Python has none.", fix_option(install, AGAIN)
-        )
 
 
 def require_other_source(folder: Path, source: str | None) -> None:

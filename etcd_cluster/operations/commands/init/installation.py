@@ -1,6 +1,5 @@
 """The virtual environment of a new project."""
 
-import importlib.util
 import shlex
 import site
 import subprocess
@@ -8,7 +7,6 @@ import venv
 import zipfile
 from pathlib import Path
 
-from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.invocation import PROGRAM
 
 LINK = "etcd-cluster-installation.pth"
@@ -21,14 +19,7 @@ def create_environment(folder: Path, wheel: Path) -> None:
     The environment finds all other packages in the current installation, so nothing is downloaded.
     Packages that pip installs into it later take precedence.
     """
-    # Pulumi lists the packages of a program with pip.
-    builder = venv.EnvBuilder(symlinks=True, with_pip=importlib.util.find_spec("pip") is None)
-    try:
-        builder.create(folder)
-    except (subprocess.CalledProcessError, SystemExit):  # Debian's venv exits
-        raise OperationError(
-            f"Python cannot install pip into {folder}. On Debian, install python3-venv."
-        ) from None
+    venv.EnvBuilder(symlinks=True).create(folder)
     directories = site.getsitepackages()
     if site.ENABLE_USER_SITE:
         directories.insert(0, site.getusersitepackages())
