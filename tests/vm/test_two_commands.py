@@ -36,6 +36,7 @@ def test_the_two_commands_end_with_three_healthy_members_and_destroy_leaves_noth
     user.succeed(f"etcd-cluster init {LOCAL}")
     user.succeed("pulumi up --yes")
     assert "3 of 3 members healthy" in user.succeed("etcd-cluster status --stack production")
+    assert user.succeed("etcd-cluster etcdctl put greeting hello --command-timeout=60s --stack production") == "OK\n"
     assert len(user.hypervisor.reservations()) == 3
     assert "reserves" not in user.succeed("pulumi preview --expect-no-changes")
     destroy(user)

@@ -43,7 +43,7 @@ OTHERS = {
     "they only read or wait, for Pulumi": "guard relay vm-address check-logins pre-destroy",
     "they write files on this machine": "init bundle promote",
     "they write to the backup store, or test it": "backup drill last-backup",
-    "the process becomes etcdctl": "run-etcdctl",
+    "the process becomes etcdctl": "etcdctl run-etcdctl",
 }
 
 

@@ -46,8 +46,11 @@ def parse_arguments(arguments: Sequence[str]) -> tuple[Subcommand[Any], CommandO
     name = ProgramParser().parse_args(arguments[:1]).command
     command = load_command(name)
     parser = command_parser(command)
-    parse = parser.parse_args if command.passes_arguments_on else parser.parse_intermixed_args
-    values = vars(parse(arguments[1:]))
+    if command.split_arguments:
+        own, passed = command.split_arguments(list(arguments[1:]))
+        values = vars(parser.parse_args(own)) | {"arguments": passed}
+    else:
+        values = vars(parser.parse_intermixed_args(arguments[1:]))
     if values.get("stack") == "" and is_terminal():
         # Probably an unset shell variable. Defaulting to the selected stack could be wrong.
         parser.error("the name of the stack is empty")

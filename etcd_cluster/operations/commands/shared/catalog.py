@@ -17,6 +17,7 @@ MODULES = {  # in the order of --help
     "observe": "observe",
     "report": "report.command",
     "converge": "converge.command",
+    "etcdctl": "etcdctl.command",
     "defrag": "maintenance.defrag",
     "free-space": "maintenance.free_space",
     "reboot": "maintenance.reboot",
@@ -39,7 +40,7 @@ MODULES = {  # in the order of --help
     "check-logins": "members.check_logins",
     "last-backup": "backups.last_backup",
     "pre-destroy": "pre_destroy",
-    "run-etcdctl": "run_etcdctl",
+    "run-etcdctl": "etcdctl.for_output",
 }
 
 

@@ -103,5 +103,6 @@ class Subcommand(Generic[Options]):
     # If set, the command prints the stack that it defaults to, and finally the `status` verdict.
     changes_cluster: bool = False
     is_rollout: bool = False  # it is the last step of `pulumi up`; its result includes the verdict
-    passes_arguments_on: bool = False  # to another tool, so its own options must come first
+    # Separates its own options from those for another tool, which become `options.arguments`.
+    split_arguments: Callable[[list[str]], tuple[list[str], list[str]]] | None = None
     detaches: bool = False  # it runs detached, to finish the current step if it is killed

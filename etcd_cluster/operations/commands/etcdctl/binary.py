@@ -1,4 +1,4 @@
-"""`run-etcdctl`: runs etcdctl for a stack's `etcdctl` output, if the release is an archive."""
+"""Finds an etcdctl that runs on this machine, and starts it."""
 
 import hashlib
 import json
@@ -7,11 +7,10 @@ import shutil
 import subprocess
 import tarfile
 import tempfile
-from argparse import REMAINDER, ArgumentParser
+from collections.abc import Mapping
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
-from typing import IO
+from typing import IO, NoReturn
 
 from pydantic import ValidationError
 
@@ -20,13 +19,8 @@ from etcd_cluster.config.parse import release_spec
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.spec import ReleaseSpec
 from etcd_cluster.config.spelling import normalize_mapping
+from etcd_cluster.config.values import Values
 from etcd_cluster.etcd.text_layout import paragraphs
-from etcd_cluster.operations.commands.shared.declaration import (
-    Answer,
-    CommandGroup,
-    CommandOptions,
-    Subcommand,
-)
 from etcd_cluster.operations.downloads import open_url
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack.current_config import read_without_secrets
@@ -41,33 +35,31 @@ INSTALL = (
 )
 
 
-@dataclass(frozen=True, kw_only=True)
-class EtcdctlOptions(CommandOptions):
-    """The options of `run-etcdctl`."""
+def find_etcdctl(stack: str, applied: Values | None = None) -> str:
+    """Return the etcdctl on PATH, or else that of the stack's release, or raise OperationError.
 
-    arguments: list[str]
-
-    @classmethod
-    def add_arguments(cls, parser: ArgumentParser) -> None:
-        """Add the stack argument, and collect all remaining arguments for etcdctl."""
-        parser.add_argument("stack", help="the stack whose release has etcdctl")
-        parser.add_argument("arguments", nargs=REMAINDER, help="the arguments of etcdctl")
-
-
-def run_etcdctl(options: EtcdctlOptions, _stdin: str) -> Answer:
-    """Replace this process with etcdctl, or raise OperationError with how to install it."""
+    The release is read from `applied`, the configuration of the last run, or from the stack file.
+    """
     try:
-        program = shutil.which(ETCDCTL) or str(unpacked_etcdctl(_read_release(options.stack)))
+        return shutil.which(ETCDCTL) or str(_etcdctl_of(_read_release(stack, applied)))
     except OperationError as error:
         raise OperationError(
             paragraphs([f"etcdctl is not on PATH, and {error}", INSTALL])
         ) from None
-    environment = {name: value for name, value in os.environ.items() if name not in PROXIES}
-    os.execve(program, [ETCDCTL, *options.arguments], environment)  # noqa: S606
 
 
-def _read_release(stack: str) -> ReleaseSpec:
-    configured = read_without_secrets(stack).get("release")
+def exec_etcdctl(binary: str, arguments: list[str], variables: Mapping[str, str]) -> NoReturn:
+    """Replace this process with etcdctl, which gets all `variables` except those for a proxy."""
+    environment = {name: value for name, value in variables.items() if name not in PROXIES}
+    try:
+        os.execve(binary, [ETCDCTL, *arguments], environment)  # noqa: S606
+    except OSError as error:
+        problem = f"{binary} cannot start: {error.strerror}"
+        raise OperationError(paragraphs([problem, INSTALL])) from None
+
+
+def _read_release(stack: str, applied: Values | None) -> ReleaseSpec:
+    configured = _release_keys(applied) if applied else read_without_secrets(stack).get("release")
     keys = normalize_mapping(configured, ReleaseSource) if isinstance(configured, dict) else {}
     try:
         return release_spec(ReleaseSource.model_validate_json(json.dumps(keys)), LocalFiles())
@@ -75,8 +67,17 @@ def _read_release(stack: str) -> ReleaseSpec:
         raise OperationError(f"the configuration of {stack} shows no release") from None
 
 
-def unpacked_etcdctl(release: ReleaseSpec) -> Path:
+def _release_keys(applied: Values) -> dict[str | int, str]:
+    keys = {path[1]: one.text for path, one in applied.items() if path[0] == "release" and one.text}
+    if "directory" in keys:
+        del keys["sha256"]  # the record contains a short digest of all binaries here
+    return keys
+
+
+def _etcdctl_of(release: ReleaseSpec) -> Path:
     """Return the path of the release's etcdctl, unpacked on first use, or raise OperationError."""
+    if release.directory:
+        return Path(release.etcdctl)
     target = UNPACKED / release.store
     if target.exists():
         return target
@@ -130,18 +131,3 @@ def _require_runnable(program: Path, release: ReleaseSpec) -> None:
         raise OperationError(
             f"the etcdctl of {release.title} does not run on this machine"
         ) from None
-
-
-COMMAND = Subcommand(
-    name="run-etcdctl",
-    group=CommandGroup.PULUMI,
-    summary=(
-        "run the etcdctl on PATH, or else the one in the release; the stack output `etcdctl` "
-        "contains the full command"
-    ),
-    example="production version",
-    options=EtcdctlOptions,
-    action=run_etcdctl,
-    stack_option=None,
-    passes_arguments_on=True,
-)

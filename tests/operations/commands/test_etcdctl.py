@@ -1,4 +1,4 @@
-"""The output `etcdctl` works with a release from an archive, or says what to install."""
+"""The command and the output `etcdctl` pass their arguments on, and find a binary or say what to install."""
 
 import hashlib
 import io
@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.operations.commands.calls import PROJECT
+from tests.operations.commands.calls import PROJECT, options_of
 
 pytestmark = pytest.mark.slow
 ECHO = '#!/bin/sh\necho "{} $* proxy=$https_proxy"\n'
@@ -62,3 +62,33 @@ def test_without_a_usable_etcdctl_it_says_what_to_install(tmp_path: Path, etcdct
     assert reason in done.stderr
     assert "Install etcdctl on this machine" in done.stderr
     assert list((tmp_path / ".cache/etcdctl").iterdir()) == []
+
+
+def test_an_etcdctl_for_another_system_on_path_is_reported(tmp_path: Path) -> None:
+    write_program(tmp_path / "bin/etcdctl", "for another system")
+    done = run_output(tmp_path)
+    assert done.returncode == 1
+    assert "bin/etcdctl cannot start: Exec format error" in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("typed", "cluster", "passed"),
+    [
+        ("--stack prod get a", "", "get a"),
+        ("get a --stack prod --prefix", "", "get a --prefix"),
+        ("-w table member list --stack=prod", "", "-w table member list"),
+        ("--cluster events endpoint health --cluster --stack prod", "events", "endpoint health --cluster"),
+        ("--stack prod get --help", "", "get --help"),
+        ("--stack prod -- --help", "", "--help"),
+        ("--stack prod put -- --stack --json", "", "put -- --stack --json"),
+    ],
+)
+def test_own_options_are_separated_from_those_of_etcdctl(typed: str, cluster: str, passed: str) -> None:
+    options = options_of("etcdctl", *typed.split())
+    assert (options.stack, options.cluster, options.arguments) == ("prod", cluster, passed.split())
+
+
+def test_a_script_must_name_the_stack(capsys: pytest.CaptureFixture) -> None:
+    with pytest.raises(SystemExit, match="2"):
+        options_of("etcdctl", "del", "a")
+    assert "required: --stack" in capsys.readouterr().err
