@@ -20,12 +20,13 @@ from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, disks, 
 from etcd_cluster.components.hosts.libvirt.boot_report import boot_hooks
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.keys import LoginKeys, create_ecdsa_key
-from etcd_cluster.components.hosts.libvirt.recorded_vm import ADDRESS, DATA_DEVICE, GIB, RecordedVm
+from etcd_cluster.components.hosts.libvirt.recorded_vm import ADDRESS, DATA_DEVICE, RecordedVm
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
 from etcd_cluster.operations.hypervisors.console import console_file
 from etcd_cluster.operations.hypervisors.domains import domain_name, owner_text
+from etcd_cluster.operations.state.units import GIB
 from etcd_cluster.remote.host import SshTarget
 
 CPU_MODE = {"kvm": "host-passthrough", "qemu": "maximum"}

@@ -19,10 +19,10 @@ from etcd_cluster.operations.hypervisors.work import VmWork
 from etcd_cluster.operations.stack.recorded import HYPERVISOR, MEMBERSHIP, ROLLOUT
 from etcd_cluster.operations.stack.renamed import token_prefix
 from etcd_cluster.operations.stack.vms import DOMAIN, SHORT, VOLUME
+from etcd_cluster.operations.state.units import GIB
 from etcd_cluster.remote.host import SshTarget
 
 ADDRESS = "-address"  # name suffix of the command that reserves a VM's address
-GIB = 1 << 30
 DATA_DEVICE = "/dev/vdb"  # the second virtio disk of the domain
 
 

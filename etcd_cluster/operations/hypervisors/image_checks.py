@@ -11,8 +11,8 @@ from typing import NamedTuple
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.text_layout import paragraphs, with_commands, with_period
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.state.units import GIB
 
-GIB = 1 << 30
 HEADER_SIZE = 0x8006  # up to the signature of an ISO file
 QCOW2_HEADER = struct.Struct(">4xIQ8xQI36xQ")
 EXTERNAL_DATA = 1 << 2

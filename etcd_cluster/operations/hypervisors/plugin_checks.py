@@ -48,13 +48,18 @@ ROUTE = (
 )
 
 
+def is_error_of(plugin_error: str, texts: tuple[str, ...]) -> bool:
+    """Return whether the plugin's error message contains one of these texts."""
+    return any(text in plugin_error for text in texts)
+
+
 def check_plugin(work: HypervisorWork, plugin_error: str | None) -> Iterator[Finding]:
     """Report if Pulumi's libvirt plugin cannot connect, or is missing (`plugin_error` is None)."""
     if plugin_error is None:
         found = "the connection of Pulumi's libvirt plugin was not checked: it is not installed"
         yield warning("plugin", found, "run 'pulumi preview', which installs and checks it")
     elif plugin_error:
-        fixes = (fix for texts, fix in SSH_FIXES.items() if any(t in plugin_error for t in texts))
+        fixes = (fix for texts, fix in SSH_FIXES.items() if is_error_of(plugin_error, texts))
         fix = next(fixes, ROUTE) if is_over_ssh(work.spec.uri) else SOCKET
         found = f"virsh connects, but Pulumi's libvirt plugin does not ({plugin_error})"
         yield error("plugin", found, fix)

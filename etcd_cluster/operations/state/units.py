@@ -1,7 +1,7 @@
 """Formats sizes and durations for display."""
 
 MINUTE, HOUR, DAY = 60, 3600, 86400
-KIB, MIB = 1 << 10, 1 << 20
+KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 
 
 def size_text(value: int | None) -> str:

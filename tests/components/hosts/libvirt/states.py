@@ -2,10 +2,11 @@
 
 import json
 
-from etcd_cluster.components.hosts.libvirt.recorded_vm import GIB, RecordedVm
+from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack.recorded import HYPERVISOR, LOCAL_COMMAND
 from etcd_cluster.operations.stack.vms import DOMAIN, VOLUME
+from etcd_cluster.operations.state.units import GIB
 from tests.components.stacks import memory
 
 

@@ -53,7 +53,8 @@ def _read_places(
     known = {spec.uri: name for name, spec in reversed(stack.hypervisors.items())}
     new_names = hypervisors.hypervisor_names(uris, stack.hypervisors)
     # `init` may have completed the URI that the user has typed.
-    names = {uri: known.get(uri) or known.get(complete_uri(uri), new_names[uri]) for uri in uris}
+    completed = {uri: uri if uri in known else complete_uri(uri) for uri in uris}
+    names = {uri: known.get(completed[uri], new_names[uri]) for uri in uris}
     is_alone = len(uris) == 1 and not stack.names
     places = []
     for uri, facts in hypervisors.read_facts(names).items():
@@ -61,7 +62,9 @@ def _read_places(
         if spec := stack.hypervisors.get(name):
             place = NamedHypervisor(name=name, keys=_network_keys(spec), facts=facts)
         else:
-            place = hypervisors.describe_hypervisor(name, uri, facts, request, is_alone=is_alone)
+            place = hypervisors.describe_hypervisor(
+                name, completed[uri], facts, request, is_alone=is_alone
+            )
         places.append(place)
     return places
 

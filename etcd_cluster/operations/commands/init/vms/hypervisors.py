@@ -13,7 +13,6 @@ from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.commands.init.request import InitRequest
 from etcd_cluster.operations.commands.init.vms.questions import choose_one
-from etcd_cluster.operations.commands.init.vms.uris import complete_uri
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.hypervisors.facts import ARCHITECTURE, HypervisorFacts, VirtualNetwork
 from etcd_cluster.operations.hypervisors.programs import check_programs
@@ -103,7 +102,7 @@ def describe_hypervisor(
     """Return the hypervisor with all the configuration that can be derived from libvirt."""
     pools = [DEFAULT] if DEFAULT in facts.pools or not facts.pools else list(facts.pools)
     keys: Keys = {
-        "uri": complete_uri(uri),
+        "uri": uri,
         "accelerator": "kvm" if "kvm" in facts.accelerators else "qemu",
         "pool": request.pool or choose_one(f"the storage pool on {name}", "--pool", pools, request),
     }

@@ -22,7 +22,7 @@ from etcd_cluster.operations.commands.init.stack_file import (
 from etcd_cluster.operations.commands.init.vms import addresses, hypervisors, image
 from etcd_cluster.operations.commands.init.vms.hypervisors import NamedHypervisor
 from etcd_cluster.operations.commands.init.vms.routes import find_routes
-from etcd_cluster.operations.commands.init.vms.uris import install_plugin
+from etcd_cluster.operations.commands.init.vms.uris import complete_uri, install_plugin
 from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.hypervisors.images import is_url, read_image
 from etcd_cluster.operations.hypervisors.preflight import check_hypervisors
@@ -105,7 +105,9 @@ def _place_vms(request: InitRequest, uris: Sequence[str]) -> tuple[list[NamedHyp
     """Return the hypervisors, and the members distributed among them round-robin."""
     names = hypervisors.hypervisor_names(uris)
     named = [
-        hypervisors.describe_hypervisor(names[uri], uri, facts, request, is_alone=len(uris) == 1)
+        hypervisors.describe_hypervisor(
+            names[uri], complete_uri(uri), facts, request, is_alone=len(uris) == 1
+        )
         for uri, facts in hypervisors.read_facts(names).items()
     ]
     places = list(islice(cycle(named), _cluster_size(request)))

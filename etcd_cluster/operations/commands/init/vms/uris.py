@@ -11,7 +11,11 @@ from etcd_cluster.operations.commands.init.openssh import (
     short_path,
 )
 from etcd_cluster.operations.hypervisors.plugin import find_plugin, install_arguments, plugin_error
-from etcd_cluster.operations.hypervisors.plugin_checks import KNOWN_HOSTS_ERRORS, LOGIN_ERRORS
+from etcd_cluster.operations.hypervisors.plugin_checks import (
+    KNOWN_HOSTS_ERRORS,
+    LOGIN_ERRORS,
+    is_error_of,
+)
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.stack.pulumi_cli import run_pulumi
 from etcd_cluster.operations.virsh import is_over_ssh
@@ -45,16 +49,12 @@ def complete_uri(uri: str) -> str:
     error = asyncio.run(plugin_error(program, uri))
     remedies = {KNOWN_HOSTS_ERRORS: _with_known_hosts, LOGIN_ERRORS: _with_keys}
     for texts, candidates in remedies.items():
-        for candidate in candidates(uri, destination) if _has(error, texts) else ():
+        for candidate in candidates(uri, destination) if is_error_of(error, texts) else ():
             next_error = asyncio.run(plugin_error(program, candidate))
-            if not _has(next_error, texts):
+            if not is_error_of(next_error, texts):
                 uri, error = candidate, next_error
                 break
     return uri
-
-
-def _has(error: str, texts: tuple[str, ...]) -> bool:
-    return any(text in error for text in texts)
 
 
 def _with_known_hosts(uri: str, destination: Destination) -> Iterator[str]:
