@@ -272,7 +272,7 @@ class LimitsArgs(TypedDict, total=False):
 class PreflightArgs(TypedDict, total=False):
     """The checks that run on hosts before anything is installed."""
 
-    skip: Sequence[Literal["ssh", "system", "programs", "sandbox", "architecture", "name", "address", "ports", "firewall", "reach", "clock", "release", "disk", "memory", "data", "fdatasync", "leftovers", "pool", "network", "nat", "kvm", "image", "plugin", "domain"]]
+    skip: Sequence[Literal["ssh", "system", "programs", "sandbox", "architecture", "name", "address", "ports", "firewall", "reach", "round_trip", "clock", "release", "disk", "memory", "data", "fdatasync", "leftovers", "pool", "network", "nat", "kvm", "image", "plugin", "domain"]]
 
 
 PromotionArgs = TypedDict("PromotionArgs", {

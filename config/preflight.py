@@ -17,6 +17,7 @@ Check = Literal[
     "ports",
     "firewall",
     "reach",
+    "round_trip",
     "clock",
     "release",
     "disk",

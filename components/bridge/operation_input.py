@@ -18,8 +18,9 @@ from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.preflight import Check
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
+from etcd_cluster.etcd.quantities import milliseconds
 from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.desired import Desired, DesiredMember, DesiredPreflight
 from etcd_cluster.operations.state.downloads import download_programs
 from etcd_cluster.remote.host import SshLogin, SshTarget
 
@@ -155,6 +156,7 @@ class PreflightInput(InputRecord):
     url: str | None = None
     release: str | None = None
     programs: Sequence[str] | None = None
+    heartbeat: int | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -247,6 +249,7 @@ def input_with_networks(spec: ClusterSpec) -> DesiredInput:
 def preflight_input(spec: ClusterSpec) -> PreflightInput:
     """Return the requirements that the preflight checks on each host."""
     existing = [name for name, member in spec.members.items() if not is_new_machine(member)]
+    heartbeat = milliseconds(spec.settings.heartbeat_interval)
     preflight = PreflightInput(
         quota=spec.settings.quota,
         max_wals=spec.settings.max_wals,
@@ -254,6 +257,7 @@ def preflight_input(spec: ClusterSpec) -> PreflightInput:
         timed=bool(spec.time_servers),
         skip=sorted(spec.preflight.skip),
         programs=_backup_programs(spec) or None,
+        heartbeat=None if heartbeat == DesiredPreflight().heartbeat else heartbeat,
     )
     if spec.release.pushed:
         return preflight  # the upload of another release is no reason to check the hosts again

@@ -1,18 +1,16 @@
 """Validation rules for etcd settings: they must be consistent and fit the hosts."""
 
 from collections.abc import Iterator
-from datetime import timedelta
 
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.options.names import key_in
 from etcd_cluster.etcd.quantities import SIZES, format_duration, format_size
-from etcd_cluster.etcd.settings import LARGE_QUOTA
+from etcd_cluster.etcd.settings import LARGE_QUOTA, LONGEST_ELECTION
 from etcd_cluster.etcd.versions import MINORS, is_known
 
 HEARTBEATS = 5  # per election timeout; etcd does not start with fewer
-LONGEST_ELECTION = timedelta(seconds=50)  # etcd does not start with more
 SMALLEST_QUOTA = SIZES["MiB"]
 SEGMENT = 64 * SIZES["MiB"]  # the size of one write-ahead log file
 SNAPSHOTS = 128 * SIZES["MiB"]  # space for Raft snapshots, in addition to the log

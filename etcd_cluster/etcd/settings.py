@@ -11,6 +11,7 @@ from etcd_cluster.etcd.options.extra import ExtraOptions
 from etcd_cluster.etcd.quantities import SIZES, Duration, Size
 
 LARGE_QUOTA = 8 * SIZES["GiB"]  # etcd warns above it
+LONGEST_ELECTION = timedelta(seconds=50)  # etcd does not start with more
 # etcd reads some counts into 32 bits: larger numbers stop it from starting.
 Count = Annotated[int, Field(ge=1, le=2**32 - 1)]
 

@@ -3,7 +3,8 @@
 # acknowledges what arrives, so no program has to answer there, and a firewall that drops ping does
 # not matter.
 
-# Prints "ADDRESS/PORT MTU" for each one to which large packets are lost.
+# Prints "ADDRESS/PORT MTU" for each one to which large packets are lost. Also prints
+# "round_trip ADDRESS/PORT MILLISECONDS", the shortest round trip that the kernel has measured.
 lost_packets() { # ADDRESS/PORT...
   local target
   (
@@ -24,9 +25,10 @@ send_packets() { # ADDRESS/PORT
     # In any state: etcd closes its side if no handshake arrives.
     state=$(ss -Htnei "dport = :${1#*/}" | grep -A 1 -w "ino:${socket//[!0-9]/}")
     read -r _ _ waiting _ <<<"$state"
-    ((waiting >= size)) || return 0
+    ((waiting >= size)) || break
     sleep 0.2
   done
+  if [[ "$state" =~ minrtt:([0-9.]+) ]]; then echo "round_trip $1 ${BASH_REMATCH[1]}"; fi
   # If the header is not acknowledged either, the size is not the cause.
   if [[ "$waiting" == "$size" && "$state" =~ pmtu:([0-9]+) ]]; then echo "$1 ${BASH_REMATCH[1]}"; fi
 }

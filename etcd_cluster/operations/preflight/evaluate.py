@@ -69,6 +69,7 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     yield from network_checks.check_connections(name, desired, visit)
     yield from network_checks.check_unanswered(name, visit)
     yield from network_checks.check_large_packets(name, visit)
+    yield from network_checks.check_round_trip(name, visit, desired.preflight.heartbeat)
     yield from network_checks.check_source_address(name, target.address, visit)
     yield from network_checks.check_clock(name, visit)
     yield from network_checks.check_operator_clock(name, visit, desired)

@@ -97,6 +97,7 @@ class Reach(Strict):
     failure: str  # empty if the connection was opened
     leaves_from: str = ""  # the source address, according to the source's routing table
     loss: PacketLoss | None = None  # of large packets
+    round_trip: float | None = None  # milliseconds; measured only for the peer port
 
 
 class FailedSandbox(Strict):

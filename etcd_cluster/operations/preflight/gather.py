@@ -31,6 +31,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.packets import parse_losses
 
 ROUTE = re.compile(r"^(?:local )?(\S+) .*\bsrc (\S+)", re.MULTILINE)  # from `ip -o route get`
+ROUND_TRIP = re.compile(r"^round_trip (\S+) ([0-9.]+)$", re.MULTILINE)  # from packets.sh
 UNIT_FILE = Path(__file__).parents[2] / "etcd/etcd.service"
 SHORT = 40.0  # seconds for a quick request to a host that may still be booting
 
@@ -222,7 +223,7 @@ def _is_allowed(address: str, target: Facts) -> bool:
 async def _connect_from(
     source: str, destinations: Mapping[str, _Destination], desired: Desired, session: _Questions
 ) -> list[Reach]:
-    """Try the destinations from one host, and send large packets to each reachable peer port."""
+    """Try the destinations from one host, and measure the path to each reachable peer port."""
     if not destinations:
         return []
     printed = await session.ask(" ".join(["reach", *destinations]))
@@ -237,7 +238,14 @@ async def _connect_from(
     losses = {
         (loss.target, desired.peer_port): loss for loss in parse_losses(source, peers, printed)
     }
-    return [copy_with(reach, loss=losses.get((reach.target, reach.port))) for reach in reaches]
+    times = {destinations[peer]: float(text) for peer, text in ROUND_TRIP.findall(printed)}
+    if len(times) < len(peers):
+        session.unanswered["round_trip"] = session.silence or "a connection was not measured"
+    by_destination = {_Destination(reach.target, reach.port): reach for reach in reaches}
+    return [
+        copy_with(reach, loss=losses.get(destination), round_trip=times.get(destination))
+        for destination, reach in by_destination.items()
+    ]
 
 
 def _parse_reaches(

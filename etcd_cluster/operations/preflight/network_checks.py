@@ -1,10 +1,13 @@
 """Checks ports, connections between hosts, the release download or upload, and clocks. Pure."""
 
+import math
 from collections.abc import Iterator
 
 from etcd_cluster.config.preflight import Check
 from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.members import Ports
+from etcd_cluster.etcd.quantities import milliseconds
+from etcd_cluster.etcd.settings import LONGEST_ELECTION
 from etcd_cluster.operations.preflight.advice import download_advice, reach_advice
 from etcd_cluster.operations.preflight.facts import Facts, HostVisit
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
@@ -15,10 +18,13 @@ from etcd_cluster.operations.state.units import duration_text
 
 SKEW = 1.0  # seconds
 OPERATOR_SKEW = 60.0  # seconds between this machine and a host
+HEARTBEAT_STEP = 50  # milliseconds; a suggested interval is a multiple of this
+HEARTBEATS_PER_ELECTION = 10
 REQUESTS: dict[str, tuple[Check, str]] = {  # the check that needs each request, and its subject
     "listen": ("reach", "connections from the other members"),
     "reach": ("reach", "connections to the other members"),
     "lost_packets": ("reach", "large packets to the other members"),
+    "round_trip": ("round_trip", "round-trip times to the other members"),
     "download": ("release", "downloads of the release"),
     "try_sandboxes": ("sandbox", "the sandboxes"),
 }
@@ -68,6 +74,36 @@ def check_large_packets(host: str, visit: HostVisit) -> Iterator[Finding]:
     losses = [reach.loss for reach in visit.reaches if reach.target == host and reach.loss]
     if losses:
         yield error("reach", packets.describe_losses(losses), str(packets.lower_mtu_action(losses)))
+
+
+def check_round_trip(host: str, visit: HostVisit, heartbeat: int) -> Iterator[Finding]:
+    """Warn if a round trip to another member takes longer than `heartbeat` milliseconds.
+
+    All members share the timeouts, so every affected host reports the slowest pair. The values
+    follow etcd's tuning guide: about one round trip per heartbeat, and ten per election timeout.
+    """
+    times: dict[tuple[str, ...], float] = {}
+    for reach in visit.reaches:
+        if reach.round_trip is not None:  # load only adds time, so the shorter direction counts
+            pair = tuple(sorted((reach.source, reach.target)))
+            times[pair] = min(reach.round_trip, times.get(pair, math.inf))
+    if not any(host in pair and time > heartbeat for pair, time in times.items()):
+        return
+    longest, pair = max((time, pair) for pair, time in times.items())
+    interval = HEARTBEAT_STEP * math.ceil(1.1 * longest / HEARTBEAT_STEP)
+    election = HEARTBEATS_PER_ELECTION * interval
+    fix = (
+        f"set settings.heartbeat_interval to {interval}ms and settings.election_timeout to "
+        f"{election}ms, then run 'pulumi up'"
+    )
+    if election > milliseconds(LONGEST_ELECTION):
+        fix = "use a faster network: etcd does not accept timeouts that are long enough"
+    yield warning(
+        "round_trip",
+        f"a round trip between {' and '.join(pair)} takes {math.ceil(longest)} ms, which is longer "
+        f"than the heartbeat interval of {heartbeat} ms. This can cause needless leader elections",
+        fix,
+    )
 
 
 def check_source_address(host: str, address: str, visit: HostVisit) -> Iterator[Finding]:

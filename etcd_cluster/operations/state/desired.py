@@ -191,6 +191,7 @@ class DesiredPreflight(Record):
 
     quota: int = 0  # bytes
     max_wals: int = 0
+    heartbeat: int = 100  # milliseconds; stacks record only other values
     existing: tuple[str, ...] = ()  # members whose hosts exist before this run
     url: str = ""  # each host downloads the release from here; empty: the release is uploaded
     release: str = ""  # the directory for the release on a host

@@ -26,6 +26,7 @@ class Host:
     silent_at: str = ""
     path: str = ""  # with it, the facts are from the real script
     is_dead: bool = False
+    round_trip: str | None = None  # with it, the other hosts are reachable
 
     async def ask(self, question: str, _: float) -> str:
         if self.is_dead or question.split(maxsplit=1)[0] == self.dies_at:
@@ -36,6 +37,10 @@ class Host:
             raise UnreachableError(self.name, SILENCE)
         if request == "listen":
             return " ".join(arguments)
+        if request == "reach" and self.round_trip is not None:
+            return "".join(f"{target} yes\n" for target in arguments)
+        if request == "lost_packets" and self.round_trip:
+            return "".join(f"round_trip {target} {self.round_trip}\n" for target in arguments)
         return self.facts() if question == "facts" else ""
 
     def facts(self) -> str:
@@ -93,3 +98,10 @@ def test_programs_that_the_preflight_needs_itself_are_named_with_the_others(tmp_
     [found] = findings(path=path_without(tmp_path / "bin", "awk", "sed", "cmp", "nft", "systemctl"))
     assert (found.check, found.level) == ("programs", "error")
     assert {"awk", "cmp", "nft", "sed"} <= set(found.found.replace(",", "").split())
+
+
+def test_a_round_trip_is_short_too_long_or_not_checked() -> None:
+    assert findings(round_trip="0.04") == []
+    assert ["takes 131 ms" in one.found for one in findings(round_trip="130.4")] == [True] * 3
+    [unmeasured] = findings(round_trip="")
+    assert "round-trip times to the other members were not checked" in unmeasured.found

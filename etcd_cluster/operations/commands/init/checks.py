@@ -7,6 +7,7 @@ from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.quantities import milliseconds
 from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.evaluate import all_findings
@@ -62,6 +63,7 @@ def desired_state(spec: ClusterSpec) -> Desired:
     preflight = DesiredPreflight(
         quota=spec.settings.quota,
         max_wals=spec.settings.max_wals,
+        heartbeat=milliseconds(spec.settings.heartbeat_interval),
         existing=tuple(spec.members),
         url="" if spec.release.pushed else str(spec.release.url),
     )
