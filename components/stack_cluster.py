@@ -18,6 +18,7 @@ from etcd_cluster.components.outputs.next_steps import next_steps
 from etcd_cluster.components.outputs.stack_outputs import StackOutputs
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.program import OUTPUTS_AS_ARGUMENTS, Cluster
+from etcd_cluster.components.stack.editor_schema import refresh_schema
 from etcd_cluster.components.stack.memory import read_memory
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.load import READ_PLAIN, hidden_keys, load_spec
@@ -104,6 +105,7 @@ class EtcdCluster:
         self.certificates = parts.expiries
         self.what_next = self.cluster_id.apply(lambda _: next_steps(spec))
         self.what_was_done = parts.rollout.result
+        self.cluster_id.apply(lambda _: refresh_schema())  # a refused run changes nothing
 
     def export(self) -> None:
         """Export the attributes as stack outputs with the same names."""

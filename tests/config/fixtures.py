@@ -11,6 +11,17 @@ from typing import Any
 import yaml
 
 HERE = Path(__file__).parent
+ROOT = HERE.parent.parent
+EXAMPLES = ROOT / "examples"
+STACKS = sorted(
+    [
+        *(HERE / "accepted").glob("*.yaml"),
+        *(path for path in EXAMPLES.rglob("*.yaml") if path.name != "Pulumi.yaml"),
+        ROOT / "Pulumi.dev.yaml",
+        ROOT / "Pulumi.hosts.yaml",
+        ROOT / "Pulumi.kubernetes.yaml",
+    ]
+)
 SHA256 = "a" * 64
 CERTIFICATE = "-----BEGIN CERTIFICATE-----\nabc\n-----END CERTIFICATE-----\n"
 IMAGES = ("debian-12.qcow2", "debian-12-genericcloud-amd64.qcow2", "vmlinuz", "initrd.img")

@@ -8,19 +8,7 @@ from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec, ImageSpec, LibvirtMember, SshMember
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.etcd.versions import Version
-from tests.config.fixtures import HERE, FakeFiles, base, changed, filled_in, stack_file
-
-ROOT = HERE.parent.parent
-EXAMPLES = ROOT / "examples"
-STACKS = sorted(
-    [
-        *(HERE / "accepted").glob("*.yaml"),
-        *(path for path in EXAMPLES.rglob("*.yaml") if path.name != "Pulumi.yaml"),
-        ROOT / "Pulumi.dev.yaml",
-        ROOT / "Pulumi.hosts.yaml",
-        ROOT / "Pulumi.kubernetes.yaml",
-    ]
-)
+from tests.config.fixtures import EXAMPLES, HERE, ROOT, STACKS, FakeFiles, base, changed, filled_in, stack_file
 
 
 def accepted(name: str) -> ClusterSpec:

@@ -92,13 +92,14 @@ def log_out() -> None:
     run_pulumi("logout", LOCAL_BACKEND)
 
 
-def needs_passphrase(backend: str) -> bool:
-    """Return whether to prompt for a passphrase: none is set, and the backend is not a service.
+def needs_passphrase(backend: str, provider: str | None = None) -> bool:
+    """Return whether to prompt for a passphrase: the stack needs one, and none is set.
 
     Raise RefusalError if a passphrase is needed and there is no terminal.
     """
     is_set = PASSPHRASE in os.environ or os.environ.get(PASSPHRASE_FILE)
-    if is_set or backend.startswith(("https://", "http://")):
+    is_default = provider in (None, "default") and not backend.startswith(("https://", "http://"))
+    if is_set or not (is_default or provider == "passphrase"):
         return False
     if not is_terminal():
         raise RefusalError(
@@ -127,10 +128,12 @@ class NewStack:
 
     name: str
     passphrase: str | None = field(default=None, repr=False)
+    secrets_provider: str | None = None
 
     def create(self) -> None:
         """Create and select the stack, or raise OperationError."""
-        process = self._run("stack", "init", self.name)
+        provider = ["--secrets-provider", self.secrets_provider] if self.secrets_provider else []
+        process = self._run("stack", "init", self.name, *provider)
         if "already exists" in process.stderr:
             raise RefusalError(
                 f"Pulumi's backend has a stack {self.name} for a project of this name.\n"

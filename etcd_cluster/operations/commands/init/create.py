@@ -36,7 +36,7 @@ def create_stack(request: InitRequest) -> Answer:
         propose = partial(propose_stack, request, stack, requested_hosts(request))
     folder = plan_folder(stack)
     backend.require_pulumi()
-    asks_passphrase = backend.needs_passphrase(folder.backend_url)
+    asks_passphrase = backend.needs_passphrase(folder.backend_url, request.secrets_provider)
     proposal = propose()
     config, releases = with_copied_releases(proposal.config)
     if request.company_folder:
@@ -50,7 +50,8 @@ def create_stack(request: InitRequest) -> Answer:
         for place, secret in proposal.secrets.items()
     }
     print_progress(f"creating the stack {stack}")
-    write_folder(folder, stack_text(proposal.config), NewStack(stack, passphrase), secrets)
+    new_stack = NewStack(stack, passphrase, request.secrets_provider)
+    write_folder(folder, stack_text(proposal.config), new_stack, secrets)
     has_own_environment = os.path.lexists(ENVIRONMENT) and not folder.needs_environment
     result = report.InitResult(
         stack=stack,
@@ -60,6 +61,7 @@ def create_stack(request: InitRequest) -> Answer:
         needs_export=asks_passphrase,
         needs_install=has_own_environment and not installation.has_package(ENVIRONMENT),
         missing_plugins=backend.missing_plugins(),
+        secrets_provider=request.secrets_provider,
         is_loopback_proxied=is_loopback_proxied(os.environ),
     )
     text = report.result_json(result) if request.json else report.result_text(result)

@@ -5,11 +5,12 @@ import re
 import shutil
 from collections.abc import Mapping
 from contextlib import ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import yaml
 
+from etcd_cluster.config.json_schema import SCHEMA_FILE, schema_text
 from etcd_cluster.operations.commands.init import backend, installation
 from etcd_cluster.operations.commands.init.backend import NewStack
 from etcd_cluster.operations.commands.shared import own_package
@@ -41,7 +42,7 @@ class ProjectFolder:
     """The files and setup that a new stack needs in the current directory."""
 
     stack_file: Path
-    project_files: Mapping[Path, bytes]  # an existing project gets only releases
+    project_files: Mapping[Path, bytes]  # an existing project gets only releases and the schema
     backend_url: str
     needs_environment: bool
     needs_login: bool = False
@@ -81,7 +82,14 @@ def plan_folder(stack: str) -> ProjectFolder:
             f"this folder is not a Pulumi project, but has {' and '.join(taken)}.\n"
             "Run the command in an empty folder."
         )
-    return folder
+    return _with_schema(folder)
+
+
+def _with_schema(folder: ProjectFolder) -> ProjectFolder:
+    file = folder.stack_file.with_name(SCHEMA_FILE)
+    if os.path.lexists(file):  # `pulumi up` keeps it up to date
+        return folder
+    return replace(folder, project_files={**folder.project_files, file: schema_text().encode()})
 
 
 def _existing_project(stack: str) -> ProjectFolder:

@@ -42,6 +42,7 @@ class InitResult:
     needs_install: bool  # the virtual environment of the user lacks this program
     missing_plugins: Sequence[str]
     is_loopback_proxied: bool = False
+    secrets_provider: str | None = None
 
     @property
     def has_errors(self) -> bool:
@@ -160,6 +161,9 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
     if ("sudo_password",) in result.proposal.secrets:
         yield "sudo", f"with a password; {result.folder.stack_file} has an encrypted copy"
     yield "state", _backend_text(result.folder.backend_url)
+    if result.secrets_provider and "://" in result.secrets_provider:
+        provider = hide_url_secrets(result.secrets_provider)
+        yield "secrets", f"encrypted with {provider}, which every later run needs access to"
     yield "team", f"{manual_page('team')} shows how to share the project and its state"
     yield "written", ", ".join(result.folder.new_names)
 

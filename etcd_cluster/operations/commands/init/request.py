@@ -16,6 +16,7 @@ DEFAULT_STACK = "production"
 SOURCE = "VERSION|FILE|DIRECTORY|URL"
 # The parameters of a URI can have commas: ?sshauth=agent,privkey
 TYPED_HOST = re.compile(r"[^\s,]*\?\S*[^\s,]|[^\s,]+")
+KEY_SERVICES = ("awskms", "azurekeyvault", "gcpkms", "hashivault")
 VM_OPTIONS = ("members", "image", "pool", "vm_network", "addresses", "gateway", "nameservers")
 
 
@@ -32,6 +33,7 @@ class InitRequest(CommandOptions):
     network: Subnet | None
     open_firewall: bool
     company_folder: str | None
+    secrets_provider: str | None
     add: bool
     yes: bool
     members: int | None
@@ -84,6 +86,13 @@ class InitRequest(CommandOptions):
         parser.add_argument("--open-firewall", action="store_true", help=firewall)
         company = "let your company's CA sign: 'pulumi up' writes two requests into this folder"
         parser.add_argument("--company-folder", type=parse_folder, metavar="FOLDER", help=company)
+        provider = (
+            "encrypt the stack's secrets with a key in Vault or a KMS, such as hashivault://KEY "
+            "(default: a passphrase, or the key of Pulumi Cloud)"
+        )
+        parser.add_argument(
+            "--secrets-provider", type=parse_secrets_provider, metavar="URL", help=provider
+        )
         more = "write nothing, and print the lines that add these hosts, or VMs, to a stack"
         parser.add_argument("--add", action="store_true", help=more)
         yes = "ask nothing: trust the keys of hosts that are not in known_hosts"
@@ -102,6 +111,8 @@ class InitRequest(CommandOptions):
             return "--add prints only members: set `open_firewall: true` in the stack instead"
         if self.add and self.company_folder:
             return "--add prints only members: omit --company-folder"
+        if self.add and self.secrets_provider:
+            return "--add prints only members: omit --secrets-provider"
         if self.restic and not self.backup:
             return "--restic needs --backup"
         return self._conflict_of_kinds
@@ -149,6 +160,16 @@ def parse_folder(text: str) -> str:
     if not folder or os.path.isfile(folder):
         raise ArgumentTypeError(f"'{text}' is not a folder; name a new one, such as company-ca")
     return folder
+
+
+def parse_secrets_provider(text: str) -> str:
+    """Return a secrets provider as Pulumi spells it, or raise ArgumentTypeError."""
+    scheme, separator, key = text.strip().partition("://")
+    provider = f"{scheme.lower()}{separator}{key}"
+    if provider in ("default", "passphrase") or (scheme.lower() in KEY_SERVICES and key):
+        return provider
+    urls = ", ".join(f"{service}://KEY" for service in KEY_SERVICES)
+    raise ArgumentTypeError(f"write passphrase, or one of {urls}")
 
 
 def parse_one_address(text: str) -> Address:

@@ -8,11 +8,13 @@ from collections.abc import Mapping
 import yaml
 
 from etcd_cluster.config.certificates import AuthorityLifetime
+from etcd_cluster.config.json_schema import SCHEMA_FILE
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.commands.init.members import Keys
 from etcd_cluster.operations.invocation import manual_page
 
+SCHEMA_LINK = f"# yaml-language-server: $schema=./{SCHEMA_FILE}\n"
 HEADING = f"# After each edit, run 'pulumi up'. {manual_page('configuration')} has every key.\n"
 KUBERNETES_SETTINGS = {"watch_progress_notify_interval": "5s"}
 LONG_VALIDITY = {"leaf": {"validity": format_duration(AuthorityLifetime().validity)}}
@@ -34,7 +36,7 @@ def cluster_name(stack: str) -> str:
 
 def stack_text(config: Mapping[str, object]) -> str:
     """Return the text of Pulumi.<stack>.yaml for a secret-free `config` with unprefixed keys."""
-    parts = [HEADING, "config:\n"]
+    parts = [SCHEMA_LINK, HEADING, "config:\n"]
     for key, value in config.items():
         if key in COMMENTS:
             parts.append(f"  # {COMMENTS[key]}\n")

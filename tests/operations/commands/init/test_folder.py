@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from etcd_cluster.config.json_schema import SCHEMA_FILE
 from etcd_cluster.operations.commands.init import backend, installation
 from etcd_cluster.operations.commands.init.backend import NewStack
 from etcd_cluster.operations.commands.init.folder import plan_folder, write_folder
@@ -16,7 +17,7 @@ from etcd_cluster.operations.commands.init.stack_file import cluster_name, stack
 from etcd_cluster.operations.commands.shared.own_package import WHEEL
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.version import VERSION
-from tests.operations.commands.calls import answer_of
+from tests.operations.commands.calls import answer_of, options_of
 
 PULUMI = """#!/bin/sh
 echo "$*" >>"$0.log"
@@ -44,7 +45,7 @@ def write(stack: str) -> None:
 @pytest.mark.slow
 def test_a_new_project_has_its_own_copy_of_this_program_without_a_download(calls: Path) -> None:
     write("prod")
-    names = [".gitignore", ".venv", "Pulumi.prod.yaml", "Pulumi.yaml", "__main__.py", "requirements.txt"]
+    names = [".gitignore", ".venv", "Pulumi.prod.yaml", "Pulumi.yaml", "__main__.py", SCHEMA_FILE, "requirements.txt"]
     assert sorted(os.listdir()) == [*names, "wheels"]
     [link] = Path(".venv").rglob(installation.LINK)
     assert sysconfig.get_path("purelib") in link.read_text()
@@ -71,6 +72,8 @@ def test_an_existing_project_gets_only_the_stack_and_only_once() -> None:
     Path("Pulumi.yaml").write_text("name: own\nstackConfigDir: stacks\nbackend: {url: 'file://.'}\n")
     write("prod")
     assert sorted(map(str, Path().rglob("*.yaml"))) == ["Pulumi.yaml", "stacks/Pulumi.prod.yaml"]
+    assert Path("stacks", SCHEMA_FILE).exists()
+    assert plan_folder("second").new_names == ["stacks/Pulumi.second.yaml"]
     with pytest.raises(RefusalError, match=r"has a stack prod already: stacks/Pulumi\.prod\.yaml"):
         answer_of("init", "--stack", "prod", "db1")
 
@@ -84,6 +87,7 @@ def test_files_of_the_user_stay() -> None:
         "requirements.txt",
         "Pulumi.yaml",
         str(WHEEL),
+        SCHEMA_FILE,
     ]
     Path("__main__.py").write_text("own\n")
     with pytest.raises(RefusalError, match=r"has __main__\.py"):
@@ -130,3 +134,24 @@ def test_the_cluster_is_named_after_its_stack(stack: str, name: str) -> None:
 def test_texts_of_hosts_and_users_stay_texts() -> None:
     config = {"members": {"no": {"address": "1:2:3:4:5:6:7:8"}}, "backup": {"store": "/a#b"}}
     assert yaml.safe_load(stack_text(config))["config"] == {f"etcd-cluster:{key}": config[key] for key in config}
+
+
+def test_the_secrets_provider_decides_whether_a_passphrase_is_needed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("PULUMI_CONFIG_PASSPHRASE")
+    assert not backend.needs_passphrase("file://~", "hashivault://etcd")
+    for url, provider in (("https://app.pulumi.com/alice", "passphrase"), ("file://~", "default")):
+        with pytest.raises(RefusalError, match="needs a passphrase"):
+            backend.needs_passphrase(url, provider)
+
+
+def test_pulumi_gets_the_secrets_provider_with_the_case_of_its_key(calls: Path) -> None:
+    request = options_of("init", "db1", "--secrets-provider", " HashiVault://Etcd ")
+    NewStack("prod", secrets_provider=request.secrets_provider).create()
+    assert "stack init prod --secrets-provider hashivault://Etcd " in calls.read_text()
+
+
+@pytest.mark.parametrize("typed", ["", "vault://etcd", "hashivault://", "awskms"])
+def test_an_unknown_secrets_provider_is_refused_with_the_valid_ones(typed: str, capsys) -> None:
+    with pytest.raises(SystemExit, match="2"):
+        options_of("init", "db1", "--secrets-provider", typed)
+    assert "hashivault://KEY" in capsys.readouterr().err
