@@ -11,14 +11,15 @@ from pathlib import Path
 import pytest
 
 from tests.engine.conftest import PROJECT, VERSION, Machines, lab, made
+from tests.engine.newcomer import prepare_logins
 from tests.engine.playground import LOGINS, PORTS, SWITCH_OFF, started_playground
 from tests.engine.project import Project, blocks
 
 pytestmark = pytest.mark.soak
 
 HOSTS = ("db1", "db2", "db3", "db4", "stage1")
-LOST_HOST, PASTE = 3, 5  # the numbers of the blocks before which the reader does something
-ENDS_WITH_4 = {(LOST_HOST, "status"), (6, "compare")}
+LOST_HOST, PASTE = 5, 7  # the numbers of the blocks before which the reader does something
+ENDS_WITH_4 = {(LOST_HOST, "status"), (8, "compare")}
 
 
 @pytest.fixture
@@ -28,18 +29,6 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
             share = "mkdir -p /srv/shared/backups /mnt/backups && mount --bind /srv/shared/backups /mnt/backups"
             those.run(machine["name"], f"hostname {name} && {share}")
         yield those
-
-
-def prepare_logins(home: Path, machines: Machines) -> None:
-    (home / ".ssh").mkdir()
-    (home / ".ssh/id_ed25519").write_text(machines.key)
-    (home / ".ssh/id_ed25519").chmod(0o600)
-    hosts = zip(HOSTS, machines.machines, strict=True)
-    config = "".join(f"Host {name}\n  HostName {machine['address']}\n" for name, machine in hosts)
-    (home / ".ssh/config").write_text(f"{config}Host *\n  IdentityFile {home}/.ssh/id_ed25519\n")
-    (home / ".ssh/known_hosts").write_text(
-        "".join(f"{one['address']} {one['host_key']}\n" for one in machines.machines)
-    )
 
 
 def prepare_folders(home: Path) -> None:
@@ -89,7 +78,7 @@ def follow_tutorial(tmp_path: Path, switch_off: Callable[[], object], logins: Ma
 
 
 def test_each_command_prints_what_the_page_shows(machines: Machines, tmp_path: Path) -> None:
-    prepare_logins(tmp_path, machines)
+    prepare_logins(tmp_path, machines, HOSTS)
     follow_tutorial(tmp_path, lambda: lab("machines", "kill", "m3", "--set", machines.name), {})
 
 
