@@ -40,7 +40,8 @@ def test_up_installs_chrony_and_adds_and_removes_its_time_servers(machines: Mach
     for one in machines.machines:
         serve(machines, one["name"], "chrony")
     failed = stack.run("up", "--yes", "--skip-preview")
-    assert "chrony does not run: 'systemctl status chrony' shows why" in failed.text
+    assert "chrony does not run. To see why" in failed.text
+    assert "  systemctl status chrony\n" in failed.text
     for one in machines.machines:
         machines.run(one["name"], CHRONY_IN_A_CONTAINER)
     stack.up()

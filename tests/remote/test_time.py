@@ -54,7 +54,7 @@ def test_a_chrony_that_does_not_start_is_an_error_with_the_command_for_the_reaso
     (host / "bin/idle").touch()
     done = follow(host, "192.0.2.1")
     assert done.returncode == 1
-    assert "'systemctl status chrony' shows why" in done.stderr
+    assert "\n  systemctl status chrony\n" in done.stderr
 
 
 def test_without_servers_chrony_has_only_its_own_configuration(host: Path) -> None:
@@ -80,7 +80,7 @@ def test_a_chrony_that_has_not_read_the_servers_is_no_success(host: Path) -> Non
     done = follow(host, "192.0.2.1")
     assert done.returncode == 1
     assert "chrony does not use 192.0.2.1" in done.stderr
-    assert "Run 'systemctl restart chrony'" in done.stderr
+    assert "run as root:\n       systemctl restart chrony\n" in done.stderr
 
 
 def test_a_chrony_that_would_not_start_with_sourcedir_gets_other_advice(host: Path) -> None:

@@ -8,6 +8,7 @@ from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.members import Ports
 from etcd_cluster.etcd.quantities import milliseconds
 from etcd_cluster.etcd.settings import LONGEST_ELECTION
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.preflight.advice import download_advice, reach_advice
 from etcd_cluster.operations.preflight.facts import Facts, HostVisit
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
@@ -18,6 +19,7 @@ from etcd_cluster.operations.state.units import duration_text
 
 SKEW = 1.0  # seconds
 OPERATOR_SKEW = 60.0  # seconds between this machine and a host
+CHECK_CLOCK = with_commands("To see whether a host is synchronised, run there", "timedatectl")
 HEARTBEAT_STEP = 50  # milliseconds; a suggested interval is a multiple of this
 HEARTBEATS_PER_ELECTION = 10
 REQUESTS: dict[str, tuple[Check, str]] = {  # the check that needs each request, and its subject
@@ -174,8 +176,7 @@ def check_clock(host: str, visit: HostVisit) -> Iterator[Finding]:
             yield error(
                 "clock",
                 f"its clock is {difference:.1f} s or more {direction} the clock of {other}",
-                "synchronise the clocks of both hosts: "
-                "'timedatectl' shows whether a clock is synchronised",
+                f"synchronise the clocks of both hosts. {CHECK_CLOCK}",
             )
 
 
@@ -189,7 +190,7 @@ def check_operator_clock(host: str, visit: HostVisit, desired: Desired) -> Itera
     difference = max(least_ahead, -most_ahead)
     if difference <= OPERATOR_SKEW:
         return
-    fix = "synchronise the clock that is wrong: 'timedatectl' shows whether a clock is synchronised"
+    fix = f"synchronise the clock that is wrong. {CHECK_CLOCK}"
     found = f"its clock is {duration_text(difference)} {{}} the clock of this machine"
     if least_ahead > 0:
         yield warning("clock", found.format("ahead of"), fix)

@@ -25,8 +25,13 @@ require_sourcedir() {
   [[ "$(chronyd --version)" != *"version "[1-3].* ]] ||
     fail "time.servers needs chrony 4.0 or later. Upgrade chrony, or write the servers into \
 $configuration and remove 'time' from the configuration"
-  fail "$configuration does not read ${TIME_SOURCES%/*}: add the line 'sourcedir \
-${TIME_SOURCES%/*}' and run 'systemctl restart ${unit%.service}', or remove 'time' from the configuration"
+  fail "$configuration does not read ${TIME_SOURCES%/*}.
+To fix this:
+  1. On this host, add the line 'sourcedir ${TIME_SOURCES%/*}' to that file.
+  2. On this host, run as root:
+       systemctl restart ${unit%.service}
+  3. Run 'pulumi up' again.
+Or remove 'time' from the configuration."
 }
 
 # chrony reads `sourcedir` only when it starts. The restart is left to the administrator, because
@@ -37,8 +42,11 @@ require_sources() { # SERVERS
   known=$(chronyc -c -N sources -a && chronyc -c -n sources -a)
   for server in $1; do
     [[ "$known" == *",$server,"* ]] ||
-      fail "chrony does not use $server, which is in $TIME_SOURCES. \
-Run 'systemctl restart ${unit%.service}', then run 'pulumi up' again"
+      fail "chrony does not use $server, which is in $TIME_SOURCES.
+To fix this:
+  1. On this host, run as root:
+       systemctl restart ${unit%.service}
+  2. Run 'pulumi up' again."
   done
 }
 
@@ -56,7 +64,8 @@ add_time_servers() { # SERVERS
   systemctl enable --now --quiet "$unit"
   # If a condition of the unit is not met, systemctl does not start the unit, and reports no error.
   systemctl is-active --quiet "$unit" ||
-    fail "chrony does not run: 'systemctl status ${unit%.service}' shows why. \
+    fail "chrony does not run. To see why, run on this host:
+  systemctl status ${unit%.service}
 A container uses the clock of its host: there, remove 'time' from the configuration"
   chronyc reload sources >/dev/null
   require_sources "$1"
