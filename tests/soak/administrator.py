@@ -108,8 +108,8 @@ class Administrator:
                 return bool(self._repairs(names))
             case fixes.RevertKeys():
                 return self._with_previous_values(action) != self.site.config
-            case fixes.Pulumi(arguments=arguments):
-                return arguments[0] != "destroy"
+            case fixes.Pulumi(arguments=arguments):  # a walk keeps no copy of a lost state
+                return arguments[0] != "destroy" and arguments[:2] != ("stack", "import")
         return self._is_practised(action)
 
     def _is_practised(self, action: Action) -> bool:
