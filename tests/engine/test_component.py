@@ -143,6 +143,7 @@ def test_one_program_creates_machines_and_two_clusters_and_changes_them(machines
     assert processes(machines, "m1", "m3", "m4", "m5") == before
     status = f"etcd-cluster status --stack {stack.name}"
     assert "events: 1 of 1 members healthy" in project.succeed(f"{status} --cluster events")
+    assert ", e1, " in project.succeed(f"etcd-cluster etcdctl --cluster events member list --stack {stack.name}")
     guess = project.run(status)
     assert guess.code != 0
     assert "--cluster" in guess.text

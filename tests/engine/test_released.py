@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -106,6 +107,7 @@ def test_a_stack_of_the_second_release_goes_on_with_its_backup_and_its_rotation(
     assert "generation 2, phase 'trust'" in stack.up()
     assert "generation 2, phase 'sign'" in stack.up()
     password = stack.output("backup_password")
+    shutil.copytree(stack.program / ".clients", PROJECT / ".clients", dirs_exist_ok=True)  # users keep their folder
     stack.program = PROJECT
 
     def list_drill_and_restore() -> None:
@@ -114,6 +116,7 @@ def test_a_stack_of_the_second_release_goes_on_with_its_backup_and_its_rotation(
         assert " passed " in stack.operation("drill", stored).stdout
         stack.operation("restore", "--from", stored, "--again", "--yes")
         assert machines.run("m2", "etcdctl get written --print-value-only") == "before-the-backup\n"
+        assert stack.operation("etcdctl", "get", "written").stdout == "written\nbefore-the-backup\n"
 
     list_drill_and_restore()  # the hosts still have the scripts of that release
     assert "no client needs generation 1" in stack.up()

@@ -42,9 +42,9 @@ def _unreadable(stack: str, reason: str) -> OperationError:
     return OperationError(f"the configuration of {stack} cannot be read: {reason}")
 
 
-def read_without_secrets(stack: str) -> Mapping[str, object]:
+def read_without_secrets(stack: str, *, may_be_other_stack: bool = True) -> Mapping[str, object]:
     """Return the non-secret configuration, which needs no passphrase, or raise OperationError."""
-    process = run_pulumi("config", "--json", stack=stack, may_be_other_stack=True)
+    process = run_pulumi("config", "--json", stack=stack, may_be_other_stack=may_be_other_stack)
     if process.returncode != 0:
         raise _unreadable(stack, process.stderr.strip())
     texts = {}

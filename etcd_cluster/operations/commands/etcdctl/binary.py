@@ -59,7 +59,10 @@ def exec_etcdctl(binary: str, arguments: list[str], variables: Mapping[str, str]
 
 
 def _read_release(stack: str, applied: Values | None) -> ReleaseSpec:
-    configured = _release_keys(applied) if applied else read_without_secrets(stack).get("release")
+    if applied:
+        configured: object = _release_keys(applied)
+    else:
+        configured = read_without_secrets(stack, may_be_other_stack=False).get("release")
     keys = normalize_mapping(configured, ReleaseSource) if isinstance(configured, dict) else {}
     try:
         return release_spec(ReleaseSource.model_validate_json(json.dumps(keys)), LocalFiles())
