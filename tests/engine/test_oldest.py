@@ -15,7 +15,9 @@ def test_the_oldest_packages_create_and_change_a_cluster_and_the_newest_go_on(
     stack: Stack, machines: Machines, tmp_path: Path
 ) -> None:
     stack.program = clone = copy_checkout(tmp_path / "oldest")
-    (clone / ".cache").symlink_to(PROJECT / ".cache")
+    # A run records its Python in .cache. If that were shared, the commands of other tests would start this one.
+    (clone / ".cache").mkdir()
+    (clone / ".cache/release").symlink_to(PROJECT / ".cache/release")
     oldest_environment(clone)
     stack.up()
     stack.set_key("settings.heartbeat_interval", "150ms")
