@@ -138,10 +138,9 @@ def replace_a_lost_host_by_a_copy(cluster: Stack, machines: Machines) -> None:
     (shared / "m2.tar").unlink()
     set_members(cluster, machines, {name: {} for name in ("m1", "m2", "m4")})
     failed = cluster.failed_up()
-    assert re.search(r"error on m4 \(check: \w+\): .*it is a copy of that host's disk", " ".join(failed.split())), (
-        failed
-    )
-    machines.run("m4", "cd /opt/etcd && mv data/member identity.json initial.yml /root")
+    assert "refused: m4's disk is a clone of m2's" in failed
+    for command in re.findall(r"as root:\n +(.*)", failed.partition("\nDiagnostics:")[2]):
+        machines.run("m4", command)
     cluster.up()
     assert voters(machines) == ["m1", "m2", "m4"]
 
