@@ -63,9 +63,7 @@ def reader(machines: Machines, tmp_path: Path) -> Reader:
     for tool in ("uv", "pipx"):
         (tmp_path / "tools" / tool).symlink_to(PROJECT / ".venv/bin" / tool)
     # The lab has no internet access, so `init` must find the release in its directory.
-    release, binaries = tmp_path / "etcd" / mirror.ETCD, (PROJECT / ".cache/release" / VERSION).glob("etcd*")
-    mirror.pack(release, {f"{mirror.ETCD.removesuffix('.tar.gz')}/{file.name}": file.read_bytes() for file in binaries})
-    mirror.write_checksums(release.with_name("SHA256SUMS"), [release])
+    mirror.pack_etcd(tmp_path / "etcd", PROJECT / ".cache/release" / VERSION)
     return Reader(tmp_path)
 
 
