@@ -24,9 +24,7 @@ SECONDS = 2400
 def user(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Workstation]:
     start_lab()
     lab("image")
-    release = tmp_path_factory.mktemp("touched") / mirror.ETCD
-    programs = (PROJECT / ".cache/release" / VERSION).glob("etcd*")
-    mirror.pack(release, {f"{mirror.ETCD.removesuffix('.tar.gz')}/{file.name}": file.read_bytes() for file in programs})
+    release, _ = mirror.pack_etcd(tmp_path_factory.mktemp("touched"), PROJECT / ".cache/release" / VERSION)
     with installed() as installation, started(9) as hypervisor, logged_in(hypervisor, installation) as user:
         user.seconds = SECONDS
         user.publish(PROJECT / ".cache/image/debian-12.qcow2", release)

@@ -18,11 +18,9 @@ pytestmark = [pytest.mark.vm, pytest.mark.soak]
 def user(tmp_path: Path) -> Iterator[Workstation]:
     start_lab()
     lab("cloud/mirror")
-    folder = mirror.ETCD.removesuffix(".tar.gz")
-    programs = (PROJECT / ".cache/release" / VERSION).glob("etcd*")
-    mirror.pack(tmp_path / mirror.ETCD, {f"{folder}/{file.name}": file.read_bytes() for file in programs})
+    release, _ = mirror.pack_etcd(tmp_path, PROJECT / ".cache/release" / VERSION)
     with installed() as installation, started(6) as hypervisor, logged_in(hypervisor, installation) as workstation:
-        workstation.publish(PROJECT / ".cache/cloud-image/debian-12-cloud.qcow2", tmp_path / mirror.ETCD)
+        workstation.publish(PROJECT / ".cache/cloud-image/debian-12-cloud.qcow2", release)
         workstation.seconds = 2400
         yield workstation
 
