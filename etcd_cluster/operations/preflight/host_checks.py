@@ -141,7 +141,9 @@ def check_free_space(target: DesiredMember, facts: Facts, desired: Desired) -> I
     if facts.is_running:
         return
     for_data = 2 * desired.preflight.quota + desired.preflight.max_wals * WAL_FILE_SIZE
-    if _is_data_disk_ready(target, facts) and facts.free < for_data:
+    # The database of a stopped member already occupies a part of that space.
+    has_database = "identity.json" in facts.marks and "member" in facts.data.split()
+    if not has_database and _is_data_disk_ready(target, facts) and facts.free < for_data:
         yield error(
             "disk",
             f"{facts.free // MIB} MiB free on {facts.mount}",

@@ -162,6 +162,11 @@ def test_the_free_space_below_an_unmounted_data_volume_does_not_matter() -> None
     assert [one.check for one in all_findings(target, look("mounted yes", free=1)) if one.level != "ok"] == ["disk"]
 
 
+def test_a_stopped_member_needs_free_space_for_a_new_database_only_if_its_data_is_gone() -> None:
+    assert not bad(look("mark identity.json", "data member", free=GIB))
+    assert [one.check for one in bad(look("mark identity.json", free=GIB))] == ["disk"]
+
+
 def test_a_failed_connection_is_a_finding_of_its_target() -> None:
     tried = Reach(source="m2", target="m1", port=2380, failure="no answer within 10 s")
     [found] = bad(look(reaches=(tried, copy_with(tried, port=2379, failure=""))))
