@@ -138,7 +138,7 @@ def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(sta
     assert "The last good file set runs on m1, m2, m3" in restore(stack).stdout
     assert value(machines, "later") == ""
 
-    assert "The last good file set starts on m1, m2, m3" in restore(stack, "--again").stderr
+    assert "The last good file set starts on m1, m2, m3" in " ".join(restore(stack, "--again").stderr.split())
     on_all(machines, STARTS_AGAIN)
     stack.configure({"settings": {}})
     stack.up()
