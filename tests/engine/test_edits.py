@@ -89,7 +89,7 @@ def test_a_quota_below_the_data_is_refused_until_they_fit(cluster: Stack, machin
     edit(cluster, settings={"quota": "16MiB"})
     assert "but settings.quota is 16 MiB" in review(cluster, 3)["refusal"]
     assert "etcd-cluster free-space" in cluster.failed_up()
-    assert cluster.attempt_operation("converge").returncode == 3
+    cluster.operation("converge")  # the refused quota was not stored, so there is nothing to apply
     assert processes(machines, *MEMBERS) == before
     machines.run("m1", "etcdctl put still writable && etcdctl del --prefix filling-")
     cluster.operation("free-space")
