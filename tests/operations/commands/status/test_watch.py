@@ -1,5 +1,6 @@
 """`status --watch`, as a user starts it on a terminal."""
 
+import errno
 import json
 import os
 import pty
@@ -36,15 +37,32 @@ def wanted(server: SshServer) -> str:
     return json.dumps(to_jsonable_python(both))
 
 
+def is_readable(terminal: int, deadline: float) -> bool:
+    left = deadline - time.monotonic()
+    return left > 0 and bool(select.select([terminal], [], [], left)[0])
+
+
 def output(terminal: int, until: str, times: int) -> str:
     text = b""
     deadline = time.monotonic() + 60
     while text.count(until.encode()) < times:
-        left = deadline - time.monotonic()
-        is_readable = left > 0 and select.select([terminal], [], [], left)[0]
-        assert is_readable, f"{until!r} was not printed {times} times: {text[-2000:]!r}"
+        assert is_readable(terminal, deadline), f"{until!r} was not printed {times} times: {text[-2000:]!r}"
         text += os.read(terminal, 65536)
     return text.decode()
+
+
+def remaining_output(terminal: int) -> str:
+    """Read until the other end is closed. Linux reports that with EIO, and not with an empty read."""
+    text = b""
+    deadline = time.monotonic() + 60
+    while is_readable(terminal, deadline):
+        try:
+            text += os.read(terminal, 65536)
+        except OSError as error:
+            if error.errno != errno.EIO:
+                raise
+            return text.decode()
+    pytest.fail(f"the command did not exit: {text[-2000:]!r}")
 
 
 @pytest.mark.slow
@@ -58,6 +76,8 @@ def test_the_table_is_refreshed_over_one_connection_until_ctrl_c(
     terminal, other_end = pty.openpty()
     with SshServer(tmp_path) as server, ExitStack() as cleanup:
         running = subprocess.Popen(COMMAND, cwd=PROJECT, stdin=subprocess.PIPE, stdout=other_end, text=True)
+        os.close(other_end)
+        cleanup.callback(os.close, terminal)
         cleanup.callback(running.wait)
         cleanup.callback(running.kill)  # after a failed assertion, the command would run forever
         assert running.stdin
@@ -65,12 +85,9 @@ def test_the_table_is_refreshed_over_one_connection_until_ctrl_c(
         running.stdin.close()
         output(terminal, "Ctrl-C quits", 4)
         running.send_signal(signal.SIGINT)
-        last = output(terminal, CLOSE, 1).partition(CLOSE)[2]
+        last = remaining_output(terminal).partition(CLOSE)[2]
         assert running.wait(20) == 0
         assert server.logins == 1
-    os.close(other_end)
-    last += os.read(terminal, 65536).decode()
-    os.close(terminal)
     assert "m1: the host cannot be checked: the script 'observe' failed: no etcd" in last
     assert "m2: the host is unreachable: Connection refused" in last
 
