@@ -19,9 +19,9 @@ from typing import Any, NoReturn
 PROJECT = Path(__file__).parents[1]
 
 
-def call(module: str, *arguments: Any) -> subprocess.CompletedProcess[str]:
+def call(module: str, *arguments: Any, checkout: Path = PROJECT) -> subprocess.CompletedProcess[str]:
     """Run the function that `module` passes to `serve`, with the current environment, and return its output."""
-    server = _server(module)
+    server = _server(module, checkout)
     with tempfile.TemporaryDirectory() as folder:
         try:
             server.stdin.write(json.dumps([folder, dict(os.environ), arguments]) + "\n")
@@ -35,9 +35,9 @@ def call(module: str, *arguments: Any) -> subprocess.CompletedProcess[str]:
 
 
 @cache
-def _server(module: str) -> subprocess.Popen[str]:
+def _server(module: str, checkout: Path) -> subprocess.Popen[str]:
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-    server = subprocess.Popen([sys.executable, "-m", module], cwd=PROJECT, text=True, **pipes)
+    server = subprocess.Popen([sys.executable, "-m", module], cwd=checkout, text=True, **pipes)
     atexit.register(server.communicate)
     return server
 

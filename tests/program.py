@@ -161,9 +161,11 @@ def run_with_messages(
 
 def run_release(checkout: Path, config: dict[str, Any]) -> Program:
     """Return the resources that the release in this folder registers in a preview, with its own mocks."""
-    arguments = json.dumps([{"probe": False, **config}, {}, str(checkout / "__main__.py"), True])
+    arguments = [{"probe": False, **config}, {}, str(checkout / "__main__.py"), True]
+    if (checkout / "tests/forks.py").exists():  # since 0.7.0
+        return _registered(forks.call(__name__, *arguments, [], checkout=checkout))
     argv = [sys.executable, "-m", __name__]
-    return _registered(subprocess.run(argv, input=arguments, capture_output=True, text=True, cwd=checkout))
+    return _registered(subprocess.run(argv, input=json.dumps(arguments), capture_output=True, text=True, cwd=checkout))
 
 
 def _registered(done: subprocess.CompletedProcess[str]) -> Program:

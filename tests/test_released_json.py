@@ -50,6 +50,7 @@ RELEASED_MODELS = {
     released.FOURTH: MODELS | RELEASED_FIX,
     released.FIFTH: MODELS | RELEASED_FIX,
     released.SIXTH: MODELS | RELEASED_FIX,
+    released.SEVENTH: MODELS | FIX,
 }
 PRINT_SCHEMAS = """
 import json, pkgutil, sys
@@ -136,9 +137,9 @@ def current_keys() -> set[str]:
     return printed_keys(released.PROJECT, MODELS | FIX)
 
 
-@pytest.fixture(scope="module")
-def sixth(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return released.checkout(tmp_path_factory.mktemp("sixth"), released.SIXTH)
+@pytest.fixture(scope="module", params=[released.SIXTH, released.SEVENTH], ids=released.VERSIONS.get)
+def release(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return released.checkout(tmp_path_factory.mktemp("release"), request.param)
 
 
 @pytest.mark.slow
@@ -151,15 +152,15 @@ def test_no_key_of_a_release_is_lost(commit: str, tmp_path: Path, current_keys: 
 
 
 @pytest.mark.slow
-def test_errors_keep_their_keys_and_exit_codes(sixth: Path) -> None:
-    previous, now = (set(typed_places("", printed_json(one, PRINT_ERRORS))) for one in (sixth, released.PROJECT))
+def test_errors_keep_their_keys_and_exit_codes(release: Path) -> None:
+    previous, now = (set(typed_places("", printed_json(one, PRINT_ERRORS))) for one in (release, released.PROJECT))
     assert {".exit code 3.refusal: str", ".exit code 1.issues[].fix[].actions[].arguments: list"} <= previous
     assert sorted(previous - now) == []
 
 
 @pytest.mark.slow
-def test_manual_actions_keep_the_names_of_their_tasks(sixth: Path) -> None:
-    previous = task_names(sixth)
+def test_manual_actions_keep_the_names_of_their_tasks(release: Path) -> None:
+    previous = task_names(release)
     assert {"repair_login", "correct_backup_"} <= previous
     assert sorted(previous - task_names(released.PROJECT)) == []
 

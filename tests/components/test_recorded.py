@@ -11,7 +11,7 @@ from etcd_cluster.version import VERSION
 from tests.components.recorded import released
 from tests.components.stacks import PREVIOUS, RELEASE, VIRTUAL, existing, host_key, virtual
 from tests.program import run, run_release
-from tests.released import SIXTH, checkout
+from tests.released import SEVENTH, SIXTH, VERSIONS, checkout
 
 # Written once, by the program of 39062f2: `released` of its resources. Never write it again.
 GOLDEN = Path(__file__).parent / "golden/recorded.json"
@@ -44,11 +44,18 @@ def test_a_stack_of_the_first_release_keeps_all_its_resources(of: str) -> None:
 
 
 @pytest.mark.slow
-def test_vms_of_the_sixth_release_keep_their_resources_and_their_reserved_addresses(tmp_path: Path) -> None:
-    config = PROGRAMS["VMs"] | {"settings": {"extra": {"max-learners": 2}}}
-    recorded = same_scripts(released(run_release(checkout(tmp_path, SIXTH), config)))
+@pytest.mark.parametrize(
+    ("commit", "settings"),
+    [(SIXTH, {}), (SEVENTH, {"heartbeat_interval": "200ms", "election_timeout": "2s"})],  # an input of the preflight
+    ids=["0.6.0", "0.7.0"],
+)
+def test_vms_of_a_release_keep_their_resources_and_their_reserved_addresses(
+    commit: str, settings: dict[str, str], tmp_path: Path
+) -> None:
+    config = PROGRAMS["VMs"] | {"settings": {"extra": {"max-learners": 2}, **settings}}
+    recorded = same_scripts(released(run_release(checkout(tmp_path, commit), config)))
     assert "vm-address free" in recorded["command:local:Command c-m1-address"]["delete"]
     now = same_scripts(released(run(config)))
     removal = now["command:local:Command c-client-files"]
-    removal["delete"] = removal["delete"].replace(VERSION, "0.6.0")  # another command only updates the resource
+    removal["delete"] = removal["delete"].replace(VERSION, VERSIONS[commit])  # this only updates the resource
     assert {name: now.get(name) for name in recorded} == recorded

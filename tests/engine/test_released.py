@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.config.json_schema import SCHEMA_FILE, schema_text
 from etcd_cluster.version import VERSION
 from tests.company_ca import LAST_CA, root_ca
 from tests.engine.access import BACKUP, NAMES, files_of, rights_of, urls
@@ -15,7 +16,7 @@ from tests.engine.conftest import Machines, lab, made
 from tests.engine.members import etcdctl, ids, named, processes, set_members, voters, wait_until
 from tests.engine.sshd import PROXY
 from tests.engine.stack import PROJECT, Stack, kill_up_at
-from tests.released import FIFTH, FOURTH, SECOND, SIXTH, THIRD, checkout
+from tests.released import FIFTH, FOURTH, SECOND, SEVENTH, SIXTH, THIRD, checkout
 from tests.soak.events import DAMAGE
 
 ELSEWHERE = ("/usr/local/bin", "/etc/systemd/system", "/etc/chrony", "/root")
@@ -235,6 +236,7 @@ def test_a_stack_of_the_fifth_release_keeps_its_member_and_the_values_that_a_pre
         stack.forget()
 
 
+@pytest.mark.soak
 @pytest.mark.usefixtures("the_lab")
 def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_its_extra_options(
     tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
@@ -266,6 +268,37 @@ def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_it
         assert [key for key in ("cluster_id", "ca_certificate", "clients") if after[key] != before[key]] == []
         assert processes(machines, *NAMES) == running
         assert "max-learners: 2" in machines.run("m1", "cat /opt/etcd/cfg/etcd.yml")
+        assert " passed " in stack.operation("drill", stored).stdout
+        stack.forget()
+
+
+@pytest.mark.usefixtures("the_lab")
+def test_a_stack_of_the_seventh_release_keeps_its_members_its_preflight_and_its_backup(
+    tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    lab("restic")
+    settings = {"heartbeat_interval": "200ms", "election_timeout": "2s"}  # the preflight records the heartbeat
+    schema = tmp_path / SCHEMA_FILE
+    schema.touch()
+    with made("released") as machines:
+        stack = Stack("released-7", tmp_path, machines.config("test", backup=BACKUP, settings=settings))
+        stack.secret("ssh.private_key", machines.key)
+        stack.program = checkout(tmp_path_factory.mktemp("seventh"), SEVENTH)
+        assert f"updated {SCHEMA_FILE}" in stack.up()
+        before, running = stack.outputs(), processes(machines, *NAMES)
+        assert before["etcd_cluster_version"] == "0.7.0"
+        stored = json.loads(stack.operation("backup", "--json").stdout)["id"]
+
+        stack.program = PROJECT
+        stack.operation("status")
+        assert not re.search("(restart|remove) m|to (replace|delete)|-preflight ", stack.pulumi("preview"))
+        stack.up()
+        stack.pulumi("preview", "--expect-no-changes")
+        after = stack.outputs()
+        assert after["etcd_cluster_version"] == VERSION
+        assert [key for key in ("cluster_id", "ca_certificate", "clients") if after[key] != before[key]] == []
+        assert processes(machines, *NAMES) == running
+        assert schema.read_text() == schema_text()
         assert " passed " in stack.operation("drill", stored).stdout
         stack.forget()
 
