@@ -19,10 +19,11 @@ def openssl(folder: Path, command: str, stdin: str = "") -> bytes:
     return done.stdout
 
 
-def new_request(folder: Path, name: str) -> str:
+def new_request(folder: Path, name: str, curve: str = "P-256") -> str:
     """Writes NAME.key, and returns a request with this common name, as a PrintableString like that of Go."""
     (folder / "printable").write_text("[req]\nstring_mask=default\ndistinguished_name=name\n[name]\n")
-    return openssl(folder, f"req -new -config printable {NEW_KEY} -keyout {name}.key -subj /CN={name}").decode()
+    new_key = NEW_KEY.replace("P-256", curve)
+    return openssl(folder, f"req -new -config printable {new_key} -keyout {name}.key -subj /CN={name}").decode()
 
 
 @dataclass(frozen=True)
@@ -57,10 +58,12 @@ class Holder:
         return holder
 
 
-def root_ca(folder: Path, name: str = "company") -> Holder:
-    (folder / "extensions").write_text(CA)
-    command = f"x509 -req -signkey {name}.key -days 3650 -extfile extensions -out {name}.crt"
-    openssl(folder, command, new_request(folder, name))
+def root_ca(
+    folder: Path, name: str = "company", extensions: str = CA, options: str = "", curve: str = "P-256"
+) -> Holder:
+    (folder / "extensions").write_text(extensions)
+    command = f"x509 -req -signkey {name}.key -days 3650 -extfile extensions -out {name}.crt {options}"
+    openssl(folder, command, new_request(folder, name, curve))
     return Holder(folder, name)
 
 

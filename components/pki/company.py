@@ -82,9 +82,10 @@ def _chain(
 
         names = _member_names(spec, plane) if generation >= now.trust(plane).signs else []
         needs_root = plane == "client" and (recorded is None or bool(recorded.issuers))
+        unread = _unread_issuers(recorded, plane) if recorded and is_in_use else ()
         try:
             chain = company_answer.checked_chain(
-                answer, str(request), names, datetime.now(UTC), needs_root=needs_root
+                answer, str(request), names, datetime.now(UTC), needs_root=needs_root, unread=unread
             )
         except company_answer.AnswerError as error:
             write_request(str(folder), plane, generation, str(request))
@@ -103,6 +104,14 @@ def _chain(
         # CRITICAL: earlier releases gave members the whole file. A new text restarts them.
         return replace(chain, certificate=recorded_text)
     return chain
+
+
+def _unread_issuers(chain: CompanyChain, plane: Plane) -> tuple[str, ...]:
+    """Return the company's certificates that members neither trust nor send.
+
+    A cluster works even if Go cannot parse them, and releases before 0.8.0 accepted them.
+    """
+    return chain.issuers if plane == "peer" else chain.issuers[-1:]
 
 
 def _recorded_chain(memory: Memory, suffix: str) -> tuple[CompanyChain | None, str]:

@@ -16,6 +16,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat,
 from cryptography.x509.oid import ExtendedKeyUsageOID, ExtensionOID, SignatureAlgorithmOID
 
 from etcd_cluster.components.pki.company_chain import CompanyChain
+from etcd_cluster.components.pki.go_parser import unparsable_parts
 from etcd_cluster.config.served_names import is_address
 
 Certificates = Sequence[x509.Certificate]  # as a path: each one is followed by its issuer
@@ -40,6 +41,9 @@ GO_CRITICAL = {
 PRINTABLE_STRING = 0x13  # the ASN.1 tag with which the tls provider writes a subject
 SIGN_AGAIN = "Sign the request next to it again"
 SIGN_ELSEWHERE = "Let another CA of your company sign the request, for example the root"
+SIGN_IN_ANOTHER_CHAIN = (
+    "Have that certificate reissued, or have the request signed by a CA that is not below it"
+)
 
 
 class AnswerError(Exception):
@@ -47,12 +51,18 @@ class AnswerError(Exception):
 
 
 def checked_chain(
-    answer: bytes, request: str, names: Sequence[str], now: datetime, *, needs_root: bool
+    answer: bytes,
+    request: str,
+    names: Sequence[str],
+    now: datetime,
+    *,
+    needs_root: bool,
+    unread: Sequence[str] = (),
 ) -> CompanyChain:
     """Return the chain for the CSR `request` in the file content `answer`, or raise AnswerError.
 
     The chain must permit the member names in `names`. Without `needs_root`, the file may contain
-    only the requested certificate.
+    only the requested certificate. Go does not have to parse the PEM certificates in `unread`.
     """
     certificates = _read_certificates(answer)
     requested = x509.load_pem_x509_csr(request.encode())
@@ -67,7 +77,8 @@ def checked_chain(
     needs_root = needs_root or len(certificates) > 1
     faults = []
     for path in sorted(paths, key=_preference):
-        fault = next(_path_faults(path, requested.subject, names, now), "")
+        found = (*_parse_faults(path, unread), *_path_faults(path, requested.subject, names, now))
+        fault = next(iter(found), "")
         if not fault and needs_root and not _is_root(path[-1]):
             fault = (
                 f"is incomplete: it lacks the certificate of {_quoted(path[-1].issuer)} that has "
@@ -82,7 +93,8 @@ def checked_chain(
 
 def recorded_chain(texts: Sequence[str]) -> CompanyChain | None:
     """Parse PEM certificates, the cluster's CA first, as a chain; None if that is self-signed."""
-    path = [x509.load_pem_x509_certificate(text.encode()) for text in texts]
+    with warnings.catch_warnings(action="ignore"):  # of a negative serial number
+        path = [x509.load_pem_x509_certificate(text.encode()) for text in texts]
     return None if _is_root(path[0]) else _as_chain(path)
 
 
@@ -152,6 +164,16 @@ def _first_end(path: Certificates) -> datetime:
     return min(certificate.not_valid_after_utc for certificate in path)
 
 
+def _parse_faults(path: Certificates, unread: Sequence[str]) -> Iterator[str]:
+    for level, certificate in enumerate(path):
+        fix = SIGN_IN_ANOTHER_CHAIN if level else f"{SIGN_AGAIN}, without it"
+        for part in () if _pem(certificate) in unread else unparsable_parts(certificate):
+            yield (
+                f"has the certificate of {_quoted(certificate.subject)}, which has {part}. "
+                f"Programs written in Go, such as etcd and etcdctl, cannot parse that. {fix}"
+            )
+
+
 def _path_faults(
     path: Certificates, subject: x509.Name, names: Sequence[str], now: datetime
 ) -> Iterator[str]:
@@ -161,7 +183,7 @@ def _path_faults(
             f"has the subject {_quoted(own.subject)} instead of {_quoted(subject)}. "
             f"{SIGN_AGAIN}, without a change of the subject"
         )
-    # Go stops at this certificate, which members and clients trust. It never reads those above.
+    # Go stops at this certificate, which members and clients trust. It only parses those above.
     for extension in filter(_is_unknown_to_go, own.extensions):
         yield (
             f"has the critical extension {_extension_name(extension)}, which Go does not support, "

@@ -178,3 +178,23 @@ def test_an_authority_with_pathlen_0_admits_no_client_of_another_cluster(site: S
         site.run(program=program)
     site.sign(1, f"{CA},pathlen:1")
     assert "other-client-authority-g1-apiserver-for-c" in site.run(program=program)
+
+
+def test_a_root_that_go_cannot_parse_is_refused_unless_the_cluster_already_runs_with_it(site: Site) -> None:
+    root = root_ca(site.folder, "old", options="-set_serial -5")
+    own = site.sign(1, issuer=root)
+    with pytest.raises(pulumi.RunError, match="negative serial number"):
+        site.read()
+    site.start(own.certificate, root.certificate)
+    assert site.trusted() == {own.certificate}
+    site.sign(2, issuer=root)
+    with pytest.raises(pulumi.RunError, match=r"peer-g2\.crt has .* negative serial number"):
+        site.read(TRUST)
+
+
+def test_a_recorded_issuer_that_go_cannot_parse_is_refused_only_if_members_send_it(site: Site) -> None:
+    issuing = site.root.issue("issuing", options="-set_serial -5")
+    own = site.sign(1, issuer=issuing)
+    site.start(own.certificate, issuing.certificate, site.root.certificate)
+    with pytest.raises(pulumi.RunError, match=r"client-g1\.crt has .* negative serial number"):
+        site.read()  # the file of the peer CA is read first

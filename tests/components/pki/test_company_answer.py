@@ -8,6 +8,10 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.serialization import Encoding, load_pem_private_key
+from cryptography.x509.name import _ASN1Type
 
 from etcd_cluster.components.pki.company_answer import AnswerError, checked_chain
 from etcd_cluster.components.pki.company_chain import CompanyChain, has_bridge, served_chain
@@ -160,3 +164,63 @@ def test_a_subject_in_another_encoding_is_accepted_but_cannot_be_cross_signed(tm
     assert (same.is_reencoded, reencoded.is_reencoded) == (False, True)
     assert (has_bridge(None, same), has_bridge(None, reencoded)) == (True, False)
     assert has_bridge(read(root.issue("previous")), reencoded), "clients have the same root"
+
+
+@pytest.mark.parametrize(
+    ("extension", "options", "part"),
+    [
+        ("", "-set_serial -5", "a negative serial number"),
+        ("authorityInfoAccess=critical,OCSP;URI:http://ca.test", "", "the extension AuthorityInformationAccess marked"),
+        ("authorityKeyIdentifier=critical,keyid:always", "", "the extension AuthorityKeyIdentifier marked"),
+        ("subjectKeyIdentifier=critical,hash", "", "the extension SubjectKeyIdentifier marked"),
+        ("nameConstraints=permitted;DNS:example.org.", "", "the name constraint 'example.org.'"),
+        ("nameConstraints=excluded;DNS:a..org", "", "the name constraint 'a..org'"),
+        ("nameConstraints=permitted;email:@example.org", "", "the name constraint '@example.org'"),
+        ("nameConstraints=permitted;URI:10.0.0.1", "", "the name constraint '10.0.0.1'"),
+        ("subjectAltName=DNS:größe.test", "", "the alternative name 'größe.test'"),
+        ("subjectAltName=URI:http://ca.test./", "", "the alternative name 'http://ca.test./'"),
+        ("certificatePolicies=1.2.3,1.2.3", "", "the same certificate policy twice"),
+        ("crlDistributionPoints=point\n[point]\nrelativename=name\n[name]\nCN=x", "", "a CRL distribution point"),
+    ],
+)
+def test_what_go_cannot_parse_is_refused_in_every_certificate_of_the_path(
+    tmp_path: Path, extension: str, options: str, part: str
+) -> None:
+    faulty = root_ca(tmp_path).issue("faulty", f"{CA}\n{extension}", options)
+    for own, fix in ((faulty, "Sign the request next to it"), (faulty.issue("own"), "Have that certificate reissued")):
+        with pytest.raises(AnswerError, match=f"'CN=faulty', which has {part}.* cannot parse that. {fix}"):
+            read(own)
+
+
+@pytest.mark.parametrize(
+    ("curve", "part"),
+    [("brainpoolP256r1", "on the curve brainpoolP256r1"), ("P-256 -pkeyopt ec_param_enc:explicit", "with explicit")],
+)
+def test_a_key_that_go_cannot_parse_is_refused(tmp_path: Path, curve: str, part: str) -> None:
+    with pytest.raises(AnswerError, match=f"'CN=company', which has a key {part}"):
+        read(root_ca(tmp_path, curve=curve).issue("own"))
+
+
+def test_a_subject_that_go_cannot_parse_is_refused(tmp_path: Path) -> None:
+    root = root_ca(tmp_path)
+    issuing = root.issue("issuing")
+    key = load_pem_private_key((tmp_path / "issuing.key").read_bytes(), None)
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "issuing", _ASN1Type.UniversalString)])
+    request = x509.CertificateSigningRequestBuilder().subject_name(name).sign(key, SHA256())
+    issuing.file.write_text(root.sign(request.public_bytes(Encoding.PEM).decode()))
+    with pytest.raises(AnswerError, match="UniversalString in its subject"):
+        read(issuing.issue("own"))
+
+
+def test_unusual_certificates_that_go_can_parse_are_accepted(tmp_path: Path) -> None:
+    extensions = [
+        CA,
+        "1.2.3=critical,ASN1:NULL",
+        "authorityInfoAccess=OCSP;URI:http://ca.test",
+        "nameConstraints=excluded;DNS:.a.test,excluded;email:a.b@a.test,excluded;email:.a.test,excluded;URI:a.test",
+        "subjectAltName=URI:ldap:///CN=a b,URI:urn:a:b,URI:https://ca.test/a.,DNS:ca.test.,email:ca@a.test",
+        "certificatePolicies=1.2.3,1.2.4",
+        "crlDistributionPoints=URI:http://ca.test/crl",
+    ]
+    root = root_ca(tmp_path, extensions="\n".join(extensions), options="-set_serial 0", curve="P-384")
+    assert read(root.issue("own")).issuers == (root.certificate,)
