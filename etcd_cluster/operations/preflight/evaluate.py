@@ -63,7 +63,9 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     yield from programs.check_programs(target, facts, desired.preflight)
     yield from _check_restrictions(name, desired, visit)
     yield from host_checks.check_architecture(facts, visit.hosts)
-    yield from host_checks.check_name_and_address(target, facts)
+    if not process:  # an adoption compares the configured name with that of the running member
+        yield from host_checks.check_name(target, facts)
+    yield from host_checks.check_address(target, facts)
     yield from network_checks.check_ports(facts, desired.ports)
     yield from firewall_checks.check_firewalls(name, desired, visit)
     yield from network_checks.check_connections(name, desired, visit)
@@ -79,6 +81,7 @@ def _check_host(target: DesiredMember, desired: Desired, visit: HostVisit) -> It
     yield from network_checks.check_download(name, visit, desired.preflight.url)
     yield from network_checks.check_upload(name, visit)
     yield from host_checks.check_free_space(target, facts, desired)
+    yield from host_checks.check_writable(facts)
     yield from host_checks.check_memory(facts, desired.preflight.quota)
     yield from host_checks.check_data_directory(target, facts)
     yield from host_checks.check_copy(target, facts, desired)

@@ -73,6 +73,7 @@ class Facts(Strict):
     rooms: tuple[DiskRoom, ...]
     unsynchronised: bool  # no service synchronises the clock
     has_read_only_hosts: bool = False  # /etc/hosts is mounted read-only
+    read_only: tuple[str, ...] = ()  # directories of the installation that root cannot write to
     can_link_etcdctl: bool = True
     archives: tuple[str, ...] = ()  # directories with the data of previous members
     timers: tuple[str, ...] = ()  # enabled third-party timers with etcd in their names
@@ -189,6 +190,7 @@ def parse_facts(printed: str) -> Facts:
         rooms=tuple(map(_parse_room, lines["room"])),
         unsynchronised=lines["synchronised"] == ["no"],
         has_read_only_hosts=bool(lines["read_only_hosts"]),
+        read_only=tuple(sorted({place.rstrip("/") or "/" for place in lines["read_only"]})),
         can_link_etcdctl=not lines["no_link"],
         archives=tuple(lines["archive"]),
         timers=tuple(lines["timer"]),

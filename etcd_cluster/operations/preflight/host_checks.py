@@ -106,9 +106,9 @@ def check_architecture(facts: Facts, hosts: Mapping[str, Facts]) -> Iterator[Fin
         )
 
 
-def check_name_and_address(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
-    """Warn if the hostname is not the member name. Yield an error if the host lacks its address."""
-    if not _is_same_name(facts.hostname, target.name):
+def check_name(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
+    """Warn if the hostname is not the member name, unless the host already has that member."""
+    if facts.member != target.name and not _is_same_name(facts.hostname, target.name):
         yield warning(
             "name",
             f"the hostname is {facts.hostname}",
@@ -116,6 +116,10 @@ def check_name_and_address(target: DesiredMember, facts: Facts) -> Iterator[Find
             f"check that this is the host of {target.name}. If it is, keep the hostname, "
             "which etcd does not use, and add `name` to preflight.skip",
         )
+
+
+def check_address(target: DesiredMember, facts: Facts) -> Iterator[Finding]:
+    """Check that the host has the address of its member."""
     if target.address not in facts.addresses and "ip" not in facts.lacks:
         yield error(
             "address",
@@ -160,6 +164,16 @@ def check_free_space(target: DesiredMember, facts: Facts, desired: Desired) -> I
                 f"{room.free // MIB} MiB free for {room.place}, on {room.mount}",
                 f"free up space: {needed // MIB} MiB are needed, because {reason}",
             )
+
+
+def check_writable(facts: Facts) -> Iterator[Finding]:
+    """Check that root can write to the directories of the installation."""
+    if facts.read_only:
+        yield error(
+            "disk",
+            f"root cannot write to {', '.join(facts.read_only)}",
+            "mount the file system writable, or remove the immutable attribute with 'chattr -i'",
+        )
 
 
 def check_memory(facts: Facts, quota: int) -> Iterator[Finding]:

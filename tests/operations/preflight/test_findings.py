@@ -46,6 +46,7 @@ CASES: dict[str, tuple[dict[str, Any], str, str, str]] = {
         "192.0.2.1 is not an address of this host (192.0.2.77)",
     ),
     "disk": ({"free": GIB}, "disk", "error", "1024 MiB free"),
+    "read-only": ({"read_only": ("/opt/etcd",)}, "disk", "error", "root cannot write to /opt/etcd"),
     "memory": ({"memory": GIB}, "memory", "warning", "1024 MiB"),
     "data": ({"data": "member"}, "data", "error", "has files that no member of this cluster created: member"),
     "memory disk": ({"filesystem": "tmpfs"}, "data", "error", "a tmpfs file system"),
@@ -80,6 +81,13 @@ def test_lost_large_packets_are_an_error_that_names_the_mtu() -> None:
 
 def test_a_hostname_may_have_a_domain_and_capital_letters() -> None:
     assert not bad(look(hostname="M1.example.org"))
+
+
+def test_the_hostname_does_not_matter_on_a_host_that_already_has_the_member() -> None:
+    assert not bad(look("ours 42", "member m1", hostname="node1"))
+    assert [one.check for one in bad(look("ours 42", "member m9", hostname="node1"))] == ["name"]
+    former = look("foreign 7 /usr/bin/etcd", 'holder 2380 *:2380 users:(("etcd",pid=7,fd=3))', hostname="node1")
+    assert {one.level for one in all_findings(copy_with(wanted(), adopt="a1"), former)} == {"ok"}
 
 
 @pytest.mark.parametrize("case", [name for name, one in CASES.items() if one[2] == "error"])

@@ -81,6 +81,7 @@ def test_the_preflight_leaves_no_files_on_an_empty_host(place: Path) -> None:
     assert sorted(place.rglob("*")) == before
     assert (facts.systemd, facts.data, facts.marks, facts.holders, facts.unit) == (252, "", (), (), "")
     assert "127.0.0.1" in facts.addresses
+    assert facts.read_only == ()
     assert [(room.use, room.place) for room in facts.rooms] == [
         ("upload", str(place / "bin/home")),
         ("release", str(place / "opt/releases")),

@@ -133,6 +133,14 @@ directory() {
     awk 'NR == 2 { print "disk", $1, $2, $3 }'
 }
 
+read_only_directories() { # those in which `install` would create its files
+  local place
+  for place in "$ROOT"{,/releases,/settings,/credentials,/revisions,/data} "${UNIT%/*}"; do
+    place=$(nearest_directory "$place")
+    [[ -w "$place" ]] || report read_only "$place"
+  done
+}
+
 # Writes as etcd writes its log: small synchronous writes, one at a time, into a file that already
 # has its full size.
 measure() { # DIRECTORY
@@ -168,6 +176,7 @@ facts() {
   leftovers
   print_free_space upload "$(login_home)"
   print_free_space release "$ROOT/releases"
+  read_only_directories
   directory
   # No `wait`: bash 4.4 knows only the latest process substitution.
   if [[ -z "$running" ]]; then cat <&4; fi
