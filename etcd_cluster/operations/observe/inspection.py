@@ -62,6 +62,7 @@ def parse_inspection(printed: str) -> Inspection:
         passing_mount="".join(values["passing_mount"]),
         passing_ports=tuple(map(int, values["passing_port"])),
         metrics_holder="".join(values["metrics_holder"]),
+        store=tuple(values["store"]),
         past=parse_past(values["past"], int("".join(values["restarts"]) or 0)),
         failed_probes=_parse_failures(values["unchecked"]),
     )

@@ -61,6 +61,9 @@ class Inspection(Record):
     passing_mount: str = ""  # a mount with the data that the next boot will not restore
     passing_ports: tuple[int, ...] = ()  # firewalld opens them only until the next boot
     metrics_holder: str = ""  # the program on the port to which the metrics have to move
+    # Doubts about the backup store. `untried`: no timer has used it since `install`. `unwritable`:
+    # its directory is missing or read-only. `former_path`: the host uses the path of release 0.2.0.
+    store: tuple[str, ...] = ()
     past: RecentPast = RecentPast()
     problem: str = ""  # why the whole inspection failed
     failed_probes: Mapping[Probe, str] = Field(default={})  # why single probes failed

@@ -8,6 +8,7 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.observe.store import SECONDS, with_store
 from etcd_cluster.operations.state.backups.reports import BackupSummary, HostBackups
+from etcd_cluster.operations.state.inspection import Inspection
 from tests.operations.drawn import confirmed
 
 NEWEST = '{"id": "4f0c21ab", "time": 1000, "member": "m3", "cluster_id": "c1"}'
@@ -32,10 +33,12 @@ class Answers:
         return -self.seconds * len(self.answers)
 
 
-def summary_with(answers: Answers) -> BackupSummary:
+def summary_with(answers: Answers, *doubts: str, report_of_m3: str = REPORT) -> BackupSummary:
     seen, _ = confirmed()
     report = HostBackups.model_validate_json(REPORT)
     seen = seen.with_hosts(*(copy_with(host, backups=report, clock=1020) for host in seen.hosts))
+    third = copy_with(seen["m3"], backups=HostBackups.model_validate_json(report_of_m3))
+    seen = copy_with(seen, hosts=(*seen.hosts[:2], third), inspections={"m3": Inspection(store=doubts)})
     return asyncio.run(with_store(seen, answers)).backups
 
 
@@ -70,3 +73,26 @@ def test_a_check_without_a_result_is_not_well_and_a_slow_one_is_not_repeated(ans
     summary = summary_with(Answers(answer, seconds=SECONDS))
     assert "the store was not checked" in summary.warnings[0]
     assert str(summary).startswith("newest backup: not checked")
+
+
+POSTPONED = '{"every": 3600, "backup": {"time": 1000, "ended": "skipped", "reason": "a restore is not finished"}}'
+
+
+@pytest.mark.parametrize(("doubts", "report"), [(("untried",), REPORT), (("unwritable",), REPORT), ((), POSTPONED)])
+def test_a_host_that_has_not_shown_that_it_can_use_the_store_tries_it(doubts: tuple[str, ...], report: str) -> None:
+    summary = summary_with(Answers(GONE, f"[{NEWEST}]"), *doubts, report_of_m3=report)
+    assert summary.warnings == (f"m3: {GONE.reason}",)
+    assert str(summary).startswith("newest backup: 20 s ago")
+
+
+@pytest.mark.parametrize(
+    ("doubt", "words"), [("unwritable", "root cannot write"), ("former_path", "an earlier release")]
+)
+def test_a_host_that_reads_the_store_can_still_have_a_warning(doubt: str, words: str) -> None:
+    [warning] = summary_with(Answers(f"[{NEWEST}]"), doubt).warnings
+    assert warning.startswith(f"m3: {words}")
+
+
+def test_a_store_that_is_only_read_needs_no_write_access() -> None:
+    read_only = '{"every": 3600, "read_only": true}'
+    assert summary_with(Answers(f"[{NEWEST}]"), "untried", "unwritable", report_of_m3=read_only).warnings == ()

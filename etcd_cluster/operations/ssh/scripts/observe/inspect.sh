@@ -103,6 +103,18 @@ print_metrics_holder() {
   }' <<<"$sockets"
 }
 
+print_backup_store() {
+  local backup=$ROOT/backup repository unescaped='[#?]|%([^23]|2[^35]|3[^F])'
+  [[ -e "$backup/repository" ]] || return 0
+  repository=$(<"$backup/repository")
+  [[ ! "$backup/settings" -nt "$backup/backup.json" ]] || echo "store untried"
+  if [[ "$repository" == /* ]]; then # a mount that has lost its server can hang
+    timeout -k 1 2 test -w "$repository/keys" || echo "store unwritable"
+  elif [[ "$repository" =~ $unescaped ]]; then # see choose_place in remote/scripts/backup.sh
+    echo "store former_path"
+  fi
+}
+
 print_lock
 [[ -d "$ROOT/current" ]] || exit 0
 file_set=$(readlink -f "$ROOT/current")
@@ -117,5 +129,6 @@ print_unreadable_files
 print_passing_mount
 print_passing_ports
 print_metrics_holder
+print_backup_store
 print_past
 if [[ "$unit" == *ActiveState=active* ]]; then print_authentication; fi
