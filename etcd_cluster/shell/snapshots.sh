@@ -14,8 +14,11 @@ keep_snapshot() { # ETCDUTL
   file="$ROOT/snapshots/$NAME"
   trap 'rm -f "$file".new{,.part}' EXIT
   needed=$(with_margin "$SIZE")
-  has_space "$needed" "$ROOT/snapshots" ||
+  if ! has_space "$needed" "$ROOT/snapshots"; then
+    ! compgen -G "$ROOT/snapshots/*.db" >/dev/null ||
+      fault 66 no_space_next_to_snapshots needed="$needed" path="$ROOT/snapshots" free="$FREE"
     fault 66 no_space_for_snapshot needed="$needed" path="$ROOT/snapshots" free="$FREE"
+  fi
   save snapshot save "$file.new" >/dev/null
   undamaged "$file.new" || fault 66 new_snapshot_damaged
   "$1" snapshot status "$file.new" >/dev/null

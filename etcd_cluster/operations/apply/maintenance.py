@@ -5,9 +5,10 @@ from contextlib import suppress
 
 from etcd_cluster.operations.apply.leader import keep_snapshot
 from etcd_cluster.operations.apply.scripts import etcdctl_seconds
-from etcd_cluster.operations.errors import ChangedError, UnreachableError
+from etcd_cluster.operations.errors import ChangedError, ScriptError, UnreachableError
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_for_reachable, wait_healthy, wait_until
+from etcd_cluster.operations.plan.maintenance.no_snapshot import without_snapshot_fix
 from etcd_cluster.operations.plan.maintenance.steps import (
     Compact,
     Defragment,
@@ -20,6 +21,7 @@ from etcd_cluster.operations.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.alarms import without_quota
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, FreeSpace, fix_option
 from etcd_cluster.operations.state.health import HealthIssue
 from etcd_cluster.operations.state.member_list import without_members
 from etcd_cluster.operations.state.observed import Observation
@@ -36,7 +38,7 @@ async def apply_maintenance_step(
     name = step.members[0]
     match step:
         case SaveSnapshot():
-            await keep_snapshot("before-compaction", observation, desired, hosts)
+            await _save_snapshot(observation, desired, hosts)
         case Compact():
             revision = max(status.revision for status in observation.statuses.values())
             variables = {**_request_variables(name, desired), "REVISION": str(revision)}
@@ -50,6 +52,18 @@ async def apply_maintenance_step(
             await _reboot(name, observation, desired, hosts)
             return await wait_healthy(desired, hosts, "step")
     return None
+
+
+async def _save_snapshot(observation: Observation, desired: Desired, hosts: Hosts) -> None:
+    try:
+        await keep_snapshot("before-compaction", observation, desired, hosts)
+    except ScriptError as error:
+        if error.fault and error.fault.kind.startswith("no_space_"):
+            free_up = fix_option(
+                FreeSpace(member=error.name, path=error.fault.values["path"]), AGAIN
+            )
+            error.reword(error.parts, free_up, *without_snapshot_fix(observation))
+        raise
 
 
 def _request_variables(name: str, desired: Desired) -> dict[str, str]:

@@ -116,8 +116,10 @@ SENTENCES = {
         "the new database may not be on the disk yet: {output}", f"Check the disk{_AGAIN}"
     ),
     # A snapshot of a member
-    "no_space_for_snapshot": Sentence(
-        f"a snapshot needs {_SPACE}", f"Free up space, for example delete old snapshots{_AGAIN}"
+    "no_space_for_snapshot": Sentence(f"a snapshot needs {_SPACE}", f"Free up space{_AGAIN}"),
+    "no_space_next_to_snapshots": Sentence(
+        f"a snapshot needs {_SPACE}, and that directory contains old snapshots",
+        f"Delete those that you do not need, or free up other space{_AGAIN}",
     ),
     "new_snapshot_damaged": Sentence(
         "the checksum of the new snapshot is wrong",

@@ -64,6 +64,10 @@ def test_a_snapshot_needs_free_space(place: Place) -> None:
     done = place.run("snapshot", ENDPOINT="", NAME="before.db", SIZE=str(1 << 60), SECONDS_EACH="1")
     assert done.returncode == 66
     assert f"a snapshot needs {9 << 37} MiB in {place.root}/snapshots, but only " in done.stderr
+    assert "old snapshots" not in done.stderr
+    place.upload("snapshots/before-etcd-3.6.db", "")
+    done = place.run("snapshot", ENDPOINT="", NAME="before.db", SIZE=str(1 << 60), SECONDS_EACH="1")
+    assert "that directory contains old snapshots. Delete those that you do not need" in done.stderr
 
 
 @pytest.mark.parametrize("trace", ["data/member/wal/0.wal", "identity.json"])
