@@ -5,7 +5,7 @@ import pwd
 import re
 import socket
 import subprocess
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -132,7 +132,7 @@ def _destination(typed: str, alias: str, settings: Settings) -> Destination:
     key_alias = "".join(settings["hostkeyalias"])
     names = {"n": alias, "k": key_alias or alias}
     tokens |= names | _local_tokens()
-    known_hosts = " ".join([*settings["userknownhostsfile"], *settings["globalknownhostsfile"]])
+    known_hosts = [*settings["userknownhostsfile"], *settings["globalknownhostsfile"]]
     return Destination(
         typed=typed,
         alias=alias,
@@ -140,7 +140,9 @@ def _destination(typed: str, alias: str, settings: Settings) -> Destination:
         port=port,
         user=user,
         known_as=key_alias or known_hosts_name(hostname, port),
-        known_hosts_files=tuple(_local_path(name, tokens) for name in known_hosts.split()),
+        known_hosts_files=tuple(
+            file for line in known_hosts for file in _listed_files(line, tokens)
+        ),
         identity_files=tuple(_local_path(name, tokens) for name in settings["identityfile"]),
         identities_only="yes" in settings["identitiesonly"],
         certificate_files=tuple(_local_path(name, tokens) for name in settings["certificatefile"]),
@@ -149,6 +151,22 @@ def _destination(typed: str, alias: str, settings: Settings) -> Destination:
         has_revocation_list=bool(settings["revokedhostkeys"]),
         proxy_command=with_tokens("".join(settings["proxycommand"]), names) or None,
     )
+
+
+def _listed_files(line: str, tokens: Mapping[str, str]) -> Iterator[Path]:
+    """Yield the existing files in a line of `ssh -G`, which joins paths with blanks.
+
+    It does not quote the blanks within a path, so take the longest path that exists. Whether it
+    has expanded the tokens depends on the setting and on the version of OpenSSH.
+    """
+    words = line.split(" ")
+    while words:
+        for count in range(len(words), 0, -1):
+            paths = [_local_path(" ".join(words[:count]), known) for known in (tokens, {})]
+            if file := next(filter(os.path.isfile, paths), None):
+                yield file
+                break
+        del words[:count]
 
 
 def _local_tokens() -> dict[str, str]:
@@ -180,7 +198,7 @@ def read_known_keys(name: str, files: Sequence[Path]) -> list[KnownKey]:
     """Return a host's entries in these known_hosts files, including CAs and revoked keys."""
     keys = []
     for file in filter(os.path.isfile, files):
-        for line in _run_openssh("ssh-keygen", "-F", name, "-f", str(file)).stdout.splitlines():
+        for line in _run_openssh("ssh-keygen", "-F", name, "-f", str(file)).stdout.split("\n"):
             match line.split():
                 case ["@revoked", _, kind, key, *_]:
                     keys.append(KnownKey(key=f"{kind} {key}", file=file, is_revoked=True))
@@ -228,7 +246,7 @@ def _run_openssh(*argv: str) -> subprocess.CompletedProcess[str]:
             argv,
             capture_output=True,
             text=True,
-            errors="replace",
+            errors="surrogateescape",  # a path can be in any encoding
             stdin=subprocess.DEVNULL,
             start_new_session=True,
         )

@@ -2,6 +2,7 @@
 
 import asyncio
 import io
+import os
 import socket
 import subprocess
 import threading
@@ -208,3 +209,29 @@ def test_a_fido_key_beside_another_key_is_not_tried_and_so_never_stored(ssh_fold
     (ssh_folder / "id_ed25519").write_bytes(OTHER.export_private_key())
     [keys] = candidate_keys(None, resolve_hosts(["root@192.0.2.1"])).values()
     assert [key.name for key in keys] == ["~/.ssh/id_ed25519"]
+
+
+@pytest.mark.parametrize("setting", ["UserKnownHostsFile", "GlobalKnownHostsFile"])
+@pytest.mark.parametrize("name", ["my hosts", "a  b c ", "tab\there", "Größe", "caf\udce9", "it's", "a /b"])
+def test_a_changed_key_is_refused_whatever_the_path_of_known_hosts(
+    ssh_folder: Path, serve: Serve, setting: str, name: str
+) -> None:
+    host = serve(ED25519)
+    file = ssh_folder / name
+    file.parent.mkdir(exist_ok=True)
+    remember(ssh_folder, host, OTHER)
+    (ssh_folder / "known_hosts").rename(file)
+    remember(ssh_folder, host, ED25519)
+    (ssh_folder / "known_hosts").rename(ssh_folder / "my")  # ssh does not read this file
+    (ssh_folder / "empty one").touch()
+    config = f'{setting} "{ssh_folder}/empty one" "{ssh_folder}/not there" "{file}" {ssh_folder}/last\n'
+    (ssh_folder / "config").write_bytes(os.fsencode(config))
+    with pytest.raises(RefusalError, match="another host key"):
+        trusted_keys(host, yes=True)
+
+
+@pytest.mark.parametrize(("written", "name"), [("%h keys", "db1 keys"), ("100%%host", "100%host")])
+def test_tokens_in_the_path_of_known_hosts_are_expanded_once(ssh_folder: Path, written: str, name: str) -> None:
+    (ssh_folder / name).touch()
+    (ssh_folder / "config").write_text(f'UserKnownHostsFile "{ssh_folder}/{written}"\nGlobalKnownHostsFile none\n')
+    assert resolve_destination("db1").known_hosts_files == (ssh_folder / name,)
