@@ -5,7 +5,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import AfterValidator, Field, SecretStr
 
-from etcd_cluster.config.types import pattern_check
+from etcd_cluster.config.types import Secret, pattern_check
 from etcd_cluster.etcd.model import Kind, Malformed, Strict
 
 LONGEST_PASSWORD = 72  # etcd hashes it with bcrypt
@@ -25,7 +25,7 @@ def parse_client_password(written: SecretStr) -> SecretStr:
     return SecretStr(password)
 
 
-ClientPassword = Annotated[SecretStr, AfterValidator(parse_client_password), Kind("secret text")]
+ClientPassword = Annotated[Secret, AfterValidator(parse_client_password)]
 KeyPrefix = Annotated[
     str,
     pattern_check(

@@ -8,6 +8,7 @@ from pydantic import AfterValidator, Field, SecretStr
 
 from etcd_cluster.config.types import (
     HostKey,
+    Secret,
     Sha256,
     Text,
     WebUrl,
@@ -26,6 +27,7 @@ SFTP = re.compile(
 )
 PROXY = re.compile(rf"(?:https?|socks5)://(?:{HOST})(?::[0-9]{{1,5}})?/?")
 DIRECTORY = re.compile(PATH)
+PEM_KEY = re.compile("-----BEGIN (?!OPENSSH)")
 STORE_FORMS = (
     "s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, "
     "or the absolute path of a directory that is mounted on all hosts"
@@ -75,9 +77,24 @@ def parse_whole_hours(within: timedelta) -> timedelta:
     return within
 
 
+def parse_credentials(written: SecretStr) -> SecretStr:
+    """Return the credentials of a store with LF as the line ending, as OpenSSH's key format needs.
+
+    A key in PEM format works as it is, and a new text would be a change for existing stacks.
+    """
+    text = written.get_secret_value()
+    if not PEM_KEY.search(text):
+        text = text.strip().replace("\r\n", "\n")
+    return with_last_newline(SecretStr(text))
+
+
 def parse_password(written: SecretStr) -> SecretStr:
-    """Return the backup password without enclosing whitespace or backticks, or raise Malformed."""
-    password = written.get_secret_value().lstrip("\ufeff").strip()
+    """Return the backup password without enclosing whitespace or backticks, or raise Malformed.
+
+    CRITICAL: accept the characters with which Pulumi has replaced bytes of a file in Latin-1.
+    Existing backups are encrypted with that text.
+    """
+    password = written.get_secret_value().strip()
     if copied := re.fullmatch("`([0-9a-f]{64})`", password):
         return SecretStr(copied[1])
     if len(password) < SHORTEST_PASSWORD or not password.isprintable():
@@ -113,8 +130,8 @@ Region = Annotated[
     ),
     Kind("region"),
 ]
-SecretLogin = Annotated[SecretStr, AfterValidator(with_last_newline), Kind("secret text")]
-Password = Annotated[SecretStr, AfterValidator(parse_password), Kind("secret text")]
+SecretLogin = Annotated[Secret, AfterValidator(parse_credentials)]
+Password = Annotated[Secret, AfterValidator(parse_password)]
 
 
 class Restic(Strict):

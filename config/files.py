@@ -1,7 +1,6 @@
 """Reads the local files that a configuration refers to, and their published checksums."""
 
 import hashlib
-import json
 import os
 import re
 from collections.abc import Collection, Iterator, Mapping
@@ -11,6 +10,7 @@ from pathlib import Path, PurePosixPath
 from typing import Protocol
 
 from etcd_cluster.config.types import SHA256_DIGITS
+from etcd_cluster.etcd.decoding import read_user_text
 
 CHECKSUMS = "SHA256SUMS"
 CHECKSUM_FILE = re.compile(r"(.+[.-])?(sha(256|512)(sums?)?|checksums?)(\.txt)?", re.IGNORECASE)
@@ -54,7 +54,7 @@ class LocalFiles:
     def text(self, path: str) -> str:
         """Return the content of a file, or an empty string if it cannot be read."""
         try:
-            return Path(path).read_text()
+            return read_user_text(Path(path))
         except (OSError, ValueError):
             return ""
 
@@ -104,10 +104,8 @@ def _checksum_texts(directory: Path) -> Iterator[str]:
     except OSError:
         return
     for path in sorted(paths, key=_precedence):
-        with suppress(OSError, UnicodeDecodeError):
-            data = path.read_bytes()
-            # PowerShell writes UTF-16, and a byte order mark.
-            yield data.decode(json.detect_encoding(data))
+        with suppress(OSError):
+            yield read_user_text(path)
 
 
 def _precedence(path: Path) -> tuple[bool, bool, str]:

@@ -9,12 +9,15 @@ from pydantic import AfterValidator, Field, SecretStr
 from etcd_cluster.config.addresses import Address, parse_login_address
 from etcd_cluster.config.types import (
     ADDRESS_KIND,
+    SAVE_AS_UTF_8,
     Label,
     PrivateKey,
+    Secret,
     SshHostKey,
     Text,
     pattern_check,
 )
+from etcd_cluster.etcd.decoding import UNDECODABLE
 from etcd_cluster.etcd.model import Kind, Malformed, Strict, file_validator
 
 EXAMPLE_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBG4dkYYbxd8TkYYBXb8RRW8yYZ+XkUhpGVBzxvBlpV9"
@@ -41,6 +44,8 @@ def parse_sudo_password(secret: SecretStr) -> SecretStr:
     sudo would treat an additional line as another attempt, and a shell would run it as a command.
     """
     text = secret.get_secret_value().rstrip("\r\n")
+    if UNDECODABLE in text:
+        raise Malformed("is not in UTF-8", SAVE_AS_UTF_8)
     if not re.fullmatch(r"[^\0\r\n]{1,255}", text):
         raise Malformed(
             "is empty, has several lines, or has more than 255 characters",
@@ -55,7 +60,7 @@ JumpAddress = Annotated[
     file_validator(parse_jump_address),
     Kind("IP address or host name", str, ip_network),
 ]
-SudoPassword = Annotated[SecretStr, AfterValidator(parse_sudo_password), Kind("secret text")]
+SudoPassword = Annotated[Secret, AfterValidator(parse_sudo_password)]
 LoginUser = Annotated[  # users of a directory service can have their domain in their name
     str,
     pattern_check(

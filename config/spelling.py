@@ -15,6 +15,7 @@ from etcd_cluster.config.schema_walk import (
     tag_field,
     variants,
 )
+from etcd_cluster.etcd.decoding import restore_text
 from etcd_cluster.etcd.quantities import BOOLEANS, WHOLE_NUMBER
 
 
@@ -58,7 +59,7 @@ def _normalize_value(value: object, annotation: object) -> object:
         return _normalize_choice(value, get_args(annotation))
     if not isinstance(value, str) or annotation is SecretStr:
         return value
-    text = value.strip()
+    text = restore_text(value).strip()
     if text and text.lower() == shorthand_of(annotation):
         return {text.lower(): True}
     if annotation is bool:

@@ -9,6 +9,7 @@ from pydantic import AfterValidator, SecretStr
 from etcd_cluster.config import placeholders
 from etcd_cluster.config.addresses import Address, Subnet, parse_address, parse_mac, parse_subnet
 from etcd_cluster.config.host_keys import parse_host_key
+from etcd_cluster.etcd.decoding import restore_text
 from etcd_cluster.etcd.model import Kind, Malformed, file_validator
 from etcd_cluster.etcd.versions import Version
 
@@ -27,6 +28,7 @@ HOST_KEY_HELP = (
     "A host in FIPS mode has no ed25519 key: write its ecdsa key."
 )
 CHECKSUM_HELP = "For a local file, a SHA256SUMS or SHA512SUMS file in the same directory is enough."
+SAVE_AS_UTF_8 = "save it as text in UTF-8, and set it again"
 SHA256_DIGITS = 64
 SHA512_DIGITS = 128
 FIRST_UNPRIVILEGED_PORT = 1024
@@ -71,6 +73,14 @@ def parse_sha256(text: str) -> str:
     if digits in placeholders.PREVIOUS_CHECKSUMS:
         raise Malformed(placeholders.PROBLEM, placeholders.FIXES["sha256"])
     return digits
+
+
+def decode_secret(secret: SecretStr) -> SecretStr:
+    """Return the secret without a BOM and decoded from UTF-16, or raise Malformed."""
+    text = restore_text(secret.get_secret_value())
+    if "\0" in text:
+        raise Malformed("is binary, or UTF-16 with non-ASCII characters", SAVE_AS_UTF_8)
+    return SecretStr(text)
 
 
 def with_last_newline(key: SecretStr) -> SecretStr:
@@ -162,5 +172,6 @@ WebUrl = Annotated[  # http is as safe as https, because every download has a ch
 ]
 HostKey = Annotated[str, AfterValidator(parse_host_key), Kind("host key")]
 SshHostKey = Annotated[str, AfterValidator(parse_host_key), Kind("host key", advice=HOST_KEY_HELP)]
-PrivateKey = Annotated[SecretStr, AfterValidator(with_last_newline), Kind("secret text")]
+Secret = Annotated[SecretStr, AfterValidator(decode_secret), Kind("secret text")]
+PrivateKey = Annotated[Secret, AfterValidator(with_last_newline)]  # asyncssh and Go accept CRLF
 Port = Annotated[int, AfterValidator(parse_port), Kind("port")]

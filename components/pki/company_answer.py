@@ -23,7 +23,7 @@ Certificates = Sequence[x509.Certificate]  # as a path: each one is followed by 
 Extension = TypeVar("Extension", bound=x509.ExtensionType)
 
 # Microsoft's CA also writes PKCS #7 with the label CERTIFICATE.
-BLOCK = re.compile(rb"-----BEGIN ((?:X509 )?CERTIFICATE|PKCS7|CMS)-----(.*?)-----END \1", re.DOTALL)
+BLOCK = re.compile(rb"-----BEGIN ((?:X509 )?CERTIFICATE|PKCS7|CMS)-----([^-]*)-----END \1")
 DER_START = re.compile(rb"\x30\x82(..)(?=[\x30\x06])", re.DOTALL)  # a sequence, and its length
 WEAK = {SignatureAlgorithmOID.RSA_WITH_SHA1, SignatureAlgorithmOID.ECDSA_WITH_SHA1}
 # What crypto/x509/parser.go handles in Go 1.24 and later.

@@ -17,6 +17,7 @@ KEY_HEADER = "-----BEGIN"
 # With a passphrase, a PEM key contains ENCRYPTED. OpenSSH's own format begins with "openssh-key-v1"
 # and the name of the cipher, which is "none" without a passphrase.
 HAS_PASSPHRASE = re.compile("ENCRYPTED|b3BlbnNzaC1rZXktdjEA(?!AAAABG5vbmU)")
+PUBLIC_KEY = re.compile(r"\s*(\S+ AAAA|-+ ?BEGIN [A-Z2 ]*(PUBLIC KEY|CERTIFICATE))")
 FIDO_ALGORITHM = re.compile(rb"sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com")
 
 
@@ -116,7 +117,15 @@ def check_usable_key(
     """
     text = secret.get_secret_value()
     commands: tuple[str, ...] = ()
-    if not text.lstrip().startswith(KEY_HEADER):
+    if PUBLIC_KEY.match(text):
+        problem = "is a public key or a certificate"
+        fix = "set the private key, whose file usually has the same name without .pub"
+        commands = (set_secret,)
+    elif text.startswith("PuTTY-User-Key-File"):
+        problem = "is a key in PuTTY's format"
+        fix = "export it with PuTTYgen as an OpenSSH key, and set that file"
+        commands = (set_secret,)
+    elif not text.lstrip().startswith(KEY_HEADER):
         problem = "is not a private key in OpenSSH format"
         fix = "set the content of the key file, not its name"
         commands = (set_secret,)

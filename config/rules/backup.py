@@ -30,7 +30,7 @@ FIX_IF_MISSING = {
         "ssh-keyscan -t ed25519 HOST",
     ),
 }
-CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----.+-----END CERTIFICATE-----", re.DOTALL)
+BEGIN, END = "-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----"
 
 
 def check_login_keys(draft: Draft) -> Iterator[Violation]:
@@ -148,8 +148,8 @@ def check_thinning(draft: Draft) -> Iterator[Violation]:
 def read_certificates(text_or_path: str, files: Files) -> str:
     """Return the PEM certificates in this text or in the file it names, or an empty string."""
     text = text_or_path if "-----BEGIN" in text_or_path else files.text(text_or_path)
-    match = CERTIFICATE.search(text)
-    return f"{match[0]}\n" if match else ""
+    between = text.partition(BEGIN)[2].rpartition(END)[0]
+    return f"{BEGIN}{between}{END}\n" if between else ""
 
 
 def _store_kind(backup: BackupConfig) -> str:

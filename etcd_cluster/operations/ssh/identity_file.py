@@ -11,6 +11,7 @@ from contextlib import suppress
 from copy import copy
 from pathlib import Path
 
+from etcd_cluster.etcd.decoding import read_user_text
 from etcd_cluster.operations.ssh.library import asyncssh
 
 CERTIFICATE = "-cert.pub"
@@ -26,11 +27,12 @@ def identity_keys(name: str, known: Sequence[asyncssh.SSHKeyPair]) -> list[async
     path = _public_path(name)
     certificate = _read_certificate(path)
     try:
-        public = certificate.key if certificate else asyncssh.read_public_key(path)
+        public = certificate.key if certificate else asyncssh.import_public_key(_content(path))
     except (OSError, ValueError):
         return []
     with suppress(OSError, ValueError):  # a key with a passphrase must come from the agent
-        beside = asyncssh.read_private_key(str(path).removesuffix(CERTIFICATE).removesuffix(".pub"))
+        private_path = Path(str(path).removesuffix(CERTIFICATE).removesuffix(".pub"))
+        beside = asyncssh.import_private_key(_content(private_path))
         if not beside.algorithm.startswith(FIDO):
             known = [*known, *asyncssh.load_keypairs([beside])]
     key = next((key for key in known if key.public_data == public.public_data), None)
@@ -82,6 +84,11 @@ def _public_path(name: str) -> Path:
 
 def _read_certificate(path: Path) -> asyncssh.SSHCertificate | None:
     try:
-        return asyncssh.read_certificate(path)
+        return asyncssh.import_certificate(_content(path))
     except (OSError, ValueError):
         return None
+
+
+def _content(path: Path) -> bytes:
+    """Return a key file in UTF-8. asyncssh rejects a string with a non-ASCII comment."""
+    return read_user_text(path).encode()

@@ -1,24 +1,20 @@
 """Reads and replaces users' text files, preserving encoding, line endings and permissions."""
 
-import codecs
-import json
 import os
 import shutil
 from contextlib import suppress
 from pathlib import Path
 
+from etcd_cluster.etcd.decoding import detect_encoding
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.invocation import typed_command
-
-# With these encodings, a byte order mark is a character of the text, so it is written again.
-KEEPING_BOM = {"utf-8-sig": "utf-8", "utf-16": "utf-16-le"}
 
 
 def read_text_file(path: Path) -> tuple[str, str]:
     """Return the file's text and encoding, or raise OperationError if it cannot be read."""
     try:
         data = path.read_bytes()
-        encoding = _detect_encoding(data)
+        encoding = detect_encoding(data)
         return data.decode(encoding), encoding
     except OSError as error:
         raise OperationError(f"{path} cannot be read: {error.strerror}") from None
@@ -26,13 +22,6 @@ def read_text_file(path: Path) -> tuple[str, str]:
         raise OperationError(
             f"{path} is not in UTF-8: save the file in UTF-8, then run {typed_command()} again"
         ) from None
-
-
-def _detect_encoding(data: bytes) -> str:
-    if data.startswith(codecs.BOM_UTF16_BE):
-        return "utf-16-be"
-    encoding = json.detect_encoding(data)
-    return KEEPING_BOM.get(encoding, encoding)
 
 
 def replace_text_file(path: Path, text: str, encoding: str) -> None:

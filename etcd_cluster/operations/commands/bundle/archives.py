@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 
 from etcd_cluster.config.files import parse_checksums
 from etcd_cluster.config.types import WEB_URL
+from etcd_cluster.etcd.decoding import decode_text
 from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.commands.bundle.install import RELEASES, file_checksum
 from etcd_cluster.operations.commands.init import software
@@ -97,7 +98,7 @@ def _below(place: str, name: str) -> str:
 def _read_checksums(source: str) -> str:
     try:
         with open_url(source) if _is_url(source) else Path(source).open("rb") as file:
-            return file.read(software.LONGEST_CHECKSUMS).decode(errors="replace")
+            return decode_text(file.read(software.LONGEST_CHECKSUMS))
     except (DownloadError, FileNotFoundError) as error:
         raise _source_error(error, PULUMI_OPTION) from None
 

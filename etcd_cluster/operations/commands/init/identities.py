@@ -9,6 +9,7 @@ from pathlib import Path
 from pydantic import SecretStr
 
 from etcd_cluster.config.rules.access import HAS_PASSPHRASE, is_fido_key
+from etcd_cluster.etcd.decoding import read_user_text
 from etcd_cluster.operations.commands.init.openssh import Destination, short_path
 from etcd_cluster.operations.errors import InvalidInputError, RefusalError
 from etcd_cluster.operations.ssh.auth import NoAccessError, login_keys
@@ -112,7 +113,7 @@ def _named_keys(typed: str, *, has_agent: bool) -> list[LoginKey]:
     if file.suffix == ".pub" and os.path.isfile(file.with_suffix("")):
         file = file.with_suffix("")
     try:
-        text = file.read_text(errors="replace")
+        text = read_user_text(file)
     except OSError as error:
         raise InvalidInputError(
             f"the key {file} cannot be read: {error.strerror}. Correct --identity."
@@ -143,7 +144,7 @@ def _usable_key(file: Path) -> LoginKey | None:
 
 def _key_text(file: Path) -> str:
     try:
-        return file.read_text()
+        return read_user_text(file)
     except (OSError, ValueError):
         return ""
 

@@ -5,6 +5,7 @@ from pathlib import Path
 from pydantic import SecretStr
 
 from etcd_cluster.config.logins import parse_sudo_password
+from etcd_cluster.etcd.decoding import read_user_text
 from etcd_cluster.etcd.model import Malformed
 from etcd_cluster.operations.errors import InvalidInputError
 
@@ -14,12 +15,11 @@ def read_password(file: str | None) -> SecretStr | None:
     if file is None:
         return None
     try:
-        return valid_password(Path(file).expanduser().read_text())
-    except (OSError, UnicodeError) as error:
+        return valid_password(read_user_text(Path(file).expanduser()))
+    except OSError as error:
         # Omit the file name: the user may have passed the password itself by mistake.
-        reason = error.strerror if isinstance(error, OSError) else "it is not text"
         raise InvalidInputError(
-            f"the file of --sudo-password-file cannot be read: {reason}."
+            f"the file of --sudo-password-file cannot be read: {error.strerror}."
         ) from None
 
 

@@ -18,6 +18,7 @@ from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.rules.releases import BINARIES
 from etcd_cluster.config.types import SHA256_DIGITS, WEB_URL
 from etcd_cluster.config.urls import hide_url_secrets
+from etcd_cluster.etcd.decoding import decode_text
 from etcd_cluster.etcd.versions import DURABLE_DEFRAGMENTATION, version_numbers
 from etcd_cluster.operations.commands.bundle.install import RELEASES
 from etcd_cluster.operations.commands.init.members import Keys
@@ -196,7 +197,7 @@ def _url_source(publisher: Publisher, url: str, architecture: str) -> Keys:
 def download_checksums(url: str, file: str = CHECKSUMS) -> dict[str, str]:
     """Download the checksum file next to `url`, and return its checksums by file name."""
     with open_url(_url_beside(url, file)) as response:
-        return parse_checksums(response.read(LONGEST_CHECKSUMS).decode(errors="replace"))
+        return parse_checksums(decode_text(response.read(LONGEST_CHECKSUMS)))
 
 
 def _url_beside(url: str, name: str) -> str:

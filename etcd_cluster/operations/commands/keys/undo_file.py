@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from etcd_cluster.etcd.decoding import read_user_text
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
 from etcd_cluster.operations.stack import recovery_files
 from etcd_cluster.operations.state.keys import KeyWrite
@@ -106,8 +107,7 @@ def _whole_lines(path: Path) -> Iterator[Any]:
 
     Such a line remains if the process was killed, but then its write was never sent to etcd.
     """
-    with path.open() as file:
-        yield from (json.loads(line) for line in file if line.endswith("\n"))
+    yield from map(json.loads, read_user_text(path).split("\n")[:-1])
 
 
 def _text(data: bytes) -> str:

@@ -10,12 +10,12 @@ from pathlib import Path
 from typing import Any
 
 from etcd_cluster.config.stack_names import is_outputs_file
+from etcd_cluster.etcd.decoding import read_user_text
 from etcd_cluster.operations.environments.history import OUTPUT
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import clusters, export
 from etcd_cluster.operations.stack.clusters import RecordedCluster
 from etcd_cluster.operations.stack.recorded import LastRun, Resources
-from etcd_cluster.operations.stack.text_file import read_text_file
 
 NAMED_OUTPUT = f"{OUTPUT}_"  # followed by the cluster name, if a program has several clusters
 
@@ -56,8 +56,9 @@ def _clusters_in_file(name: str) -> dict[str, RecordedCluster]:
 
 def _read_outputs_file(name: str) -> Mapping[str, Any]:
     try:
-        text, _ = read_text_file(Path(name))
-        content = json.loads(text.removeprefix("\ufeff"))
+        content = json.loads(read_user_text(Path(name)))
+    except OSError as error:
+        raise OperationError(f"{name} cannot be read: {error.strerror}") from None
     except ValueError:
         content = None
     if not isinstance(content, dict):

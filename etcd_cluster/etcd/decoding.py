@@ -1,0 +1,50 @@
+"""Decodes the files and configuration values that users supply. No other module does.
+
+Editors and shells on Windows write a byte order mark (BOM), CRLF or UTF-16.
+"""
+
+import codecs
+import json
+from pathlib import Path
+
+BOM = "\ufeff"
+UNDECODABLE = "\ufffd"  # replaces a byte that is not valid in the encoding, in Pulumi too
+# With these encodings, a BOM is a character of the text.
+KEEPING_BOM = {"utf-8-sig": "utf-8", "utf-16": "utf-16-le"}
+
+
+def detect_encoding(data: bytes) -> str:
+    """Return the Unicode encoding of a text file. Decoding with it keeps a BOM."""
+    if data.startswith(codecs.BOM_UTF16_BE):
+        return "utf-16-be"
+    encoding = json.detect_encoding(data)
+    return KEEPING_BOM.get(encoding, encoding)
+
+
+def decode_text(data: bytes) -> str:
+    """Return the text without a BOM, and with LF as the line ending.
+
+    Invalid bytes become UNDECODABLE, so a comment in Latin-1 does not make a file unreadable.
+    """
+    text = data.decode(detect_encoding(data), errors="replace").lstrip(BOM)
+    return text.replace("\r\n", "\n").replace("\r", "\n")
+
+
+def read_user_text(path: Path) -> str:
+    """Return the content of a user's text file, as `decode_text` does, or raise OSError."""
+    return decode_text(path.read_bytes())
+
+
+def restore_text(value: str) -> str:
+    """Return the text of the file from which `pulumi config set < FILE` has read this value.
+
+    Pulumi treats every file as UTF-8. So UTF-16 arrives with NUL characters, and without its
+    non-ASCII characters. If it had any, the value is returned unchanged. Line endings in UTF-8 are
+    kept, because working stacks have recorded values with CRLF.
+    """
+    content = value.removeprefix(UNDECODABLE * 2)
+    if "\0" not in content or not content.isascii():
+        return value.lstrip(BOM)
+    data = content.encode()
+    text = decode_text(data + b"\n" * (len(data) % 2))  # Pulumi removes a final byte LF
+    return text if text.isascii() else value
