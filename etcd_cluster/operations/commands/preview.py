@@ -14,6 +14,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
     StackOption,
     Subcommand,
 )
+from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.review.review import (
@@ -22,7 +23,9 @@ from etcd_cluster.operations.review.review import (
     markdown_block,
     markdown_text,
 )
+from etcd_cluster.operations.stack.export import export_stack
 from etcd_cluster.operations.stack.pulumi_cli import run_pulumi
+from etcd_cluster.operations.stack.unreadable import unreadable_error
 from etcd_cluster.operations.state.names import known_spelling
 
 
@@ -90,6 +93,10 @@ class StackReview:
 
 def preview_stack(options: PreviewOptions, _stdin: str) -> Answer:
     """Run `pulumi preview`, and return its result as text, Markdown or JSON."""
+    if is_terminal():
+        # Check a typed passphrase against the state first. If the stack file has no salt, a preview
+        # would record a mistyped passphrase as the new one.
+        export_stack(options.stack, secrets=True)
     print_progress(f"running 'pulumi preview' for {options.stack}")
     with tempfile.TemporaryDirectory() as folder:
         variables = {FOLDER_VARIABLE: folder, "PULUMI_ENABLE_STREAMING_JSON_PREVIEW": "false"}
@@ -98,7 +105,7 @@ def preview_stack(options: PreviewOptions, _stdin: str) -> Answer:
     try:
         printed = json.loads(process.stdout)
     except ValueError:
-        raise OperationError(process.stderr.strip().removeprefix("error: ")) from None
+        raise unreadable_error(f"the stack {options.stack}", process.stderr) from None
     diagnostics = printed.get("diagnostics", ())
     errors = _messages(diagnostics, "error")
     if process.returncode != 0 and not errors:

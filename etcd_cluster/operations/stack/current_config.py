@@ -12,6 +12,7 @@ from etcd_cluster.config.parse import decode_config, parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack.pulumi_cli import READ_CONFIG, run_pulumi
+from etcd_cluster.operations.stack.unreadable import unreadable_error
 
 PREFIX = f"{NAMESPACE}:"
 
@@ -39,7 +40,7 @@ def read_valid_spec(stack: str, cluster: str) -> ClusterSpec | None:
 
 
 def _unreadable(stack: str, reason: str) -> OperationError:
-    return OperationError(f"the configuration of {stack} cannot be read: {reason}")
+    return unreadable_error(f"the configuration of {stack}", reason)
 
 
 def read_without_secrets(stack: str, *, may_be_other_stack: bool = True) -> Mapping[str, object]:

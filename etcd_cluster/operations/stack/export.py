@@ -23,6 +23,7 @@ from etcd_cluster.operations.stack.recorded import (
     rollout_output,
     stack_outputs,
 )
+from etcd_cluster.operations.stack.unreadable import unreadable_error
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import UP, fix_option
 
@@ -79,8 +80,7 @@ def export_stack(stack: str, *, secrets: bool) -> dict[str, Any]:
     arguments = READ_STATE if secrets else ("stack", "export")
     process = run_pulumi(*arguments, stack=stack)
     if process.returncode != 0:
-        reason = process.stderr.strip() or process.stdout.strip()
-        raise OperationError(f"the stack {stack} cannot be read: {reason}")
+        raise unreadable_error(f"the stack {stack}", process.stderr.strip() or process.stdout)
     exported: dict[str, Any] = json.loads(process.stdout)
     return exported
 

@@ -1,6 +1,6 @@
 """Runs the Pulumi CLI.
 
-Secrets are passed through pipes, never in arguments or environment variables.
+Secrets are passed through pipes or a private file, never in arguments or environment variables.
 """
 
 import os
@@ -12,6 +12,11 @@ from pathlib import Path
 from threading import Thread
 
 from etcd_cluster.operations.stack.checkpoint import read_between_writes
+from etcd_cluster.operations.stack.passphrase import (
+    ask_after,
+    passphrase_variables,
+    typed_passphrase,
+)
 
 Finished = subprocess.CompletedProcess[str]
 NOT_FOUND = "pulumi is not on PATH. Install Pulumi, or correct PATH"
@@ -60,11 +65,18 @@ def run_pulumi(
 ) -> Finished:
     """Run `pulumi` non-interactively and return the finished process.
 
-    If it cannot start, return a failed process with the reason in `stderr`.
+    If it lacks the passphrase, prompt for it in a terminal, and run it again. If it cannot start,
+    return a failed process with the reason in `stderr`.
     """
-    if read := _shared_reads.get((stack, *arguments)):
-        return read.result()
-    return _run(arguments, stack, stdin, variables, may_be_other_stack=may_be_other_stack)
+    while True:
+        if read := _shared_reads.get((stack, *arguments)):
+            done = read.result()
+        else:
+            done = _run(arguments, stack, stdin, variables, may_be_other_stack=may_be_other_stack)
+        if not done.returncode or _is_in_background() or not ask_after(done.stderr, stack):
+            return done
+        for key in _shared_reads:
+            _shared_reads[key] = _start_read(key[1:], key[0])
 
 
 def _run(
@@ -94,7 +106,9 @@ def _run(
         )
 
     try:
-        return read_between_writes(run, lambda done: done.stderr if done.returncode else "")
+        with passphrase_variables(typed_passphrase()) as passphrase:
+            environment.update(passphrase)
+            return read_between_writes(run, lambda done: done.stderr if done.returncode else "")
     except FileNotFoundError:
         return Finished(argv, 127, "", NOT_FOUND)
     except OSError as error:

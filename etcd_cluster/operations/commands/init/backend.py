@@ -4,10 +4,8 @@ import json
 import os
 import pwd
 import shutil
-import tempfile
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -16,15 +14,17 @@ from etcd_cluster.operations.commands.init.terminal import ask_secret, tell
 from etcd_cluster.operations.commands.shared.own_package import plugin_versions
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal
 from etcd_cluster.operations.errors import OperationError, RefusalError
+from etcd_cluster.operations.stack.passphrase import (
+    PASSPHRASE,
+    PASSPHRASE_FILE,
+    passphrase_variables,
+)
 from etcd_cluster.operations.stack.pulumi_cli import Finished, run_pulumi
 
 # Without `metadata=skip`, a killed run can leave a state that Pulumi does not read any more.
 LOCAL_BACKEND = "file://~?metadata=skip"
 SERVICE = "https://"  # `pulumi whoami` prints no URL for a service without a web console
 LOGIN_VARIABLES = ("PULUMI_ACCESS_TOKEN", "PULUMI_CREDENTIAL_HELPER")
-PASSPHRASE = "PULUMI_CONFIG_PASSPHRASE"  # noqa: S105  the name of a variable
-PASSPHRASE_FILE = f"{PASSPHRASE}_FILE"
-EXPORT_PASSPHRASE = f"read -rs {PASSPHRASE} && export {PASSPHRASE}"
 
 
 def require_pulumi() -> None:
@@ -152,13 +152,8 @@ class NewStack:
         self._run("stack", "rm", "--yes", "--preserve-config", self.name)
 
     def _run(self, *arguments: str, stdin: str = "") -> Finished:
-        run = partial(run_pulumi, *arguments, stdin=stdin, may_be_other_stack=True)
-        if self.passphrase is None:
-            return run()
-        with tempfile.NamedTemporaryFile("w") as file:  # only its owner can read it
-            file.write(self.passphrase)
-            file.flush()
-            return run(variables={PASSPHRASE_FILE: file.name})
+        with passphrase_variables(self.passphrase) as variables:
+            return run_pulumi(*arguments, stdin=stdin, variables=variables, may_be_other_stack=True)
 
 
 def missing_plugins() -> list[str]:

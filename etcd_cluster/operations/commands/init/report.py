@@ -10,7 +10,7 @@ from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.text_layout import WIDTH, sentence, wrap_text
-from etcd_cluster.operations.commands.init.backend import EXPORT_PASSPHRASE, SERVICE
+from etcd_cluster.operations.commands.init.backend import SERVICE
 from etcd_cluster.operations.commands.init.folder import ProjectFolder
 from etcd_cluster.operations.commands.init.loopback import BYPASS_PROXY
 from etcd_cluster.operations.commands.init.members import Keys
@@ -20,6 +20,7 @@ from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.adoption.look import describe_formers
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.preflight.finding import Finding
+from etcd_cluster.operations.stack.passphrase import EXPORT_PASSPHRASE
 from etcd_cluster.operations.state.fixes import AGAIN, UP
 from etcd_cluster.operations.state.names import group_by_text
 

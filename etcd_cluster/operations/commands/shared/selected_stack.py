@@ -5,7 +5,7 @@ import sys
 
 from etcd_cluster.config.stack_names import typed_name
 from etcd_cluster.etcd.text_layout import with_commands
-from etcd_cluster.operations.errors import InvalidInputError, OperationError
+from etcd_cluster.operations.errors import InvalidInputError
 
 # In Pulumi Cloud, the short name would mean a stack in the default organization of the user.
 SHOW_NAME = ("stack", "--show-name", "--fully-qualify-stack-names")
@@ -27,7 +27,9 @@ def read_selected_stack() -> str:
     if pulumi.returncode == 0:
         return typed_name(pulumi.stdout.strip())
     if "no stack selected" not in pulumi.stderr:
-        raise OperationError(f"the selected stack cannot be read: {pulumi.stderr.strip()}")
+        from etcd_cluster.operations.stack.unreadable import unreadable_error  # noqa: PLC0415
+
+        raise unreadable_error("the selected stack", pulumi.stderr)
     if VARIABLE in os.environ:  # Pulumi prints the same error if this names an unknown stack
         raise InvalidInputError(
             f"{VARIABLE} is '{os.environ[VARIABLE]}', which is not a stack of this project.\n"

@@ -56,7 +56,7 @@ def test_a_command_that_changes_nothing_reads_the_selected_stack_without_a_line_
 
 
 def test_a_command_that_changes_the_cluster_first_prints_the_selected_stack() -> None:
-    first, second = in_terminal("converge").stderr.splitlines()
+    first, second, *_ = in_terminal("converge").stderr.splitlines()
     assert first.endswith("using the selected stack: dev")
     assert "converge failed: the stack dev cannot be read" in second
 
@@ -115,7 +115,7 @@ def test_other_errors_of_pulumi_are_printed(calls: Path, monkeypatch: pytest.Mon
     monkeypatch.setenv("SELECTED", "broken")
     done = in_terminal("preflight")
     assert done.returncode == 1
-    assert "the selected stack cannot be read: error: no Pulumi.yaml project file found" in done.stderr
+    assert "the selected stack cannot be read: there is no Pulumi.yaml here" in done.stderr
     calls.with_name("pulumi").unlink()
     assert "cannot be read: pulumi is not on PATH" in in_terminal("preflight").stderr
 
