@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.etcd.members import Member
+from etcd_cluster.operations.commands.etcdctl.one_member import most_current_member, needs_one_member
 from tests.operations.commands.calls import PROJECT, options_of
 
 pytestmark = pytest.mark.slow
@@ -86,6 +88,52 @@ def test_an_etcdctl_for_another_system_on_path_is_reported(tmp_path: Path) -> No
 def test_own_options_are_separated_from_those_of_etcdctl(typed: str, cluster: str, passed: str) -> None:
     options = options_of("etcdctl", *typed.split())
     assert (options.stack, options.cluster, options.arguments) == ("prod", cluster, passed.split())
+
+
+@pytest.mark.parametrize(
+    "typed",
+    [
+        "defrag",
+        "def",
+        "defrag --cluster",
+        "--debug defrag",
+        "-w json --command-timeout 1s --hex=true defrag",
+        "snapshot save a.db",
+        "snap -wjson --user a sa a.db",
+        "check perf --auto-defrag",
+        "check datascale --auto-defrag=true",
+    ],
+)
+def test_a_command_that_blocks_members_or_saves_a_snapshot_gets_one_member(typed: str) -> None:
+    assert needs_one_member(typed.split())
+
+
+@pytest.mark.parametrize(
+    "typed",
+    [
+        "",
+        "del a",
+        "get defrag",
+        "--user defrag get a",
+        "put -- a --auto-defrag",
+        "snapshot",
+        "snapshot status a.db",
+        "check perf",
+        "move-leader 1",
+        "endpoint status",
+        "help defrag",
+    ],
+)
+def test_other_commands_get_all_members(typed: str) -> None:
+    assert not needs_one_member(typed.split())
+
+
+def test_the_member_with_the_newest_data_is_chosen() -> None:
+    down, behind, current = members = [Member(name=f"m{number}", address=f"192.0.2.{number}") for number in (1, 2, 3)]
+    indexes = {behind.endpoint: 7, current.endpoint: 9}
+    statuses = [{"Endpoint": url, "Status": {"raftIndex": index}} for url, index in indexes.items()]
+    assert most_current_member(members, json.dumps(statuses).encode()) == current
+    assert {most_current_member(members, nothing) for nothing in (b"", b"null")} == {down}
 
 
 def test_a_script_must_name_the_stack(capsys: pytest.CaptureFixture) -> None:

@@ -7,8 +7,8 @@ import shutil
 import subprocess
 import tarfile
 import tempfile
-from collections.abc import Mapping
-from contextlib import AbstractContextManager
+from collections.abc import Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path, PurePosixPath
 from typing import IO, NoReturn
 
@@ -29,6 +29,7 @@ ETCDCTL = "etcdctl"
 UNPACKED = Path(".cache/etcdctl")
 UPLOADS = Path(".cache/uploads")  # where `pulumi up` caches downloaded releases
 PROXIES = ("https_proxy", "HTTPS_PROXY")  # the download needs them, but etcdctl must not use them
+API = "ETCDCTL_API"
 INSTALL = (
     "Install etcdctl on this machine, in a directory on PATH. It is in every release at "
     "https://github.com/etcd-io/etcd/releases, and in the Debian package etcd-client."
@@ -49,13 +50,35 @@ def find_etcdctl(stack: str, applied: Values | None = None) -> str:
 
 
 def exec_etcdctl(binary: str, arguments: list[str], variables: Mapping[str, str]) -> NoReturn:
-    """Replace this process with etcdctl, which gets all `variables` except those for a proxy."""
-    environment = {name: value for name, value in variables.items() if name not in PROXIES}
-    try:
+    """Replace this process with etcdctl, which gets `variables` but uses API v3 and no proxy."""
+    with _environment_of(binary, variables) as environment:
         os.execve(binary, [ETCDCTL, *arguments], environment)  # noqa: S606
+
+
+def read_etcdctl(binary: str, arguments: list[str]) -> bytes:
+    """Run etcdctl without the user's ETCDCTL_ variables, and return its output even if it fails."""
+    variables = {name: value for name, value in os.environ.items() if "ETCDCTL_" not in name}
+    with _environment_of(binary, variables) as environment:
+        return _output_of([binary, *arguments], environment)
+
+
+@contextmanager
+def _environment_of(binary: str, variables: Mapping[str, str]) -> Iterator[dict[str, str]]:
+    """Yield the environment for starting etcdctl, and raise OperationError if it cannot start."""
+    environment = {name: variables[name] for name in variables.keys() - {*PROXIES, API}}
+    try:
+        # Up to 3.3, the default is API v2. From 3.6 on, the variable causes a warning.
+        version = _output_of([binary, "--version"], environment)
+        yield environment | ({API: "3"} if b"API version: 2" in version else {})
     except OSError as error:
         problem = f"{binary} cannot start: {error.strerror}"
         raise OperationError(paragraphs([problem, INSTALL])) from None
+
+
+def _output_of(argv: list[str], environment: Mapping[str, str]) -> bytes:
+    return subprocess.run(
+        argv, env=environment, input=b"", capture_output=True, start_new_session=True
+    ).stdout
 
 
 def _read_release(stack: str, applied: Values | None) -> ReleaseSpec:

@@ -7,7 +7,13 @@ from dataclasses import dataclass
 from itertools import islice, takewhile
 
 from etcd_cluster.config.certificates import ADMIN
-from etcd_cluster.operations.commands.etcdctl.binary import exec_etcdctl, find_etcdctl
+from etcd_cluster.operations.commands.etcdctl.binary import exec_etcdctl, find_etcdctl, read_etcdctl
+from etcd_cluster.operations.commands.etcdctl.one_member import (
+    READ_STATUSES,
+    most_current_member,
+    needs_one_member,
+    one_member_note,
+)
 from etcd_cluster.operations.commands.shared.declaration import (
     Answer,
     CommandGroup,
@@ -18,6 +24,7 @@ from etcd_cluster.operations.commands.shared.declaration import (
 from etcd_cluster.operations.environments.edits import recorded_values
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.invocation import CLUSTER_OPTION
+from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KEY
@@ -70,24 +77,32 @@ def split_arguments(words: list[str]) -> tuple[list[str], list[str]]:
 def run_as_admin(options: EtcdctlOptions, _stdin: str) -> Answer:
     """Replace this process with an etcdctl that connects to the cluster as the admin client."""
     cluster = export.read_cluster(options.stack, options.cluster)
-    flags = _default_flags(export.require_desired(options.stack, cluster), options)
+    desired = export.require_desired(options.stack, cluster)
+    defaults = _default_flags(desired)
+    flags = _unless_typed(defaults | ({"write-out": "json"} if options.json else {}), options)
     _require_files(flags)
     binary = find_etcdctl(options.stack, recorded_values(cluster.memory))
-    arguments = [*(f"--{flag}={value}" for flag, value in flags.items()), *options.arguments]
+    if "endpoints" in flags and len(desired.voters) > 1 and needs_one_member(options.arguments):
+        statuses = read_etcdctl(binary, [*_flag_words(defaults), *READ_STATUSES])
+        member = most_current_member(desired.voters, statuses)
+        flags["endpoints"] = member.endpoint
+        print_progress(one_member_note(member, options.arguments, options.stack))
     environment = {name: os.environ[name] for name in os.environ.keys() - IGNORED_VARIABLES}
-    exec_etcdctl(binary, arguments, environment)
+    exec_etcdctl(binary, [*_flag_words(flags), *options.arguments], environment)
 
 
-def _default_flags(desired: Desired, options: EtcdctlOptions) -> dict[str, str]:
-    """Return etcdctl's flags for the cluster by name, except those that the user has set.
+def _flag_words(flags: Mapping[str, str]) -> list[str]:
+    return [f"--{flag}={value}" for flag, value in flags.items()]
 
-    A second --endpoints would add to the first one instead of replacing it.
-    """
+
+def _default_flags(desired: Desired) -> dict[str, str]:
     directory = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).clients / ADMIN
     flags = {"endpoints": ",".join(member.endpoint for member in desired.voters)}
-    flags |= {flag: str(directory / file) for flag, file in FILES.items()}
-    if options.json:
-        flags["write-out"] = "json"
+    return flags | {flag: str(directory / file) for flag, file in FILES.items()}
+
+
+def _unless_typed(flags: Mapping[str, str], options: EtcdctlOptions) -> dict[str, str]:
+    """Return the flags that the user has not set. A second --endpoints would add to the first."""
     before_separator = takewhile(lambda word: word != "--", options.arguments)
     typed = {word.partition("=")[0] for word in before_separator}
     return {flag: value for flag, value in flags.items() if f"--{flag}" not in typed}
