@@ -5,6 +5,8 @@ from dataclasses import dataclass, field
 from typing import NamedTuple, Self
 
 NO_END = b"\0"  # as the end of a range, etcd reads this as "no upper bound"
+MOST_LINES = 20  # of a list or table of keys
+SAMPLE_LINES = 10  # of a list that shares the screen with a table
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -74,7 +76,19 @@ def key_prefix(key: bytes) -> bytes:
 
 def printable_key(key: bytes) -> str:
     """Decode a key for display, escaping invalid bytes and terminal control characters."""
-    return "".join(map(_printable_character, key.decode(errors="backslashreplace")))
+    text = key.decode(errors="backslashreplace")
+    return text if text.isprintable() else "".join(map(_printable_character, text))
+
+
+def key_lines(keys: Sequence[bytes], most: int = MOST_LINES, hint: str = "") -> list[str]:
+    """Return an indented line for each of the first keys, and one that counts the others."""
+    lines = [f"  {printable_key(key)}" for key in keys[:most]]
+    return lines + more_lines(len(keys) - most, hint)
+
+
+def more_lines(count: int, hint: str = "") -> list[str]:
+    """Return the line that ends a list from which `count` entries were omitted, if any were."""
+    return [f"  and {count} more{hint and f'. {hint}'}"] if count > 0 else []
 
 
 def first_key_text(keys: Sequence[bytes]) -> str:

@@ -13,6 +13,7 @@ from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.plan.keys import kubernetes
 from etcd_cluster.operations.plan.keys.differences import STATES, KeyComparison
 from etcd_cluster.operations.plan.keys.earlier import earlier_option
+from etcd_cluster.operations.plan.keys.summary import summary_groups
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Again, Command, fix_option
 from etcd_cluster.operations.state.keys import KeyRange, KeyValue, merged_ranges, printable_key
@@ -110,7 +111,7 @@ async def _find_resources(options: KeyOptions, roots: Roots) -> tuple[bytes, lis
 
 def summary_table(title: str, comparison: KeyComparison) -> str:
     """Return a table of differences per prefix or, for Kubernetes, per namespace and kind."""
-    groups = comparison.differing_groups
+    groups = summary_groups(comparison)
     rows = [
         (
             group.namespace or "-",

@@ -8,12 +8,13 @@ from etcd_cluster.operations.commands.keys.options import KeyOptions
 from etcd_cluster.operations.commands.keys.source import open_source
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandGroup, Subcommand
 from etcd_cluster.operations.commands.shared.on_hosts import OnHosts
-from etcd_cluster.operations.plan.keys.differences import STATES, KeyComparison
+from etcd_cluster.operations.plan.keys.differences import KeyComparison
 from etcd_cluster.operations.plan.keys.earlier import earlier_option
+from etcd_cluster.operations.plan.keys.summary import differing
 from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.keys import printable_key
+from etcd_cluster.operations.state.keys import SAMPLE_LINES, more_lines, printable_key
 
 
 async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answer:
@@ -22,7 +23,9 @@ async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answ
         comparison = await compare_keys(options, source, desired)
     if options.json:
         return Answer(_comparison_json(source.words, comparison))
-    lines = [f"{one.state}  {printable_key(one.key)}" for one in comparison.differences]
+    sample = comparison.differences[:SAMPLE_LINES]
+    lines = [f"{one.state}  {printable_key(one.key)}" for one in sample]
+    lines += more_lines(len(comparison.differences) - len(sample), "--json lists all")
     lines.append(summary_table(f"{desired.cluster}, compared with {source.words}:", comparison))
     totals = comparison.totals
     summary = (
@@ -36,10 +39,7 @@ async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answ
 
 
 def _comparison_json(source: str, comparison: KeyComparison) -> str:
-    groups = [
-        group._asdict() | {state: counts[state] for state in STATES}
-        for group, counts in comparison.differing_groups.items()
-    ]
+    groups = [group._asdict() | counts for group, counts in differing(comparison.counts).items()]
     keys = [{"key": printable_key(one.key), "state": one.state} for one in comparison.differences]
     values = {"source": source, "counts": comparison.totals, "groups": groups, "keys": keys}
     return json.dumps(values, indent=2)

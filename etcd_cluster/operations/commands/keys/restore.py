@@ -43,10 +43,9 @@ from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.keys import printable_key
+from etcd_cluster.operations.state.keys import SAMPLE_LINES, key_lines, printable_key
 from etcd_cluster.operations.state.units import size_text
 
-SHOWN_KEYS = 20  # the number of keys listed before the confirmation prompt
 REACTION = 5  # seconds for controllers and operators to react before the final comparison
 
 
@@ -169,9 +168,7 @@ def _proposal_lines(
     title = f"Keys for {desired.cluster} in the stack {stack}, from {source.words}:"
     yield summary_table(title, comparison)
     yield ""
-    yield from (f"  {printable_key(difference.key)}" for difference in writes[:SHOWN_KEYS])
-    if len(writes) > SHOWN_KEYS:
-        yield f"  and {len(writes) - SHOWN_KEYS} more. The command `keys` lists all"
+    yield from key_lines([one.key for one in writes], SAMPLE_LINES, "`keys --json` lists all")
     size = size_text(sum(difference.size for difference in writes))
     existing = "Existing keys are not changed."
     if options.overwrite:

@@ -8,6 +8,7 @@ from etcd_cluster.operations.state.accounts import (
     OPEN_WATCHES,
 )
 from etcd_cluster.operations.state.desired import Desired, Record
+from etcd_cluster.operations.state.inventory import describe_missing
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -59,7 +60,7 @@ def authentication_notes(status: AuthenticationStatus) -> Iterator[str]:
         names = ", ".join(status.differing)
         yield f"the permissions or passwords of these users differ from the configuration: {names}"
     if status.other_users:
-        names = ", ".join(status.other_users)
+        names = describe_missing(status.other_users)
         yield f"these etcd users were never in the configuration, and are kept: {names}"
     if status.excessive or (status.configured and status.enabled is False):
         yield OPEN_WATCHES

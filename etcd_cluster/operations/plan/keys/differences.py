@@ -1,6 +1,5 @@
 """Compares the etcd keys of a source with those of the cluster, and batches the writes. Pure."""
 
-from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple, TypeVar
@@ -24,6 +23,15 @@ class KeyGroup(NamedTuple):
 
     namespace: str  # empty unless the keys belong to a Kubernetes namespace
     prefix: str  # for Kubernetes, the kind
+
+
+Counts = dict[KeyState, int]
+GroupCounts = dict[KeyGroup, Counts]
+
+
+def no_counts() -> Counts:
+    """Return a count of zero for each state."""
+    return dict.fromkeys(STATES, 0)
 
 
 class Difference(NamedTuple):
@@ -52,9 +60,8 @@ class KeyComparison:
     """The counts and differences of the keys compared so far."""
 
     lists_keys: bool = True
-    counts: defaultdict[KeyGroup, Counter[KeyState]] = field(
-        default_factory=lambda: defaultdict(Counter)
-    )
+    counts: GroupCounts = field(default_factory=dict)
+    totals: Counts = field(default_factory=no_counts)
     differences: list[Difference] = field(default_factory=list)
     _position: int = 0
 
@@ -68,7 +75,8 @@ class KeyComparison:
         """Compare an etcd key from a backup with the same key in the cluster; store the result."""
         state = key_state(source, live)
         self._position += 1
-        self.counts[_group_of(source.key, parts)][state] += 1
+        self.counts.setdefault(_group_of(source.key, parts), no_counts())[state] += 1
+        self.totals[state] += 1
         if self.lists_keys and state in {"missing", "changed"}:
             size = len(source.key) + len(source.value)
             stored = kubernetes.stored_object(parts, source.value, live) if parts else None
@@ -76,17 +84,6 @@ class KeyComparison:
             self.differences.append(
                 Difference(source.key, state, size, live_size, self._position, stored)
             )
-
-    @property
-    def totals(self) -> dict[KeyState, int]:
-        """The number of compared etcd keys that are missing, changed, the same or leased."""
-        return {state: sum(group[state] for group in self.counts.values()) for state in STATES}
-
-    @property
-    def differing_groups(self) -> dict[KeyGroup, Counter[KeyState]]:
-        """The counts by state for each group of etcd keys that has missing or changed keys."""
-        groups = sorted(self.counts.items())
-        return {group: counts for group, counts in groups if counts["missing"] or counts["changed"]}
 
     def to_write(self, *, overwrites: bool) -> list[Difference]:
         """Return the etcd keys to restore: missing ones, plus changed ones if `overwrites`."""

@@ -5,9 +5,8 @@ from collections.abc import Collection, Iterator, Sequence
 from etcd_cluster.operations.plan.keys import kubernetes
 from etcd_cluster.operations.plan.keys.differences import Difference, objects_of
 from etcd_cluster.operations.plan.keys.kubernetes import StoredObject
-from etcd_cluster.operations.state.keys import printable_key
+from etcd_cluster.operations.state.keys import key_lines, printable_key
 
-SHOWN_NAMES = 20
 BY_KIND = {
     kubernetes.SERVICES: (
         "A newer Service can have the address or the node port of a restored one. "
@@ -75,7 +74,4 @@ def _operators_note(objects: Collection[StoredObject]) -> str:
 
 
 def _key_lines(keys: Sequence[bytes]) -> str:
-    lines = list(map(printable_key, keys[:SHOWN_NAMES]))
-    if len(keys) > SHOWN_NAMES:
-        lines.append(f"and {len(keys) - SHOWN_NAMES} more")
-    return "".join(f"\n  {line}" for line in lines)
+    return "".join(f"\n{line}" for line in key_lines(keys))

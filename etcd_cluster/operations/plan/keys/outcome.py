@@ -10,7 +10,7 @@ from etcd_cluster.operations.plan.keys.kubernetes import StoredObject
 from etcd_cluster.operations.plan.keys.refusals import NEW_CLAIMS_WAY
 from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, FixOption, fix_option
-from etcd_cluster.operations.state.keys import printable_key
+from etcd_cluster.operations.state.keys import key_lines
 
 Loss = Literal["vanished", "created", "busy", "doomed"]
 STOP_CLIENT = ByHand(task="stop_client", words="stop the client or controller that does this")
@@ -130,4 +130,4 @@ def _loss_lines(losses: Mapping[bytes, Loss], comparison: KeyComparison) -> Iter
 def _listed(heading: str, keys: Collection[bytes]) -> Iterator[str]:
     if keys:
         yield f"{heading} ({count_text(len(keys), 'key')}):"
-        yield from (f"  {printable_key(key)}" for key in sorted(keys))
+        yield from key_lines(sorted(keys))

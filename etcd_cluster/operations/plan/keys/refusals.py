@@ -22,7 +22,7 @@ from etcd_cluster.operations.state.fixes import (
     Wait,
     fix_option,
 )
-from etcd_cluster.operations.state.keys import KeyValue, first_key_text, printable_key
+from etcd_cluster.operations.state.keys import KeyValue, first_key_text, key_lines, printable_key
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.units import size_text
 
@@ -115,7 +115,7 @@ def refuse_replaced_claims(differences: Sequence[Difference]) -> Refusal | None:
     if not any(key.startswith(tuple(replaced)) for key in objects.keys() - replaced):
         without = Again(add=tuple(f"--without={name}" for name in names))
         fix_options.append(fix_option(without, when="you want to keep the new volumes"))
-    lines = "".join(f"  {name}\n" for name in names)
+    lines = "".join(f"{line}\n" for line in key_lines(replaced))
     return Refusal(
         problem=f"these claims exist with another UID, so their volumes can be empty:\n{lines}",
         fix=tuple(fix_options),

@@ -7,6 +7,8 @@ from etcd_cluster.config.spec import KUBERNETES_CLIENT
 from etcd_cluster.operations.plan.restore.patroni import ROLE_KEYS, start_lines
 from etcd_cluster.operations.state.client_hosts.texts import PASSWORD
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.inventory import describe_missing
+from etcd_cluster.operations.state.keys import MOST_LINES
 from etcd_cluster.operations.state.restores import SnapshotClients
 
 RESTART = "restart it afterwards, if it keeps keys in memory"
@@ -140,6 +142,8 @@ def _client_lines(
         need = "restart it afterwards, because it must log in again"
         yield f"{subject}: {need if name in with_password else RESTART}"
     declared = {host.login.address for client in desired.declared for host in client.hosts}
-    for address in connected:
-        if address not in declared:
-            yield f"the client at {address} (connected): {RESTART}"
+    others = [address for address in connected if address not in declared]
+    if len(others) > MOST_LINES:
+        yield f"the clients at {describe_missing(others)} (connected), each: {RESTART}"
+    else:
+        yield from (f"the client at {address} (connected): {RESTART}" for address in others)

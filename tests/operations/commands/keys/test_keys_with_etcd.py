@@ -359,3 +359,16 @@ def test_a_run_that_writes_nothing_says_why(cluster: Cluster) -> None:
     arguments = ("restore-keys", "--yes", "--from", cluster.put({b"/a/1": b"same"}), "/a/")
     assert "none of the chosen keys of this source is missing" in cluster.answer(*arguments).text
     assert "--without excludes all keys" in cluster.answer(*arguments, "--without", "/a").text
+
+
+def test_many_missing_keys_fit_on_one_screen_and_json_has_all_of_them(cluster: Cluster, capsys: Any) -> None:
+    source = cluster.put({b"/users/%d/name" % number: b"x" for number in range(200)})
+    cluster.delete("/users/")
+    listing = cluster.answer("keys", "--from", source, "/users/").text
+    complete = cluster.run("keys", "--from", source, "/users/")
+    assert (len(complete["keys"]), len(complete["groups"])) == (200, 200)
+    cluster.restore(source, "/users/")
+    for screen in (listing, capsys.readouterr().err.partition("No member restarts")[0].strip()):
+        assert len(screen.splitlines()) <= 24
+        assert "and 190 more" in screen
+        assert ["/users/", "200", "0", "0", "0"] in map(str.split, screen.splitlines())

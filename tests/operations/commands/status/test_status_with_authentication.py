@@ -66,3 +66,10 @@ def test_users_that_cannot_be_read_are_not_called_right() -> None:
     status = status_of(*situation(None, complaint="context deadline exceeded"))
     assert not status.as_desired
     assert "it is not known whether authentication is on" in wide_table(status)
+
+
+def test_only_the_first_of_many_other_users_are_named() -> None:
+    others = {f"user{number:03}": () for number in range(500)}
+    status = status_of(*situation(Accounts(users=USERS | others, roles=ROLES)))
+    assert "are kept: user000, user001, user002, user003 and 496 more" in wide_table(status)
+    assert len(status.authentication.other_users) == 500

@@ -1,0 +1,52 @@
+"""Reduces a comparison of etcd keys to the rows of a table that fits on a screen. Pure."""
+
+import re
+from collections.abc import Callable
+
+from etcd_cluster.operations.plan.keys.differences import (
+    STATES,
+    GroupCounts,
+    KeyComparison,
+    KeyGroup,
+    no_counts,
+)
+from etcd_cluster.operations.state.keys import MOST_LINES
+
+FIRST_DIRECTORY = re.compile("/?[^/]*/")
+OTHERS = KeyGroup("", "(all others)")
+
+
+def differing(groups: GroupCounts) -> GroupCounts:
+    """Return the groups that have missing or changed keys, sorted by name."""
+    return {group: one for group, one in sorted(groups.items()) if one["missing"] or one["changed"]}
+
+
+def summary_groups(comparison: KeyComparison) -> GroupCounts:
+    """Return at most MOST_LINES groups that together count all missing and changed keys.
+
+    If there are too many, widen the groups. If that is not enough, merge the smallest ones.
+    """
+    groups = differing(comparison.counts)
+    if len(groups) > MOST_LINES:
+        groups = differing(_merged(comparison.counts, _widened))
+    if len(groups) <= MOST_LINES:
+        return groups
+    by_size = sorted(groups, key=lambda group: -groups[group]["missing"] - groups[group]["changed"])
+    largest = {group: groups.pop(group) for group in by_size[: MOST_LINES - 1]}
+    return largest | _merged(groups, lambda _: OTHERS)
+
+
+def _widened(group: KeyGroup) -> KeyGroup:
+    if group.namespace:
+        return KeyGroup(group.namespace, "(all)")
+    directory = FIRST_DIRECTORY.match(group.prefix)
+    return KeyGroup("", directory[0]) if directory else group
+
+
+def _merged(groups: GroupCounts, target_of: Callable[[KeyGroup], KeyGroup]) -> GroupCounts:
+    merged: GroupCounts = {}
+    for group, counts in groups.items():
+        total = merged.setdefault(target_of(group), no_counts())
+        for state in STATES:
+            total[state] += counts[state]
+    return merged
