@@ -1,6 +1,7 @@
 """Runs virsh for the queries that the libvirt provider does not support."""
 
 import shlex
+import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import parse_qs, urlsplit
@@ -26,6 +27,8 @@ COMPARE_KEY = with_commands(
 )
 MARK = "etcd-cluster-next-command"
 THIS_MACHINE = ("localhost", "127.0.0.1", "::1")
+# virsh translates its output. In the locale C, its tables also garble all non-ASCII characters.
+LOCALE = {"LC_ALL": "en_US.UTF-8" if sys.platform == "darwin" else "C.UTF-8", "LANGUAGE": ""}
 
 VirshCommand = tuple[str, ...]
 
@@ -68,16 +71,23 @@ async def virsh(uri: str, *arguments: str, seconds: int = SECONDS) -> tuple[int,
     """
     argv = ["virsh", "--quiet", "--connect", _without_questions(uri), *arguments]
     try:
-        # virsh translates its output.
-        return await run_detached(*argv, seconds=seconds, variables={"LC_ALL": "C"})
+        return await run_detached(*argv, seconds=seconds, variables=LOCALE)
     except FileNotFoundError:
         raise HypervisorError(
             f"virsh is not on PATH.\n{sentence(install_advice(['virsh']))}"
         ) from None
     except TimeoutError:
-        verb = arguments[0].split()[0]
+        verb = arguments[0].partition(" ")[0]
         problem = f"{uri} did not answer 'virsh {verb}' within {seconds} s"
         raise HypervisorError(problem, is_timeout=True) from None
+
+
+def output_lines(printed: str) -> list[str]:
+    """Return the non-empty lines that virsh has printed, without their padding.
+
+    Names can contain blanks, and other characters at which `split` and `splitlines` would split.
+    """
+    return [text for line in printed.split("\n") if (text := line.strip(" "))]
 
 
 @dataclass(frozen=True)
@@ -95,7 +105,7 @@ class VirshReplies:
 
     def lines(self, command: VirshCommand) -> list[str]:
         """Return the non-empty lines of the command's output, raising as `output` does."""
-        return list(filter(None, map(str.strip, self.output(command).splitlines())))
+        return output_lines(self.output(command))
 
 
 async def virsh_batch(uri: str, commands: Sequence[VirshCommand]) -> VirshReplies:
@@ -114,14 +124,14 @@ async def virsh_batch(uri: str, commands: Sequence[VirshCommand]) -> VirshReplie
             errors.replace(f"error: {MARK}", "") or f"virsh exited with code {code}"
         )
     return VirshReplies(
-        outputs=dict(zip(commands, map(str.strip, outputs), strict=True)),
+        outputs=dict(zip(commands, (text.strip(" \n") for text in outputs), strict=True)),
         errors=dict(zip(commands, map(_error_text, messages), strict=True)),
     )
 
 
 def _error_text(printed: str) -> str:
     """Join virsh's error lines into one line, dropping warnings."""
-    lines = [line for line in printed.splitlines() if line.startswith("error: ")]
+    lines = [line for line in output_lines(printed) if line.startswith("error: ")]
     return "; ".join(line.removeprefix("error: ") for line in lines)
 
 
@@ -183,7 +193,7 @@ def _cause_without_ssh(errors: str, *, is_timeout: bool) -> str:
             "sudo usermod -aG libvirt $USER",
         )
     if has_no_socket or is_timeout:
-        return f"does not answer: {errors.splitlines()[-1]}.\nStart libvirt"
+        return f"does not answer: {output_lines(errors)[-1]}.\nStart libvirt"
     return ""
 
 

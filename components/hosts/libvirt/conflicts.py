@@ -12,7 +12,7 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.disks import warn_of_apparmor
 from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.hypervisors.domains import description_of, remove_own_domain
-from etcd_cluster.operations.virsh import HypervisorError, virsh, virsh_line
+from etcd_cluster.operations.virsh import HypervisorError, output_lines, virsh, virsh_line
 
 
 async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
@@ -39,7 +39,7 @@ def macs_of(domain_xml: str) -> frozenset[str]:
 async def refuse_shared_mac(uri: str, prefix: str, member: str, mac: str) -> None:
     """Raise HypervisorError if another member has this MAC address, as after a rename."""
     _, names, _ = await virsh(uri, "list", "--all", "--name")
-    for name in names.split():
+    for name in output_lines(names):
         is_of_this_stack = name.startswith(f"{prefix}-") and name.endswith("-vm")
         if not is_of_this_stack or name == f"{prefix}-{member}-vm":
             continue
@@ -62,7 +62,7 @@ async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, m
     running cluster.
     """
     _, running, _ = await virsh(uri, "list", "--name")
-    for name in running.split():
+    for name in output_lines(running):
         if name.startswith(f"{prefix}-") or not name.endswith("-vm"):
             continue
         gone, xml, _ = await virsh(uri, "dumpxml", name)

@@ -2,7 +2,7 @@
 
 from xml.etree import ElementTree
 
-from etcd_cluster.operations.virsh import HypervisorError, virsh
+from etcd_cluster.operations.virsh import HypervisorError, output_lines, virsh
 
 
 def domain_name(prefix: str, member: str) -> str:
@@ -29,7 +29,7 @@ def has_same_owner(description: str, other: str) -> bool:
 async def is_running(uri: str, domain: str) -> bool:
     """Return whether the domain is running or paused."""
     _, names, _ = await virsh(uri, "list", "--name")
-    return domain in names.split()
+    return domain in output_lines(names)
 
 
 async def remove_own_domain(uri: str, domain: str, description: str) -> bool:
