@@ -360,3 +360,17 @@ def test_init_fits_the_root_disk_to_the_image_and_keeps_a_network_with_settings(
     with user.edited() as config:
         config["machine"]["root_disk"] = "21GiB"
     assert "-m1-vm is running" in user.fail(UP)
+
+
+@pytest.mark.soak
+def test_the_advice_for_a_session_lets_the_plugin_connect(user: Workstation) -> None:
+    user.groups = "users"
+    pool = "pool-define-as default dir --target $HOME/images; pool-start --build default"
+    user.succeed(f'virsh --connect qemu:///session "{pool}"')
+    bridge = "--members 1 --vm-network br0 --network 10.77.0.0/24 --gateway 10.77.0.1 --nameservers 10.78.0.1"
+    advice = user.fail(f"etcd-cluster init qemu:///session {bridge} --addresses 10.77.0.221")
+    assert "/system in `uri`" in advice
+    assert "virtproxyd" not in advice
+    with user.edited() as config:
+        config["hypervisors"]["local"]["uri"] += f"?socket={user.home}/.cache/libvirt/libvirt-sock"
+    assert "libvirt plugin" not in user.succeed("pulumi preview")

@@ -25,11 +25,10 @@ class ImageKind(NamedTuple):
 
     words: str
     fix: str = ""
-    can_boot: bool = False
 
 
-QCOW2 = ImageKind("a qcow2 image", can_boot=True)
-OTHER_DISK = ImageKind("not a qcow2 image", CONVERT, can_boot=True)  # raw, VMDK, VHD
+QCOW2 = ImageKind("a qcow2 image")
+OTHER_DISK = ImageKind("not a qcow2 image", CONVERT)  # raw, VMDK, VHD
 ARCHIVE = ImageKind(
     "an archive or a compressed file", f"unpack it. If the result is not qcow2, {CONVERT}"
 )
@@ -77,9 +76,8 @@ def parse_header(header: bytes, size: int) -> ImageFacts:
 def check_image(spec: ClusterSpec, image: ImageFacts) -> Iterator[Finding]:
     """Yield findings if the VM image has the wrong format, is too large, or may not boot."""
     if image.kind != QCOW2:
-        level = warning if image.kind.can_boot else error
         fix = paragraphs([with_period(image.kind.fix), "Then set image.source and image.sha256"])
-        yield level("image", f"the image is {image.kind.words}", fix)
+        yield error("image", f"the image is {image.kind.words}", fix)
     if image.root_disk > spec.machine.root_disk:
         found = f"the image needs a disk of {image.root_disk} GiB, not {spec.machine.root_disk} GiB"
         yield error("image", found, f"set machine.root_disk to {image.root_disk}GiB or more")

@@ -5,13 +5,17 @@ from ipaddress import ip_address
 
 import pytest
 
+from etcd_cluster.config.parse import parse
 from etcd_cluster.operations.hypervisors.console import console_text
 from etcd_cluster.operations.hypervisors.facts import parse_network
+from etcd_cluster.operations.hypervisors.plugin_checks import check_plugin
 from etcd_cluster.operations.hypervisors.reservations import own_reservation, update_commands
+from etcd_cluster.operations.hypervisors.work import HypervisorWork
 from tests.components.stacks import VIRTUAL, existing, virtual
 from tests.operations.hypervisors.readings import (
     BRIDGE,
     BY_HAND,
+    FACTS,
     GIB,
     HV,
     MAC,
@@ -39,6 +43,7 @@ from tests.operations.hypervisors.readings import (
         ({}, {"available_memory": GIB}, "warning memory", ""),
         ({"gateway": "192.0.2.2"}, {}, "warning network", ""),
         ({"nameservers": []}, {}, "warning image", ""),
+        ({"uri": "qemu:///session?socket=/run/user/1000/libvirt/libvirt-sock"}, {}, "", ""),
         ({"uri": REMOTE}, {}, "error nat", ""),
         ({"uri": REMOTE}, with_network("", "route"), "", ""),
         ({"uri": REMOTE, "proxy_command": "nc %h %p"}, {}, "", ""),
@@ -60,6 +65,31 @@ def test_members_outside_of_a_nat_network_are_named_unless_the_cluster_has_them(
     assert findings({}, {}, REBUILT, **apart) == ""
     assert findings({}, {}, **apart, preflight={"skip": ["nat"]}) == ""
     assert findings({}, {}, members=virtual("m1") | existing("m2", "m3")) == "warning nat"
+
+
+@pytest.mark.parametrize("start", [b"", b"KDMV", b"conectix", b"vhdxfile"], ids=["raw", "VMDK", "VHD", "VHDX"])
+def test_another_disk_format_is_an_error_only_for_a_new_root_volume(tmp_path, start: bytes) -> None:
+    (tmp_path / "image").write_bytes(start + bytes(512))
+    image = VIRTUAL["image"] | {"source": str(tmp_path / "image")}
+    assert findings({}, {}, image=image) == findings({}, {}, REBUILT, image=image) == "error image"
+    assert findings({}, {}, replace(REBUILT, root_volume=False), image=image) == ""
+
+
+@pytest.mark.parametrize(
+    ("uri", "error", "advice"),
+    [
+        ("qemu:///system", "no such file or directory", "virtproxyd.socket"),
+        ("qemu:///session", "no such file or directory", "?socket=PATH"),
+        ("qemu+ssh://me@hv1/system", "failed to connect to libvirt on the remote host", "virtproxyd.socket"),
+        ("qemu+ssh://me@hv1/session", "failed to connect to libvirt on the remote host", "?socket=PATH"),
+        ("qemu+ssh://me@hv1/session", "", "?socket=PATH"),
+        ("qemu+ssh://me@hv1/session", "unable to authenticate", "SSH agent"),
+    ],
+)
+def test_the_advice_for_the_socket_fits_the_daemon(uri: str, error: str, advice: str) -> None:
+    spec = parse(VIRTUAL | {"members": virtual("m1"), "hypervisors": {"hv": HV | {"uri": uri}}})
+    [finding] = check_plugin(HypervisorWork(name="hv", cluster=spec, facts=FACTS, vms={}, prefix=""), error)
+    assert advice in finding.text_with_fix
 
 
 def test_an_image_with_nftables_needs_no_name_servers(tmp_path) -> None:
