@@ -7,6 +7,7 @@ from etcd_cluster.operations.observe.accounts import read_accounts
 from etcd_cluster.operations.observe.inspection import inspect_hosts
 from etcd_cluster.operations.observe.links import with_client_ports
 from etcd_cluster.operations.observe.rejections import rejected_clients
+from etcd_cluster.operations.observe.vms import without_stopped_vms
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.observed import Observation
@@ -33,6 +34,7 @@ async def with_inspections(
     )
     observation = copy_with(observation, inspections=inspections, rejected=clients)
     observation = observation.with_failures("rejections", unread)
+    observation = await without_stopped_vms(observation, desired)
     is_on = any(inspection.has_authentication for inspection in inspections.values())
     if observation.authentication or (desired.authentication is None and not is_on):
         return observation

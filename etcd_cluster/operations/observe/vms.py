@@ -1,10 +1,40 @@
 """Asks libvirt about the VMs whose hosts are unreachable."""
 
 import asyncio
+from collections.abc import Collection, Iterable
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.observed import Observation, Unreachable
+from etcd_cluster.operations.state.observed import BrokenLink, Observation, Unreachable
+
+
+async def without_stopped_vms(observation: Observation, desired: Desired) -> Observation:
+    """List each VM as unreachable whose inspection failed for a cause that libvirt reports.
+
+    A VM can stop after its health check. With a full pool, the check's own writes can pause it.
+    """
+    failed = tuple(
+        Unreachable(name=name, reason=inspection.problem)
+        for name, inspection in observation.inspections.items()
+        if inspection.problem
+    )
+    asked = await with_vm_states(Observation(hosts=(), unreachable=failed), desired)
+    stopped = {
+        host.name: host for host in asked.unreachable if host.vm and not host.vm.alternatives
+    }
+    if not stopped:
+        return observation
+    return copy_with(
+        observation.without_inspections(stopped),
+        hosts=tuple(host for host in observation.hosts if host.name not in stopped),
+        unreachable=(*observation.unreachable, *stopped.values()),
+        broken_links=_without_hosts(observation.broken_links, stopped),
+        closed_ports=_without_hosts(observation.closed_ports, stopped),
+    )
+
+
+def _without_hosts(links: Iterable[BrokenLink], names: Collection[str]) -> tuple[BrokenLink, ...]:
+    return tuple(link for link in links if link.source not in names and link.target not in names)
 
 
 async def with_vm_states(observation: Observation, desired: Desired) -> Observation:
