@@ -35,6 +35,7 @@ async def check_before_vms(spec: ClusterSpec, memory: Memory) -> list[str]:
 
     if spec.used_hypervisors:
         await preflight.refuse_unfit_hypervisors(spec, memory)
+        live_domains.report_enlarged_volumes(spec, memory)
     cautions = await live_domains.check_live_domains(spec, memory)
     for caution in () if pulumi.runtime.is_dry_run() else cautions:
         messages.warn(caution)

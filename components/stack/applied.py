@@ -19,6 +19,7 @@ from etcd_cluster.operations.review.changes import Changes, with_secrets
 from etcd_cluster.operations.review.fixed import fixed_keys_refusal
 from etcd_cluster.operations.stack import project
 from etcd_cluster.operations.stack.recorded import ROLLOUT
+from etcd_cluster.operations.stack.vms import VOLUME
 
 FIRST_VERSION = "0.1.0"  # this release did not record its version
 
@@ -55,9 +56,14 @@ def known_changes(late: LateSpec, memory: Memory) -> Changes:
     return replace(changes, edits=known)
 
 
+def plain_changes(spec: ClusterSpec, memory: Memory) -> Changes:
+    """Return the changes for a decision. Secrets are not marked, so do not print their values."""
+    return _changes_to(configured_values(spec), memory)
+
+
 def refuse_fixed_keys(spec: ClusterSpec, memory: Memory) -> None:
     """Raise RunError if a configuration key was edited that cannot change in a running cluster."""
-    if refusal := fixed_keys_refusal(_changes_to(configured_values(spec), memory)):
+    if refusal := fixed_keys_refusal(plain_changes(spec, memory)):
         raise messages.RefusedRunError(refusal)
 
 
@@ -70,6 +76,10 @@ def _changes_to(values: Values, memory: Memory) -> Changes:
         edits=edits.find_edits(edits.applied_values(memory.last, rollout, values), values),
         is_whole=edits.recorded_values(memory.last) is not None,
         previous_version=memory.last.etcd_cluster_version or FIRST_VERSION,
+        data_sizes={
+            member.name: memory.recorded(VOLUME, f"-{member.name}-data").outputs.get("size", 0)
+            for member in rollout.members
+        },
         file_sets={member.name: member.revision for member in rollout.members},
     )
 

@@ -19,12 +19,14 @@ from etcd_cluster.operations.hypervisors.causes import vm_state
 from etcd_cluster.operations.hypervisors.live import LiveVm, read_vms
 from etcd_cluster.operations.stack.recorded import MEMBERSHIP, exported_resources
 from etcd_cluster.operations.stack.vms import RecordedDomain, recorded_domains
-from etcd_cluster.operations.state.fixes import Local
+from etcd_cluster.operations.state.fixes import REFRESH, Local
+from etcd_cluster.operations.state.fixes import UP as PULUMI_UP
+from etcd_cluster.operations.virsh import LOCALE
 from tests import mirror
 from tests.engine.small_vms import ONE_VM, make_small, write_image
 from tests.engine.workstations import UP, Workstation, installed, logged_in, started
 
-IMAGES = "/var/lib/libvirt/images"
+IMAGES = "/srv/Größe"
 SNAPSHOT = "snapshot-create-as $VM before --disk-only --atomic"
 EXTRA_DISK = ["vol-create-as default extra 1M", f"attach-disk $VM {IMAGES}/extra vdd --config"]
 COPY = f"blockcopy $VM vdb --dest {IMAGES}/moved --format qcow2 --transient-job --pivot --wait"
@@ -42,6 +44,9 @@ class Vm:
         vm = asyncio.run(read_vms([self.recorded]))["m1"]
         assert isinstance(vm, LiveVm), vm
         return vm
+
+    def belongings(self) -> str:
+        return self.virsh("list --all --uuid") + self.user.hypervisor.run(f"ls {IMAGES}")
 
     def follow(self, actions) -> None:
         for action in actions:
@@ -65,6 +70,9 @@ def created(the_lab: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator
     folder = tmp_path_factory.mktemp("changes")
     mirror.pack(folder / mirror.ETCD, {"etcd": b"never installed"})
     with installed() as installation, started(8) as hypervisor, logged_in(hypervisor, installation) as user:
+        hypervisor.run(f"mount -t tmpfs pool /srv; mkdir {IMAGES}")
+        hypervisor.virsh("pool-destroy default", "pool-undefine default")
+        hypervisor.virsh(f"pool-define-as default dir --target {IMAGES}", "pool-start default")
         user.publish(write_image(folder), folder / mirror.ETCD)
         user.succeed(ONE_VM)
         with user.edited() as config:
@@ -106,7 +114,7 @@ def test_a_vm_that_nobody_has_touched_has_no_difference(vm: Vm) -> None:
     "commands",
     [
         pytest.param([SNAPSHOT], id="external snapshot"),
-        pytest.param([SNAPSHOT, SNAPSHOT.replace("before", "later")], id="two external snapshots"),
+        pytest.param([SNAPSHOT, SNAPSHOT.replace("before", "später")], id="two external snapshots"),
         pytest.param([f"{SNAPSHOT} --no-metadata"], id="without metadata"),
         pytest.param(["destroy $VM", SNAPSHOT, "start $VM"], id="taken while shut off"),
         pytest.param([f"snapshot-create-as $VM before --memspec {IMAGES}/memory"], id="with memory"),
@@ -121,15 +129,20 @@ def test_writes_outside_of_the_volumes_are_refused_and_the_printed_commands_keep
     assert IMAGES in drift.leftovers(vm.read())
     vm.follow(refusal.fix[0].actions)
     assert drift.refuse_replacement("m1", vm.read()) is None
+    assert not [path for path in vm.read().pool_volumes if path.endswith((".before", ".später"))]
     assert vm.data_volume_has(7)
 
 
-def test_the_overlays_of_a_stopped_or_undefined_domain_are_found(vm: Vm) -> None:
+def test_the_overlays_of_a_stopped_or_undefined_domain_are_found(vm: Vm, monkeypatch: pytest.MonkeyPatch) -> None:
     vm.virsh(SNAPSHOT)
     vm.write(7)
     assert not vm.data_volume_has(7)
     assert "lose these writes" in str(drift.refuse_replacement("m1", vm.read()))
     vm.virsh("undefine $VM --snapshots-metadata")
+    refusal = str(drift.refuse_replacement("m1", vm.read()))
+    assert "newest writes can be in these overlays" in refusal
+    assert f"{IMAGES}/{vm.recorded.volumes[-1].name}.before" in refusal
+    monkeypatch.setitem(LOCALE, "LC_ALL", "C")  # as on a machine without that locale
     assert "newest writes can be in these overlays" in str(drift.refuse_replacement("m1", vm.read()))
 
 
@@ -188,6 +201,22 @@ def test_an_undefined_domain_is_reported_with_its_data_volume(vm: Vm) -> None:
     assert not vm_state(vm.read()).has_data
 
 
+def test_a_deleted_image_is_named_and_uploaded_again_before_the_vm_starts(vm: Vm) -> None:
+    image = vm.recorded.uploads[0]
+    vm.virsh(f"vol-delete {image}")
+    assert vm_state(vm.read()).shared_actions == ()
+    vm.virsh("destroy $VM")
+    state = vm_state(vm.read())
+    assert f"cannot start without these deleted volumes: {image}" in state.words
+    assert state.shared_actions == (REFRESH, PULUMI_UP)
+
+
+def test_the_steps_for_a_larger_data_volume_never_shrink_it(vm: Vm) -> None:
+    for gibibytes in (30, 20):
+        vm.follow(drift.refuse_larger_volume(vm.read(), gibibytes).fix[0].actions)
+        assert vm.read().data_size == 30 << 30
+
+
 def record_as_member(user: Workstation) -> None:
     """The VM never answers, so no run records that it has joined."""
     state = json.loads((user.folder / "state.json").read_text())
@@ -207,11 +236,11 @@ def test_every_run_refuses_the_replacement_and_a_rebuild_lists_the_overlays(vm: 
     with user.edited() as config:
         config["machine"]["memory"] = "96MiB"
         config["probe"] = False
-    before = user.hypervisor.belongings()
+    before = vm.belongings()
     assert "has an external snapshot" in user.fail("pulumi preview")
     refused = user.run(UP)
     assert refused.code != 0
-    assert user.hypervisor.belongings() == before
+    assert vm.belongings() == before
     for command in re.findall(r"^ +(virsh .*)$", refused.text, re.MULTILINE):
         user.succeed(command)
     assert "does not keep these changes: 2 CPUs" in " ".join(user.succeed("pulumi preview").split())

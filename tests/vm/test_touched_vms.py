@@ -2,49 +2,41 @@
 
 import json
 import re
-import shutil
-import time
 from collections.abc import Iterator
 
 import pytest
-import yaml
 
-from tests import mirror
-from tests.engine.conftest import VERSION, lab, start_lab
-from tests.engine.workstations import DESTROY, LOCAL, UP, Workstation, installed, logged_in, started
+from tests.engine.workstations import DESTROY, UP, Workstation
 from tests.engine.writes import writing_to
-from tests.vm.dev import PROJECT
+from tests.vm.touched import REFRESH, SECONDS, STATUS, cluster_on_vms, follow_commands, wait_until_healthy
 
 pytestmark = [pytest.mark.vm, pytest.mark.soak]
-STATUS = "etcd-cluster status --stack production"
-SECONDS = 2400
 
 
 @pytest.fixture(scope="module")
 def user(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Workstation]:
-    start_lab()
-    lab("image")
-    release, _ = mirror.pack_etcd(tmp_path_factory.mktemp("touched"), PROJECT / ".cache/release" / VERSION)
-    with installed() as installation, started(9) as hypervisor, logged_in(hypervisor, installation) as user:
-        user.seconds = SECONDS
-        user.publish(PROJECT / ".cache/image/debian-12.qcow2", release)
-        user.succeed(f"etcd-cluster init {LOCAL}")
-        use_kernel_of_the_lab(user)
-        user.succeed(UP)
+    with cluster_on_vms(tmp_path_factory.mktemp("touched"), hypervisor=9, members=3) as user:
         yield user
 
 
-def use_kernel_of_the_lab(user: Workstation) -> None:
-    dev = yaml.safe_load((PROJECT / "Pulumi.dev.yaml").read_text())["config"]
-    shutil.copytree(PROJECT / ".cache/image", user.folder / ".cache/image", ignore=shutil.ignore_patterns("root-*"))
+def test_enlarged_data_volumes_and_a_deleted_image_rebuild_no_member(user: Workstation) -> None:
+    hypervisor = user.hypervisor
+    before = hypervisor.virsh("list --uuid").split()
+    hypervisor.virsh(f"blockresize {before[0]} vdb 4GiB")
+    hypervisor.run("rm /var/lib/libvirt/images/*-production-local-*")
+    hypervisor.virsh("pool-refresh default")
+    user.succeed(REFRESH)
+    previews = [user.succeed("pulumi preview")]
+    user.succeed(UP)
+    hypervisor.virsh(*(f"blockresize {vm} vdb 3GiB" for vm in before[1:]))
     with user.edited() as config:
-        config |= {key: dev[f"etcd-cluster:{key}"] for key in ("image", "machine", "settings", "allow")}
-        config["limits"] |= {"connect": "180s", "observe": "300s"}  # emulated VMs that also serve a writer
-
-
-def follow_commands(user: Workstation, output: str) -> None:
-    for command in dict.fromkeys(re.findall(r"^ +(virsh .*)$", output, re.MULTILINE)):
-        user.succeed(command)
+        config["machine"]["data_disk"] = "3GiB"
+    user.succeed(REFRESH)
+    previews.append(user.succeed("pulumi preview"))
+    user.succeed(UP)
+    assert [preview.count("resize2fs /dev/vdb") for preview in previews] == [1, 3]
+    assert re.findall(r"\d+ to (?:replace|delete)|without their data", " ".join("".join(previews).split())) == []
+    assert hypervisor.virsh("list --uuid").split() == before
 
 
 def test_a_new_size_is_refused_after_snapshots_and_keeps_every_write_after_the_printed_commands(user) -> None:
@@ -78,10 +70,7 @@ def test_the_printed_commands_bring_back_all_vms_their_network_and_their_pool(us
         assert "etcd-cluster restore" not in text
     assert hypervisor.virsh("list --uuid").split() == []
     follow_commands(user, outputs[0])
-    deadline = time.monotonic() + 900
-    while "3 of 3 members healthy" not in user.run(STATUS).text:
-        assert time.monotonic() < deadline
-        time.sleep(10)
+    wait_until_healthy(user)
     user.succeed(UP)
 
 

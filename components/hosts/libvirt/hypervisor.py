@@ -13,7 +13,7 @@ from etcd_cluster.components.hosts.libvirt.uploads import volume_source
 from etcd_cluster.components.hosts.logins import vm_jump_login
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.operations.hypervisors.images import local_path
-from etcd_cluster.operations.stack.vms import SHORT
+from etcd_cluster.operations.stack.vms import SHORT, VOLUME, uploads_of
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -89,4 +89,20 @@ class Hypervisor(Component):
         )
         self.last_stored.append(volume)
         volume_id: pulumi.Output[str] = volume.id
+        if previous := self._deleted_id(name, sha256):
+            # The ID of a new volume is unknown in a preview, which would then rebuild every VM.
+            return volume.urn.apply(lambda _: previous)
         return volume_id
+
+    def _deleted_id(self, name: str, sha256: str) -> str:
+        """Return the ID of a base volume that VMs still use although a refresh found it deleted."""
+        memory = self._memory
+        if memory.recorded(VOLUME, name.removeprefix(memory.cluster)).urn:
+            return ""
+        used = (
+            upload
+            for member in self._cluster.vm_members
+            if memory.recorded(VOLUME, f"-{member}-root").outputs.get("pool") == self.spec.pool
+            for upload in uploads_of(member, memory.resources, memory.cluster)
+        )
+        return next((one for one in used if one.endswith(f"-{self.name}-{sha256[:SHORT]}")), "")

@@ -3,16 +3,25 @@
 It also runs with `probe: false`. A run that keeps all domains asks no hypervisor.
 """
 
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm
+from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.etcd.quantities import parse_size
+from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.hypervisors import drift
 from etcd_cluster.operations.hypervisors.live import LiveVm, read_vms
-from etcd_cluster.operations.stack.recorded import MEMBERSHIP
-from etcd_cluster.operations.stack.vms import recorded_domains
+from etcd_cluster.operations.review.changes import DATA_DISK
+from etcd_cluster.operations.stack.recorded import MEMBERSHIP, of_type
+from etcd_cluster.operations.stack.vms import VOLUME, recorded_domains
+from etcd_cluster.operations.state.units import GIB, size_text
+from etcd_cluster.operations.virsh import HypervisorError
+
+Readings = Mapping[str, LiveVm | HypervisorError]
 
 
 async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
@@ -22,18 +31,26 @@ async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
     """
     if drift.CHECK in spec.preflight.skip:
         return []
-    changed, with_data = [], set()
+    works = {name: RecordedVm(name, spec, memory).work for name in spec.vm_members}
+    busy = {spec.vm_members[name].hypervisor for name, work in works.items() if work.domain}
+    asked, changed, with_data = [], set(), set()
     for name, domain in recorded_domains(memory.resources, memory.cluster).items():
-        work = RecordedVm(name, spec, memory).work if name in spec.vm_members else None
+        work = works.get(name)
+        if not work or domain.hypervisor in busy or work.domain:  # a new VM shares its image
+            configured = spec.hypervisors.get(domain.hypervisor)
+            asked.append(replace(domain, uri=configured.uri) if configured else domain)
         if work and not work.domain:
             continue
-        configured = spec.hypervisors.get(domain.hypervisor)
-        changed.append(replace(domain, uri=configured.uri) if configured else domain)
+        changed.add(name)
         keeps_volumes = work and not (work.root_volume or work.data_volume)
         if keeps_volumes and memory.command(f"-{name}{MEMBERSHIP}").urn:
             with_data.add(name)
-    vms = dict(sorted((await read_vms(changed)).items()))
-    results = (drift.refuse_replacement(name, vms[name]) for name in sorted(with_data))
+    readings = dict(sorted((await read_vms(asked)).items()))
+    vms = {name: vm for name, vm in readings.items() if name in changed}
+    results = [drift.refuse_replacement(name, vms[name]) for name in sorted(with_data)]
+    results += _refuse_larger_volume(vms, spec, memory)
+    if busy and not any(results):
+        results += _refuse_deleted_uploads(readings, memory)
     if refusals := [refusal for refusal in results if refusal]:
         refusals[0].note_no_change()  # once, before the first fix
         raise messages.RefusedRunError(*refusals)
@@ -45,3 +62,36 @@ async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
         cautions.append(drift.discarded_changes(vm) if name in spec.vm_members else "")
         cautions.append("" if name in with_data else drift.leftovers(vm))
     return list(filter(None, cautions))
+
+
+def _refuse_deleted_uploads(vms: Readings, memory: Memory) -> Iterator[RefusalError]:
+    """Yield a refusal if volumes are gone that Pulumi does not know it has to upload again."""
+    live = (vm for vm in vms.values() if isinstance(vm, LiveVm))
+    deleted = {upload for vm in live for upload in vm.deleted_uploads}
+    if recorded := deleted & {one.outputs.get("id") for one in of_type(memory.resources, VOLUME)}:
+        yield drift.refuse_deleted_uploads(sorted(recorded))
+
+
+def _refuse_larger_volume(
+    vms: Readings, spec: ClusterSpec, memory: Memory
+) -> Iterator[RefusalError | None]:
+    """Yield a refusal if `machine.data_disk` is larger than the volume of the only member."""
+    [name, *others] = spec.members
+    if others or name not in spec.vm_members or not memory.is_bootstrapped:
+        return
+    vm, size = vms.get(name), spec.machine.data_disk
+    is_larger = 0 < RecordedVm(name, spec, memory).data_size < size * GIB
+    if is_larger and isinstance(vm, LiveVm) and vm.recorded.uuid:
+        yield drift.refuse_replacement(name, vm) or drift.refuse_larger_volume(vm, size)
+
+
+def report_enlarged_volumes(spec: ClusterSpec, memory: Memory) -> None:
+    """Say how to grow the file system of each data volume that was enlarged by hand."""
+    previous = parse_size(plain_changes(spec, memory).previous_text(*DATA_DISK))
+    for name in spec.vm_members:
+        vm = RecordedVm(name, spec, memory)
+        if vm.data_size > previous and not vm.work.data_volume:
+            messages.inform(
+                f"the data volume of {name} is kept with its size of {size_text(vm.data_size)}. "
+                f"If its file system is smaller, {drift.grow_action(name)}"
+            )

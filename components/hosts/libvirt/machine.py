@@ -32,6 +32,11 @@ from etcd_cluster.remote.host import SshTarget
 CPU_MODE = {"kvm": "host-passthrough", "qemu": "maximum"}
 
 
+def _ignored_inputs(*, is_new: bool) -> list[str]:
+    """Return the `ignore_changes` of a disk. One that stays may have been enlarged by hand."""
+    return ["xml"] if is_new else ["xml", "size"]
+
+
 class Machine(Component):
     """One VM on one hypervisor. The UUID of its domain is its identity."""
 
@@ -131,7 +136,7 @@ class Machine(Component):
             opts=self._options(
                 protect=self.spec.machine.protect_data,
                 depends_on=after,
-                ignore_changes=["xml"],
+                ignore_changes=_ignored_inputs(is_new=self._vm.work.data_volume),
                 hooks=conflicts.data_volume_hooks(
                     self.hypervisor.spec.uri,
                     self.member,
@@ -151,7 +156,9 @@ class Machine(Component):
             size=self.spec.machine.root_disk * GIB,
             format="qcow2",
             xml=private_mode_xml(),
-            opts=self._options(depends_on=after, ignore_changes=["xml"]),
+            opts=self._options(
+                depends_on=after, ignore_changes=_ignored_inputs(is_new=self._vm.work.root_volume)
+            ),
         )
 
     def _seed_documents(self, host_key: tls.PrivateKey) -> seed.SeedDocuments:

@@ -1,6 +1,6 @@
 """All VMs of a cluster, and their hypervisors."""
 
-from functools import cached_property, partial
+from functools import cached_property
 from itertools import chain
 
 import pulumi
@@ -72,12 +72,12 @@ class VirtualMachines:
         return machine
 
     def finish(self) -> pulumi.Output[None]:
-        """Make world-readable volumes private, and warn about outdated cloud-init disks.
+        """Check the volumes, and warn about outdated cloud-init disks.
 
         Those are CloudInitDisk resources. The result resolves when all of them are registered.
         """
         if not pulumi.runtime.is_dry_run():
-            self._close_volumes()
+            self._check_volumes()
         machines = chain.from_iterable(self._machines.values())
         previous_seeds = pulumi.Output.all(*(machine.previous_seed for machine in machines))
         return previous_seeds.apply(seed.warn_of_refresh)
@@ -91,8 +91,10 @@ class VirtualMachines:
             opts=self._parent.child(),
         )
 
-    def _close_volumes(self) -> None:
+    def _check_volumes(self) -> None:
         for hypervisor, machines in self._machines.items():
-            close = partial(volumes.make_volumes_private, self._spec.hypervisors[hypervisor].uri)
-            files = [file for machine in machines for file in machine.volumes]
-            _: pulumi.Output[None] = pulumi.Output.all(*files).apply(close)
+            base = self._hypervisors[hypervisor].base
+            private = [file for machine in machines for file in machine.volumes]
+            shared = [file for file in (base.image, base.kernel, base.initrd) if file is not None]
+            arguments = pulumi.Output.all(self._spec.hypervisors[hypervisor].uri, private, shared)
+            _: pulumi.Output[None] = arguments.apply(lambda known: volumes.check_volumes(*known))

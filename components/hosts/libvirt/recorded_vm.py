@@ -10,6 +10,7 @@ from etcd_cluster.components.engine.placeholders import UNKNOWN
 from etcd_cluster.components.hosts.libvirt import cloud_init
 from etcd_cluster.components.hosts.libvirt.keys import is_from_earlier_release
 from etcd_cluster.components.hosts.logins import vm_jump_login
+from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import KEY
 from etcd_cluster.config.spec import ClusterSpec, HypervisorSpec, LibvirtMember
@@ -101,6 +102,11 @@ class RecordedVm:
         ).as_json()
 
     @property
+    def data_size(self) -> int:
+        """The recorded size of the data volume in bytes, or 0 if there is none."""
+        return int(self._outputs(VOLUME, "data").get("size", 0))
+
+    @cached_property
     def work(self) -> VmWork:
         """Which parts of the VM (domain, volumes, address reservation) this run must create."""
         stays = not self._has_moved
@@ -165,13 +171,25 @@ class RecordedVm:
         return bool(
             root.get("name", "").endswith(f"-{self.member}-{self.root_kind}")
             and self.spec.vm_image.checksum[:SHORT] in root.get("baseVolumeId", "")
-            and root.get("size") == self.spec.machine.root_disk * GIB
+            and self._keeps_root_size(root.get("size", 0))
         )
+
+    def _keeps_root_size(self, size: int) -> bool:
+        """Return whether the size is as configured, or was enlarged since the member joined."""
+        wanted = self.spec.machine.root_disk
+        triggers = self.memory.command(f"-{self.member}{MEMBERSHIP}").outputs.get("triggers") or ()
+        is_unedited = any(
+            str(one).endswith(f"-{wanted}-{self.declared.rebuild}") for one in triggers
+        )
+        return size == wanted * GIB or (size > wanted * GIB and is_unedited)
 
     @property
     def _keeps_data_volume(self) -> bool:
-        wanted = {"pool": self.hypervisor.pool, "size": self.spec.machine.data_disk * GIB}
-        return wanted.items() <= self._outputs(VOLUME, "data").items()
+        if self._outputs(VOLUME, "data").get("pool") != self.hypervisor.pool:
+            return False
+        if self.data_size == self.spec.machine.data_disk * GIB:
+            return True
+        return plain_changes(self.spec, self.memory).keeps_data_size(self.member)
 
     @property
     def _keeps_domain(self) -> bool:

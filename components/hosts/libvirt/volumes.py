@@ -1,7 +1,8 @@
-"""Restricts the file permissions of VM volumes, which contain the members' data and keys."""
+"""Checks the volumes of VMs in every `pulumi up`: that they exist, and that they are private."""
 
 import shlex
 import shutil
+from collections.abc import Sequence
 from urllib.parse import urlsplit
 from xml.etree import ElementTree
 
@@ -9,7 +10,9 @@ import pulumi_libvirt as libvirt
 
 from etcd_cluster.components.engine import messages
 from etcd_cluster.etcd.text_layout import with_commands
+from etcd_cluster.operations.hypervisors.causes import deleted_words
 from etcd_cluster.operations.processes import run_detached
+from etcd_cluster.operations.state.fixes import REFRESH, UP, fix_option
 from etcd_cluster.operations.virsh import virsh
 
 MODE = "600"
@@ -27,16 +30,31 @@ SECONDS = 30
 def private_mode_xml() -> libvirt.VolumeXmlArgs | None:
     """Return the XSLT that creates a volume with mode 600 instead of the provider's 644.
 
-    Return None if xsltproc is missing. `make_volumes_private` then changes the mode afterwards.
+    Return None if xsltproc is missing. `check_volumes` then changes the mode afterwards.
     """
     return libvirt.VolumeXmlArgs(xslt=XSLT) if shutil.which("xsltproc") else None
 
 
-async def make_volumes_private(uri: str, volumes: list[str]) -> None:
+async def check_volumes(uri: str, private: Sequence[str], shared: Sequence[str] = ()) -> None:
+    """Make the `private` volumes private, and warn of deleted `shared` ones, with one query."""
+    commands = "; ".join(f"vol-dumpxml {shlex.quote(volume)}" for volume in (*private, *shared))
+    _, xml, _ = await virsh(uri, commands)
+    document = ElementTree.fromstring(f"<volumes>{xml}</volumes>")  # noqa: S314  written by libvirt
+    found = {volume.findtext("key"): volume for volume in document}
+    # If libvirt finds no volume at all, its pool or the connection is down.
+    if found and (deleted := [volume for volume in shared if volume not in found]):
+        messages.warn(f"{deleted_words(deleted)}.\n{fix_option(REFRESH, UP)}")
+    own = (volume for key, volume in found.items() if key not in shared)
+    if exposed := sorted(one.findtext("target/path", "") for one in own if _is_exposed(one)):
+        await _make_private(uri, exposed)
+
+
+def _is_exposed(volume: ElementTree.Element) -> bool:
+    return bool(int(volume.findtext("target/permissions/mode", "0"), 8) & OTHERS)
+
+
+async def _make_private(uri: str, exposed: list[str]) -> None:
     """Change the mode of world-readable volumes to 600, and warn if that fails."""
-    exposed = await _exposed_volumes(uri, volumes)
-    if not exposed:
-        return
     command = f"chmod {MODE} {shlex.join(exposed)}"
     if reason := await _run_as_root(uri, command):
         messages.warn(
@@ -44,18 +62,6 @@ async def make_volumes_private(uri: str, volumes: list[str]) -> None:
             f"{', '.join(exposed)}. Pulumi could not change that ({reason}).\n"
             + with_commands("Run on the hypervisor, as root", command)
         )
-
-
-async def _exposed_volumes(uri: str, volumes: list[str]) -> list[str]:
-    commands = "; ".join(f"vol-dumpxml {shlex.quote(volume)}" for volume in volumes)
-    _, xml, _ = await virsh(uri, commands)
-    document = ElementTree.fromstring(f"<volumes>{xml}</volumes>")  # noqa: S314  written by libvirt
-    exposed = set()
-    for target in document.iterfind("volume/target"):
-        mode = int(target.findtext("permissions/mode", "0"), 8)
-        if mode & OTHERS:
-            exposed.add(target.findtext("path", ""))
-    return sorted(exposed)
 
 
 async def _run_as_root(uri: str, command: str) -> str:

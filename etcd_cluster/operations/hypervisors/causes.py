@@ -3,10 +3,19 @@
 The fix is always left to a person, because somebody may have stopped the VM on purpose.
 """
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from etcd_cluster.operations.hypervisors.live import LiveVm
-from etcd_cluster.operations.state.fixes import AGAIN, Action, ByHand, Fix, Wait, fix_option
+from etcd_cluster.operations.state.fixes import (
+    AGAIN,
+    REFRESH,
+    UP,
+    Action,
+    ByHand,
+    Fix,
+    Wait,
+    fix_option,
+)
 from etcd_cluster.operations.state.vms import VmState
 
 RUNNING = ("running", "idle")
@@ -27,6 +36,10 @@ def vm_state(vm: LiveVm) -> VmState:
             causes.append(f"the {kind} {name} is not active")
             shared += [vm.virsh(f"{verb}-start", name), vm.virsh(f"{verb}-autostart", name)]
     actions = tuple(start_actions(vm))
+    if vm.deleted_uploads:
+        causes.append(deleted_words(vm.deleted_uploads))
+    if vm.deleted_uploads and vm.virsh("start", vm.name) in actions:
+        shared += [REFRESH, UP]
     has_cause = bool(shared or actions) or vm.current is None
     return VmState(
         words=", and ".join(causes),
@@ -36,6 +49,11 @@ def vm_state(vm: LiveVm) -> VmState:
         is_undefined=vm.current is None,
         alternatives=() if has_cause else _options_without_cause(vm),
     )
+
+
+def deleted_words(volumes: Collection[str]) -> str:
+    """Return a clause that names deleted volumes."""
+    return f"a VM cannot start without these deleted volumes: {', '.join(volumes)}"
 
 
 def _domain_words(vm: LiveVm, *, has_data: bool) -> str:

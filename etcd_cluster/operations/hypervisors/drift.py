@@ -5,12 +5,18 @@ the overlay of an external snapshot.
 """
 
 import shlex
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+from pathlib import PurePosixPath
 from xml.etree.ElementTree import Element
 
 from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.hypervisors.causes import RUNNING, start_actions, vm_state
+from etcd_cluster.operations.hypervisors.causes import (
+    RUNNING,
+    deleted_words,
+    start_actions,
+    vm_state,
+)
 from etcd_cluster.operations.hypervisors.live import Disk, LiveVm
 from etcd_cluster.operations.stack.vms import TARGETS, RecordedVolume
 from etcd_cluster.operations.state.fixes import (
@@ -20,10 +26,12 @@ from etcd_cluster.operations.state.fixes import (
     ByHand,
     FixOption,
     Local,
+    OnHost,
+    RevertKeys,
     fix_option,
     rebuild_action,
 )
-from etcd_cluster.operations.state.units import KIB
+from etcd_cluster.operations.state.units import GIB, KIB, size_text
 from etcd_cluster.operations.virsh import HypervisorError
 
 CHECK = "domain"  # its name in preflight.skip
@@ -126,8 +134,9 @@ def _above(disk: Disk, path: str) -> tuple[str, ...]:
 
 def _refuse_orphaned_overlays(vm: LiveVm) -> RefusalError | None:
     """Return a refusal if a deleted domain left snapshot overlays, going by their default names."""
-    starts = tuple(f"{path}." for path in vm.paths.values())
-    overlays = [file for file in vm.pool_volumes if file.startswith(starts)]
+    # Our names are ASCII, so they match even if virsh lacks its locale and garbles the directory.
+    starts = tuple(f"{volume.name}." for volume in vm.paths)
+    overlays = [file for file in vm.pool_volumes if PurePosixPath(file).name.startswith(starts)]
     if not overlays:
         return None
     words = with_commands(
@@ -160,9 +169,35 @@ def _refuse_unless_running(vm: LiveVm) -> RefusalError | None:
         return None
     actions = [*state.shared_actions, *state.actions, *([REFRESH] if state.is_undefined else [])]
     fix_options = [fix_option(*actions, AGAIN)]
+    if REFRESH in state.shared_actions:  # the upload would be refused like this run
+        fix_options = [fix_option(RevertKeys(), *actions, note="Then make the change again.")]
     if vm.current is not None and vm.state not in RUNNING:
         fix_options.append(fix_option(SKIP, AGAIN, when="it cannot run without this change"))
     return RefusalError(f"{problem} {state.words}.", *fix_options)
+
+
+def refuse_deleted_uploads(volumes: Collection[str]) -> RefusalError:
+    """Return the refusal to create a VM while the state lists these volumes, which are gone."""
+    note = "After the refresh, Pulumi uploads them again. The members keep their data."
+    return RefusalError(f"{deleted_words(volumes)}.", fix_option(REFRESH, AGAIN, note=note))
+
+
+def refuse_larger_volume(vm: LiveVm, gibibytes: int) -> RefusalError:
+    """Return the refusal to replace the only member's data volume, and how to enlarge it."""
+    member, target = vm.recorded.member, TARGETS["data"]
+    actions: list[Action] = [grow_action(member), REFRESH, AGAIN]
+    if 0 < vm.data_size < gibibytes * GIB:  # CRITICAL: blockresize also shrinks a disk
+        actions.insert(0, vm.virsh("blockresize", vm.name, target, f"{gibibytes}GiB"))
+    return RefusalError(
+        f"{member} is the only member, so a new data volume of {size_text(gibibytes * GIB)} "
+        "would lose the data of the cluster.",
+        fix_option(*actions, note="This enlarges the existing volume while etcd keeps running."),
+    )
+
+
+def grow_action(member: str) -> OnHost:
+    """Return the step that grows the file system of an enlarged data volume."""
+    return OnHost(members=(member,), command=f"resize2fs /dev/{TARGETS['data']}")
 
 
 def discarded_changes(vm: LiveVm) -> str:

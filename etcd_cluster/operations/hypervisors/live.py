@@ -17,6 +17,7 @@ from etcd_cluster.operations.virsh import (
     HypervisorError,
     VirshCommand,
     VirshReplies,
+    output_lines,
     virsh_batch,
     virsh_line,
 )
@@ -47,6 +48,8 @@ class LiveVm:
     snapshots: tuple[str, ...]
     paths: Mapping[RecordedVolume, str]  # of the recorded volumes that libvirt finds
     pool_volumes: tuple[str, ...]  # the paths of all volumes in its pool
+    deleted_uploads: tuple[str, ...]  # a running VM still has them open, but cannot start again
+    data_size: int  # the capacity of its data volume in bytes; 0 if libvirt does not find it
     is_pool_active: bool
     is_network_active: bool
 
@@ -115,11 +118,18 @@ def _commands(domain: RecordedDomain) -> Iterator[VirshCommand]:
         yield "pool-refresh", volume.pool  # libvirt does not notice files that others change
         yield "vol-list", volume.pool
         yield "vol-path", "--pool", volume.pool, volume.name
+    yield _data_info(domain)
+    yield from (("vol-name", upload) for upload in domain.uploads)
     if domain.uuid:
         yield from ((verb, domain.uuid) for verb in ("dumpxml", "dominfo"))
         yield "dumpxml", "--inactive", domain.uuid
         yield "domstate", "--reason", domain.uuid
         yield "snapshot-list", "--name", domain.uuid
+
+
+def _data_info(domain: RecordedDomain) -> VirshCommand:
+    data = domain.volumes[-1]
+    return "vol-info", "--bytes", "--pool", data.pool, data.name
 
 
 def _live_vm(domain: RecordedDomain, replies: VirshReplies) -> LiveVm:
@@ -136,6 +146,8 @@ def _live_vm(domain: RecordedDomain, replies: VirshReplies) -> LiveVm:
     paths = {
         one: replies.outputs["vol-path", "--pool", one.pool, one.name] for one in domain.volumes
     }
+    is_pool_active = pool in replies.lines(ACTIVE_POOLS)
+    not_found = [one for one in domain.uploads if "not found" in replies.errors["vol-name", one]]
     return LiveVm(
         recorded=domain,
         current=read_xml(),
@@ -144,9 +156,11 @@ def _live_vm(domain: RecordedDomain, replies: VirshReplies) -> LiveVm:
         reason=reason.removesuffix(")"),
         is_persistent=info.get("persistent") != "no",
         has_saved_memory=info.get("managed save") == "yes",
-        snapshots=tuple(filter(None, ask("snapshot-list", "--name").splitlines())),
+        snapshots=tuple(output_lines(ask("snapshot-list", "--name"))),
         paths={volume: path for volume, path in paths.items() if path},
-        pool_volumes=tuple(re.findall(r" (/.*\S)", replies.outputs["vol-list", pool])),
-        is_pool_active=pool in replies.lines(ACTIVE_POOLS),
+        pool_volumes=tuple(re.findall(r" (/.*[^ \n])", replies.outputs["vol-list", pool])),
+        deleted_uploads=tuple(not_found) if is_pool_active else (),
+        data_size=int(parse_values(replies.outputs[_data_info(domain)]).get("capacity", 0)),
+        is_pool_active=is_pool_active,
         is_network_active=not domain.network or domain.network in replies.lines(ACTIVE_NETWORKS),
     )

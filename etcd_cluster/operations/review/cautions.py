@@ -8,7 +8,7 @@ from etcd_cluster.etcd.effects import Caution, Effect
 from etcd_cluster.etcd.quantities import parse_duration, parse_size
 from etcd_cluster.etcd.versions import Version
 from etcd_cluster.operations.environments.edits import Edit
-from etcd_cluster.operations.review.changes import Changes
+from etcd_cluster.operations.review.changes import DATA_DISK, Changes
 
 MACHINE_KEYS = ("machine_id", "former_host_key", "host_key")  # the first that is set is used
 NO_BACKUPS = "the cluster makes no more backups"
@@ -81,6 +81,9 @@ def _is_rebuilt(name: str, changes: Changes) -> bool:
     if changes.text(*member, "kind") == "libvirt":
         # Another source of the same image changes nothing.
         disks = [edit for edit in changes.edits if edit.is_below(("image", "sha256"), ("machine",))]
+        disks = [
+            one for one in disks if one.place != DATA_DISK or not changes.keeps_data_size(name)
+        ]
         is_renamed = bool(changes.keys_below((*member, "hypervisor")))
         return is_renamed or any(Effect.REBUILD in edit.marks(Effect) for edit in disks)
     places = [(*member, key) for key in MACHINE_KEYS]

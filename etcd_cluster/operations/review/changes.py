@@ -8,6 +8,7 @@ from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.schema_walk import Place, key_path
 from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.config.values import UNSET, ConfiguredValue, Values
+from etcd_cluster.etcd.quantities import parse_size
 from etcd_cluster.operations.environments.edits import Edit, outer_edits
 from etcd_cluster.operations.invocation import PROGRAM
 from etcd_cluster.version import VERSION
@@ -20,6 +21,7 @@ NOT_COMPARED = (
     "The last run used an earlier release of this tool, so only the members, their addresses, the "
     "release, the networks and the recorded settings are compared. The next preview compares all."
 )
+DATA_DISK = ("machine", "data_disk")
 SHORTEST_PART = 6  # a shorter secret could occur in any text by chance
 
 
@@ -42,6 +44,7 @@ class Changes:
     is_first_run: bool = False
     is_whole: bool = True  # False if the last run recorded only some of its values
     previous_version: str = VERSION
+    data_sizes: Mapping[str, int] = field(default_factory=dict)  # of the VMs' volumes, in bytes
     # Only a preview has the other fields.
     file_sets: Mapping[str, Mapping[str, str]] = field(default_factory=dict)  # of the last rollout
     rotation: str = ""  # the phase of this run
@@ -57,6 +60,15 @@ class Changes:
         """Return the value at the configuration path `place` in the last finished `pulumi up`."""
         edited = (edit.before.text for edit in self.edits if edit.place == place)
         return next(edited, self.text(*place))
+
+    def keeps_data_size(self, member: str) -> bool:
+        """Return whether the size of a VM's data volume is acceptable for `machine.data_disk`.
+
+        A volume that was enlarged by hand is, unless this run lowers that key.
+        """
+        size = self.data_sizes.get(member, 0)
+        wanted = parse_size(self.text(*DATA_DISK))
+        return size == wanted or size > wanted >= parse_size(self.previous_text(*DATA_DISK))
 
     def shown(self, *place: str | int) -> str:
         """Return the value at the configuration path `place` for display, with secrets hidden."""

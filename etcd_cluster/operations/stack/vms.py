@@ -31,6 +31,7 @@ class RecordedDomain:
     uuid: str  # empty if a refresh has found that the domain is gone
     name: str
     volumes: tuple[RecordedVolume, ...]
+    uploads: tuple[str, ...]  # the IDs of the other volumes that it needs to start
     memory: int  # MiB
     vcpus: int
     mac: str
@@ -60,6 +61,15 @@ def hypervisor_of(member: str, resources: Resources, cluster: str) -> str:
     return max(names, key=len, default="")
 
 
+def uploads_of(member: str, resources: Resources, cluster: str) -> tuple[str, ...]:
+    """Return the IDs of a VM's image, kernel, initrd and seed, which Pulumi can upload again."""
+    root = find_resource(resources, VOLUME, f"{cluster}-{member}-root").outputs
+    domain = find_resource(resources, DOMAIN, f"{cluster}-{member}-domain").outputs
+    seed = (domain.get("cloudinit") or "").rpartition(";seed")[0]
+    ids = (root.get("baseVolumeId"), domain.get("kernel"), domain.get("initrd"), seed)
+    return tuple(filter(None, ids))
+
+
 def _recorded_domain(
     member: str, hypervisor: str, resources: Resources, cluster: str
 ) -> RecordedDomain:
@@ -79,6 +89,7 @@ def _recorded_domain(
             RecordedVolume(kind, volume.get("pool", ""), volume.get("name", ""))
             for kind, volume in volumes.items()
         ),
+        uploads=uploads_of(member, resources, cluster),
         memory=int(domain.get("memory", 0)),
         vcpus=int(domain.get("vcpu", 0)),
         mac=interface.get("mac", "").lower(),

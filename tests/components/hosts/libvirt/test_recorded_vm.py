@@ -3,8 +3,14 @@
 import pytest
 
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm
+from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.config.parse import parse
+from etcd_cluster.config.values import configured_values
+from etcd_cluster.operations.environments.edits import APPLIED, configuration_record
 from etcd_cluster.operations.hypervisors.work import VmWork
+from etcd_cluster.operations.review.cautions import find_cautions
+from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND
+from etcd_cluster.operations.state.units import GIB
 from tests.components.hosts.libvirt.states import recorded_state
 from tests.components.stacks import VIRTUAL, host_key, memory, virtual
 from tests.program import run
@@ -40,6 +46,33 @@ def hypervisor(**keys) -> dict:
 def test_an_edit_has_this_work(edit: dict, expected: str) -> None:
     work = RecordedVm("m1", parse(CONFIG | edit), memory(resources=recorded_state(parse(CONFIG)))).work
     assert [name for name, value in vars(work).items() if value is True] == expected.split()
+
+
+@pytest.mark.parametrize(
+    ("disk", "configured", "refreshed", "is_kept"),
+    [
+        ("data", 10, 20, True),
+        ("data", 20, 20, True),
+        ("data", 15, 20, True),
+        ("data", 30, 20, False),
+        ("data", 8, 10, False),
+        ("root", 10, 20, True),
+        ("root", 15, 20, False),
+        ("root", 8, 10, False),
+    ],
+)
+def test_a_volume_of_10_gib_that_was_enlarged_is_kept_unless_an_edit_asks_for_another_one(
+    disk: str, configured: int, refreshed: int, is_kept: bool
+) -> None:
+    state = recorded_state(parse(CONFIG))
+    volume = state[f"urn::c-m1-{disk}"]
+    volume["outputs"] = volume["outputs"] | {"size": refreshed * GIB}
+    state["urn::c-m1-membership"] = {"type": LOCAL_COMMAND, "outputs": {"triggers": ["data root cdcdcdcd-10-0"]}}
+    recorded = memory({APPLIED: configuration_record(configured_values(parse(CONFIG)))}, state)
+    spec = parse(CONFIG | {"machine": {f"{disk}_disk": f"{configured}GiB"}})
+    work = RecordedVm("m1", spec, recorded).work
+    assert (work.domain, getattr(work, f"{disk}_volume")) == (not is_kept, not is_kept)
+    assert any("without their data" in one for one in find_cautions(plain_changes(spec, recorded))) != is_kept
 
 
 def test_a_new_stack_creates_everything() -> None:
