@@ -22,4 +22,4 @@ def saved_forms(text: str, *, final_newlines: tuple[int, ...] = (0, 1, 2)) -> It
 
 def as_pulumi_reads(content: bytes) -> str:
     """Return the value that a program gets after `pulumi config set --secret --path KEY < FILE`."""
-    return content.removesuffix(b"\n").removesuffix(b"\r").decode(errors="replace")
+    return content.removesuffix(b"\n").decode(errors="replace")

@@ -5,7 +5,7 @@ import math
 import re
 import warnings
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from datetime import datetime
 from ipaddress import ip_address, ip_network
 from typing import TypeVar
@@ -18,6 +18,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, ExtensionOID, SignatureAl
 from etcd_cluster.components.pki.company_chain import CompanyChain
 from etcd_cluster.components.pki.go_parser import unparsable_parts
 from etcd_cluster.config.served_names import is_address
+from etcd_cluster.etcd.decoding import MALFORMED
 
 Certificates = Sequence[x509.Certificate]  # as a path: each one is followed by its issuer
 Extension = TypeVar("Extension", bound=x509.ExtensionType)
@@ -38,6 +39,7 @@ GO_CRITICAL = {
     ExtensionOID.POLICY_CONSTRAINTS,
     ExtensionOID.POLICY_MAPPINGS,
 }
+X509_ERRORS = (x509.DuplicateExtension, x509.InvalidVersion, x509.UnsupportedGeneralNameType)
 PRINTABLE_STRING = 0x13  # the ASN.1 tag with which the tls provider writes a subject
 SIGN_AGAIN = "Sign the request next to it again"
 SIGN_ELSEWHERE = "Let another CA of your company sign the request, for example the root"
@@ -50,6 +52,14 @@ class AnswerError(Exception):
     """The certificate file is unusable. The message is meant to follow the file's name."""
 
 
+@contextmanager
+def _without_warnings() -> Iterator[None]:
+    """Hide the warnings about BER, which many CAs write, and about unusual names and serials."""
+    with warnings.catch_warnings(action="ignore"):
+        yield
+
+
+@_without_warnings()
 def checked_chain(
     answer: bytes,
     request: str,
@@ -91,10 +101,10 @@ def checked_chain(
     raise AnswerError(faults[0])
 
 
+@_without_warnings()
 def recorded_chain(texts: Sequence[str]) -> CompanyChain | None:
     """Parse PEM certificates, the cluster's CA first, as a chain; None if that is self-signed."""
-    with warnings.catch_warnings(action="ignore"):  # of a negative serial number
-        path = [x509.load_pem_x509_certificate(text.encode()) for text in texts]
+    path = [x509.load_pem_x509_certificate(text.encode()) for text in texts]
     return None if _is_root(path[0]) else _as_chain(path)
 
 
@@ -105,7 +115,7 @@ def _read_certificates(answer: bytes) -> Certificates:
         for certificate in certificates:  # these parts are parsed at their first use
             _ = certificate.extensions, certificate.public_key()
             _ = certificate.subject, certificate.issuer
-    except (ValueError, UnsupportedAlgorithm, x509.DuplicateExtension, x509.InvalidVersion):
+    except (*MALFORMED, UnsupportedAlgorithm, *X509_ERRORS):
         raise AnswerError(
             "has no certificates, or a damaged one. Write the signed certificate and its chain "
             "into this file, as PEM, DER or PKCS #7"
@@ -126,11 +136,10 @@ def _binary_parts(answer: bytes) -> list[bytes]:
 
 
 def _decode(der: bytes) -> Certificates:
-    with warnings.catch_warnings(action="ignore"):  # of BER, which many CAs write
-        try:
-            return [x509.load_der_x509_certificate(der)]
-        except ValueError:
-            return pkcs7.load_der_pkcs7_certificates(der)
+    try:
+        return [x509.load_der_x509_certificate(der)]
+    except ValueError:
+        return pkcs7.load_der_pkcs7_certificates(der)
 
 
 def _paths_from(start: Certificates, certificates: Certificates) -> Iterator[Certificates]:

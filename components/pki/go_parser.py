@@ -5,7 +5,6 @@ sends such a certificate, and etcd and etcdctl refuse a CA file that contains on
 """
 
 import re
-import warnings
 from collections.abc import Iterator
 
 from cryptography import x509
@@ -34,9 +33,7 @@ ALTERNATIVE_NAMES: dict[type, str] = {
 
 def unparsable_parts(certificate: x509.Certificate) -> Iterator[str]:
     """Yield a description of each part of the certificate that Go cannot parse."""
-    with warnings.catch_warnings(action="ignore"):  # of a negative number
-        serial_number = certificate.serial_number
-    if serial_number < 0:
+    if certificate.serial_number < 0:
         yield "a negative serial number"
     key = certificate.public_key()
     if isinstance(key, EllipticCurvePublicKey):

@@ -11,6 +11,9 @@ BOM = "\ufeff"
 UNDECODABLE = "\ufffd"  # replaces a byte that is not valid in the encoding, in Pulumi too
 # With these encodings, a BOM is a character of the text.
 KEEPING_BOM = {"utf-8-sig": "utf-8", "utf-16": "utf-16-le"}
+# What malformed data raises next to a library's own errors, in the library or when its result is
+# read. PyYAML and zipfile raise several of these.
+MALFORMED = (ValueError, LookupError, TypeError, AttributeError, RecursionError)
 
 
 def detect_encoding(data: bytes) -> str:

@@ -108,7 +108,7 @@ def test_utf_16_that_pulumi_has_damaged_is_refused_with_the_reason(key: str, cle
     ids=["latin-1", "like a BOM", "utf-8", "spaces", "key with CRLF", "PEM with CRLF"],
 )
 def test_a_secret_that_worked_in_0_7_0_keeps_its_text(key: str, content: bytes, others: dict, recorded: str) -> None:
-    assert parsed(key, content, others) == (recorded or content.decode().removesuffix("\r\n") + "\n")
+    assert parsed(key, content, others) == (recorded or content.decode())
 
 
 @pytest.mark.needs("ssh-keygen")

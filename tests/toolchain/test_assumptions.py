@@ -6,11 +6,13 @@ components/plugin/server.py are tested in tests/engine/test_plugin.py, and those
 
 import json
 import re
+import subprocess
 from pathlib import Path
 
 import pytest
 
 from tests.oldest import oldest_environment
+from tests.saved_forms import as_pulumi_reads
 from tests.toolchain.stack import CHECKOUT, Stack
 
 PROGRAM = """
@@ -37,6 +39,7 @@ PROGRAM = """
     pulumi.export("inside", [sdk.is_inside_apply(), free.urn.apply(lambda _: sdk.is_inside_apply())])
     pulumi.export("protected", [sdk.is_protected(child), sdk.is_protected(free)])
     pulumi.export("config", list(_read_stack_config()))
+    pulumi.export("files", pulumi.runtime.get_config("saved:files"))
 """
 # The write of the other stack ends while its reader waits.
 DURING_A_WRITE = """
@@ -62,6 +65,7 @@ run.report(f"typed: {run.typed_command} {'--skip-preview' in run.words} {run.sta
 run.report("own section", "WARNING", resource_urn("organization/test/test", "command:local:Command::reports"))
 run.add_row("etcd:cluster:Step", "restart m1", "begun")
 """
+FILES = ["\ufeffa\r\nb\r\n".encode(), "aä\r\n".encode("utf-16")]
 
 
 class Runs:
@@ -72,6 +76,9 @@ class Runs:
         (stack.directory / "command.py").write_text(COMMAND)
         stack.run("config", "set", "etcd-cluster:unknown_key", "plain")
         stack.run("config", "set", "--secret", "etcd-cluster:password", "secret")
+        for number, content in enumerate(FILES):
+            command = ["pulumi", "config", "set", "--secret", "--path", f"saved:files[{number}]"]
+            subprocess.run(command, input=content, cwd=stack.directory, env=stack.environment, check=True)
         self.first = stack.up()
         stack.up()
         self.outputs = json.loads(stack.run("stack", "output", "--json").text)
@@ -109,6 +116,10 @@ def test_a_resource_knows_the_protection_of_its_parent(runs: Runs) -> None:
 
 def test_the_whole_configuration_can_be_listed_with_its_secrets(runs: Runs) -> None:
     assert runs.outputs["config"] == [{"password": "secret", "unknown_key": "plain"}, ["password"]]
+
+
+def test_a_secret_from_a_file_arrives_as_the_tests_of_its_decoding_assume(runs: Runs) -> None:
+    assert json.loads(runs.outputs["files"]) == list(map(as_pulumi_reads, FILES))
 
 
 def test_a_short_stack_trace_still_has_the_line_that_creates_the_resource(runs: Runs) -> None:

@@ -12,6 +12,7 @@ from typing import Any
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
+from etcd_cluster.operations.observe.certificates import parse_certificates
 from etcd_cluster.operations.observe.cluster import observe, request_seconds
 from etcd_cluster.operations.observe.parse import parse_etcdctl_error
 from etcd_cluster.operations.ssh.etcdctl import TEST_KEY
@@ -100,15 +101,7 @@ def _served_names(
 
 def parse_common_name(certificate: bytes) -> str:
     """Return the common name of a PEM certificate, or "" if it has none or is damaged."""
-    # Slow to import.
-    from cryptography import x509  # noqa: PLC0415
-
-    from etcd_cluster.operations.observe.adoption.certificates import common_name  # noqa: PLC0415
-
-    try:
-        return common_name(x509.load_pem_x509_certificate(certificate))
-    except ValueError:
-        return ""
+    return next((one.common_name for one in parse_certificates(certificate)), "")
 
 
 def _script(host: ObservedHost, desired: Desired) -> Script:

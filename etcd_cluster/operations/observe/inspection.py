@@ -8,10 +8,8 @@ from contextlib import suppress
 from datetime import datetime
 from typing import get_args
 
-from cryptography import x509
-from cryptography.x509.oid import NameOID
-
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
+from etcd_cluster.operations.observe.certificates import parse_certificates
 from etcd_cluster.operations.observe.past import parse_past
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
@@ -87,10 +85,9 @@ def _expiries_in_file(file: str, encoded: str) -> Iterator[tuple[str, datetime]]
     An invalid file yields nothing. It is reported in `changed` instead.
     """
     with suppress(ValueError, IndexError):
-        first, *others = x509.load_pem_x509_certificates(base64.b64decode(encoded))
-        yield file, first.not_valid_after_utc
+        first, *others = parse_certificates(base64.b64decode(encoded))
+        yield file, first.expires
         if file.endswith("-ca"):
             for authority in others:
-                common_name = authority.subject.get_attributes_for_oid(NameOID.COMMON_NAME)[0]
-                generation = str(common_name.value).split()[-1]
-                yield f"{file}-{generation}", authority.not_valid_after_utc
+                generation = authority.common_name.split()[-1]
+                yield f"{file}-{generation}", authority.expires

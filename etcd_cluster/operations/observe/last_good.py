@@ -4,9 +4,7 @@ import asyncio
 import base64
 from collections.abc import Iterable
 
-from cryptography import x509
-
-from etcd_cluster.operations.observe.adoption.certificates import common_name
+from etcd_cluster.operations.observe.certificates import parse_certificates
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.state.accounts import ROOT
@@ -26,14 +24,14 @@ def _parse_last_good(printed: str) -> LastGood | None:
     """Parse last_good.sh's output. Return None if it is empty or a certificate is damaged."""
     try:
         values = dict(line.split(" ", 1) for line in printed.splitlines())
-        certificates = x509.load_pem_x509_certificates(base64.b64decode(values.pop("certificates")))
+        certificates = parse_certificates(base64.b64decode(values.pop("certificates")))
         configuration = base64.b64decode(values.pop("configuration")).decode()
-        first_expiry = min(certificate.not_valid_after_utc for certificate in certificates)
+        first_expiry = min(certificate.expires for certificate in certificates)
         return LastGood(
             file_set=FileSet.model_validate(values),
             configuration=configuration,
             expires=first_expiry.timestamp(),
-            has_root_tools=common_name(certificates[-1]) == ROOT,
+            has_root_tools=certificates[-1].common_name == ROOT,
         )
     except (KeyError, ValueError):
         return None

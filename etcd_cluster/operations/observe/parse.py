@@ -8,10 +8,11 @@ from functools import cache
 from typing import Any
 
 import yaml
-from cryptography import x509
 
+from etcd_cluster.etcd.decoding import MALFORMED
 from etcd_cluster.etcd.firewall import files_digest, members_in
 from etcd_cluster.etcd.members import Member
+from etcd_cluster.operations.observe.certificates import parse_certificates
 from etcd_cluster.operations.state.adoption.former_etcd import Takeover
 from etcd_cluster.operations.state.backups import reports as backups
 from etcd_cluster.operations.state.inventory import MISSING_USER
@@ -39,7 +40,7 @@ def parse_host(member: Member, printed: str) -> ObservedHost | Unreachable:
     """Parse the output of observe.sh. Return Unreachable if it is invalid."""
     try:
         return _build_host(member, _split_values(printed))
-    except (ValueError, KeyError, TypeError, AttributeError, yaml.YAMLError) as error:
+    except (*MALFORMED, yaml.YAMLError) as error:
         reason = f"the output of 'observe' is not valid: {type(error).__name__}: {error}"
         return Unreachable(name=member.name, reason=reason, has_run_script=True)
 
@@ -121,12 +122,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
 @cache
 def _certificate_names(text: str) -> tuple[str, ...]:
     """Return the DNS names of the first certificate, or () if it is missing or damaged."""
-    try:
-        extensions = x509.load_pem_x509_certificate(text.encode()).extensions
-        names = extensions.get_extension_for_class(x509.SubjectAlternativeName).value
-    except (ValueError, x509.ExtensionNotFound):
-        return ()
-    return tuple(name.lower() for name in names.get_values_for_type(x509.DNSName))
+    return next((one.names for one in parse_certificates(text.encode())), ())
 
 
 def _parse_takeover(stage_and_token: str, record: str) -> Takeover | None:

@@ -13,7 +13,7 @@ from typing import Any
 import yaml
 
 from etcd_cluster.config.stack_names import full_name
-from etcd_cluster.etcd.decoding import read_user_text
+from etcd_cluster.etcd.decoding import MALFORMED, read_user_text
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack.pulumi_cli import CONFIG_FILE
 
@@ -89,6 +89,6 @@ def read_yaml_mapping(path: Path) -> dict[str, Any]:
     """Return the mapping in a YAML file, or {} if it cannot be read. Pulumi reports the error."""
     try:
         content = yaml.safe_load(read_user_text(path))
-    except (OSError, ValueError, yaml.YAMLError):
+    except (OSError, *MALFORMED, yaml.YAMLError):
         return {}
     return content if isinstance(content, dict) else {}

@@ -13,6 +13,7 @@ from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from typing import IO, Any, NamedTuple, cast
 
+from etcd_cluster.etcd.decoding import MALFORMED
 from etcd_cluster.operations.snapshot.pages import is_database
 
 Opener = Callable[[], AbstractContextManager[IO[bytes]]]
@@ -36,6 +37,7 @@ ZIP_ENCRYPTED = 1  # a flag of an entry
 ZIP_METHODS = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED, zipfile.ZIP_BZIP2, zipfile.ZIP_LZMA)
 MOST_NAMES = 5  # in a message
 FAULTS = (
+    *MALFORMED,  # such as a damaged name in a zip archive
     OSError,
     EOFError,
     RuntimeError,  # a zip feature that Python does not support

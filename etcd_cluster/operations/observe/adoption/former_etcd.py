@@ -9,6 +9,7 @@ import yaml
 from etcd_cluster.config.served_names import is_address
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.decoding import MALFORMED
 from etcd_cluster.etcd.kubeadm import MANIFESTS
 from etcd_cluster.operations.observe import parse
 from etcd_cluster.operations.observe.adoption.certificates import parse_certificate
@@ -35,7 +36,7 @@ async def with_former_etcd(
     """
     try:
         process = await _read_process(host, desired, hosts)
-    except (ValueError, AttributeError, yaml.YAMLError) as error:
+    except (*MALFORMED, yaml.YAMLError) as error:
         reason = f"the settings of the etcd on this host cannot be read: {type(error).__name__}"
         return Unreachable(name=host.name, reason=reason, has_run_script=True)
     if process is None:

@@ -5,10 +5,10 @@ import re
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 
-from cryptography import x509
 from pydantic import ValidationError
 
 from etcd_cluster.etcd import kubeadm
+from etcd_cluster.operations.observe.certificates import parse_certificates
 from etcd_cluster.operations.state.client_hosts.hosts import (
     ApiServer,
     ClientRecord,
@@ -54,10 +54,7 @@ def parse_client_host(name: str, printed: str) -> ObservedClientHost:
 
 def certificate_expiry(text: str) -> datetime | None:
     """Return when the first certificate in the text expires, or None if there is none."""
-    try:
-        return x509.load_pem_x509_certificate(text.encode()).not_valid_after_utc
-    except ValueError:
-        return None
+    return next((one.expires for one in parse_certificates(text.encode())), None)
 
 
 def _text(values: Values, word: str) -> str:

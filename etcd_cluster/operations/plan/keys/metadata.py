@@ -9,6 +9,7 @@ import sys
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from etcd_cluster.etcd.decoding import MALFORMED
 from etcd_cluster.operations.state.varint import parse_varint
 
 PROTOBUF = b"k8s\0"
@@ -50,7 +51,7 @@ def read_metadata(value: bytes) -> ObjectMetadata | None:
     """Parse a stored Kubernetes object's metadata; None if it is encrypted or unreadable."""
     try:
         return _from_protobuf(value) if value.startswith(PROTOBUF) else _from_json(value)
-    except (ValueError, LookupError, AttributeError, TypeError, RecursionError):
+    except MALFORMED:
         return None
 
 
@@ -79,6 +80,7 @@ def _from_json(value: bytes) -> ObjectMetadata:
     owners = []
     for reference in metadata.get("ownerReferences") or ():
         texts = [str(reference[name]) for name in REFERENCE]
+        "".join(texts).encode()  # fails for a lone surrogate, which no etcd key can contain
         owners.append(OwnerReference(*texts))
     managers = [entry.get("manager", "") for entry in metadata.get("managedFields") or ()]
     return ObjectMetadata(

@@ -9,6 +9,7 @@ import yaml
 from pydantic import BaseModel, Field, ValidationError
 
 from etcd_cluster.etcd import kubeadm
+from etcd_cluster.etcd.decoding import MALFORMED
 from etcd_cluster.operations.state.client_hosts.hosts import KubeadmConfig
 
 KEY = "ClusterConfiguration"
@@ -67,7 +68,7 @@ def parse_kubeadm_config(printed: str) -> KubeadmConfig | None:
             http_endpoints=external.get(HTTP_ENDPOINTS) or (),
             paths={flag: external.get(key) or "" for flag, key in kubeadm.FILE_KEYS.items()},
         )
-    except (yaml.YAMLError, RecursionError, AttributeError, ValueError):
+    except (*MALFORMED, yaml.YAMLError):
         return KubeadmConfig(problem=f"it has no valid {KEY}")
 
 
