@@ -2,11 +2,8 @@
 
 import asyncio
 import bz2
-import gzip
-import io
 import lzma
 import struct
-import tarfile
 import zipfile
 from collections.abc import Callable
 from hashlib import sha256
@@ -20,6 +17,7 @@ from etcd_cluster.operations.commands.restore.snapshot_file import SizeLimit, op
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.hypervisors.image_checks import parse_header
 from etcd_cluster.operations.snapshot.contents import read_contents, read_leases
+from tests.parsers.archives import debian, gzipped, tar, zipped
 from tests.parsers.databases import PAGE_SIZE, database, with_meta_hashes
 from tests.parsers.mutations import assert_no_traceback
 
@@ -27,31 +25,6 @@ pytestmark = pytest.mark.slow
 
 DATABASE = database()
 SNAPSHOT = DATABASE[:PAGE_SIZE] + sha256(DATABASE[:PAGE_SIZE]).digest()
-
-
-def tar(content: bytes, name: str = "größe/etcd.db") -> bytes:
-    packed = io.BytesIO()
-    with tarfile.open(fileobj=packed, mode="w") as archive:
-        entry = tarfile.TarInfo(name)
-        entry.size, entry.mode = len(content), 0o755
-        archive.addfile(entry, io.BytesIO(content))
-    return packed.getvalue()
-
-
-def zipped(content: bytes, method: int = zipfile.ZIP_DEFLATED) -> bytes:
-    packed = io.BytesIO()
-    with zipfile.ZipFile(packed, "w") as archive:
-        archive.writestr(zipfile.ZipInfo("größe/etcd.db"), content, method)
-    return packed.getvalue()
-
-
-def gzipped(content: bytes) -> bytes:
-    return gzip.compress(content, mtime=0)
-
-
-def debian(content: bytes) -> bytes:
-    parts = {b"debian-binary": b"2.0\n", b"data.tar.xz": lzma.compress(content)}
-    return b"!<arch>\n" + b"".join(b"%-48s%-10d`\n%s" % (name, len(part), part) for name, part in parts.items())
 
 
 @pytest.fixture
@@ -94,15 +67,14 @@ def test_a_database_without_a_checksum(saved: Callable[[bytes], Path]) -> None:
     assert_no_traceback(check, DATABASE, OperationError, count=500)
 
 
-def test_the_contents_of_a_snapshot() -> None:
+def test_the_contents_of_a_snapshot(runner: asyncio.Runner) -> None:
     async def read_all(content: bytes) -> object:
         async def read(offset: int, length: int) -> bytes:
             return content[offset : offset + length]
 
         return (await read_contents(read)).accounts and await read_leases(read)
 
-    with asyncio.Runner() as runner:
-        assert_no_traceback(lambda content: runner.run(read_all(content)), DATABASE, OperationError, count=1000)
+    assert_no_traceback(lambda content: runner.run(read_all(content)), DATABASE, OperationError, count=1000)
 
 
 @pytest.mark.parametrize("pack", [bz2.compress, lzma.compress, debian], ids=["bzip2", "xz", "Debian"])

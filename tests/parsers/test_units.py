@@ -2,7 +2,6 @@
 
 import asyncio
 import base64
-from collections.abc import Iterator
 
 import pytest
 
@@ -40,12 +39,6 @@ class Host:
 
     async def run(self, _name: str, script: Script, _seconds: object) -> str:
         return "\n".join(self.lines) if script.name == "adoption_process" else ""
-
-
-@pytest.fixture
-def runner() -> Iterator[asyncio.Runner]:
-    with asyncio.Runner() as runner:
-        yield runner
 
 
 def observe(unit: str = OWN_UNIT) -> object:

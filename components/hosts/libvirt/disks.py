@@ -13,6 +13,7 @@ import pulumi
 import pulumi_libvirt as libvirt
 
 from etcd_cluster.components.engine import messages
+from etcd_cluster.operations.hypervisors.facts import parsing_virsh
 from etcd_cluster.operations.virsh import virsh
 
 XSLT = """\
@@ -72,7 +73,8 @@ async def warn_of_apparmor(uri: str, member: str) -> None:
     failed, xml, _ = await virsh(uri, "capabilities")
     if failed:
         return
-    capabilities = ElementTree.fromstring(xml)  # noqa: S314  written by the hypervisor
+    with parsing_virsh():
+        capabilities = ElementTree.fromstring(xml)  # noqa: S314  written by the hypervisor
     if capabilities.find("host/secmodel[model='apparmor']") is not None:
         messages.warn(
             f"xsltproc is not on PATH, so AppArmor on {uri} can deny the VM of {member} its disks. "

@@ -1,14 +1,17 @@
 """Parses what libvirt reports about a hypervisor. Pure."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
 from typing import NamedTuple
 from xml.etree import ElementTree
 
 from etcd_cluster.config.addresses import Address
+from etcd_cluster.etcd.decoding import MALFORMED
 from etcd_cluster.operations.state.units import KIB
+from etcd_cluster.operations.virsh import HypervisorError
 
 ARCHITECTURE = "x86_64"  # the only one for which the provider writes a working domain
 CLOSED_MODES = {"nat": "NAT network", "": "isolated network"}
@@ -107,6 +110,15 @@ class HypervisorFacts:
     bridges: Mapping[str, bool] = field(default_factory=dict)
 
 
+@contextmanager
+def parsing_virsh() -> Iterator[None]:
+    """Raise HypervisorError if the block or the decorated function fails to parse an output."""
+    try:
+        yield
+    except (*MALFORMED, ElementTree.ParseError) as error:
+        raise HypervisorError(f"the output of virsh is not valid: {error}") from None
+
+
 def parse_values(printed: str) -> dict[str, str]:
     """Parse `NAME: VALUE` lines into the first word of each value, by lowercase name."""
     lines = re.findall(r"^(\w[\w ]*?) *: +(\S+)", printed, re.MULTILINE)
@@ -132,6 +144,7 @@ def parse_pool(printed: str) -> StoragePool:
     return StoragePool(values["state"] != "inactive", int(values.get("available", 0)))
 
 
+@parsing_virsh()
 def parse_network(info: str, xml: str, leases: str) -> VirtualNetwork:
     """Parse the output of `net-info`, `net-dumpxml` and `net-dhcp-leases`."""
     values = parse_values(info)

@@ -3,7 +3,6 @@
 import asyncio
 from collections.abc import Collection, Mapping
 from typing import NamedTuple
-from xml.etree.ElementTree import ParseError
 
 from etcd_cluster.operations.hypervisors import facts
 from etcd_cluster.operations.hypervisors.facts import HypervisorFacts, VirtualNetwork
@@ -30,11 +29,10 @@ async def read_hypervisors(interests: Mapping[str, Interest]) -> dict[str, Readi
 
     async def read(uri: str) -> Reading:
         try:
-            return await _read_facts(uri, interests[uri])
+            with facts.parsing_virsh():
+                return await _read_facts(uri, interests[uri])
         except HypervisorError as error:
             return error
-        except (LookupError, ValueError, ParseError) as error:
-            return HypervisorError(f"the output of virsh is not valid: {error}")
 
     return dict(zip(interests, await asyncio.gather(*map(read, interests)), strict=True))
 
