@@ -52,8 +52,9 @@ def stack(machines: Machines, backup: dict[str, Any], tmp_path_factory: pytest.T
     """A cluster with backups. The timer of each member has run once."""
     members = replace(machines, machines=machines.machines[:-1])
     stack = Stack("backups", tmp_path_factory.mktemp("backups"), members.config("test", backup=backup))
-    stack.secret("ssh.private_key", machines.key)
-    stack.secret("backup.credentials", machines.run(STORE, "cat /root/keeper"))
+    keys = {"ssh.private_key": machines.key, "backup.credentials": machines.run(STORE, "cat /root/keeper")}
+    for path, key in keys.items():
+        stack.secret(path, "\ufeff" + key.replace("\n", "\r\n"))  # as an editor on Windows saves it
     stack.up()
     for member in MEMBERS:
         machines.run(member, RUN_TIMER)
