@@ -144,7 +144,8 @@ class BootstrapAndRollout(Component):
             status = f"status --cluster {spec.name}" if spec.by_name else "status"
             changes = await read_changes(self._late, self._memory) if is_applied else Changes()
             run = self._check.finish_run(rollout)
-            run = replace(run, warnings=(run.warnings or 0) + len(risk_warnings(spec)))
+            from_hosts = sum(files.warnings.has_warned for files in self._members.values())
+            run = replace(run, warnings=(run.warnings or 0) + len(risk_warnings(spec)) + from_hosts)
             lines = result_lines(spec.name, changes, run, typed_line(status, pulumi.get_stack()))
             messages.inform(result_text(spec.name, lines))
             return lines

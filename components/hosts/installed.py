@@ -71,6 +71,14 @@ class HostInstallation:
         stdin = self._outputs(self._install_resource).get("stdin")
         return stdin if isinstance(stdin, str) else ""
 
+    def reusable_input(self, trigger: pulumi.Output[str]) -> pulumi.Output[str]:
+        """Return `recorded_input`, or "" if this trigger makes `install` run again anyway."""
+        recorded = self._outputs(self._install_resource).get("triggers")
+        return trigger.apply(
+            lambda value: self.recorded_input if [value] == recorded else "",
+            run_with_unknowns=True,  # a saved plan requires that the preview knows the input
+        )
+
     def preflight_trigger(self) -> pulumi.Output[str]:
         """Return a value that changes, to rerun the preflight, if the host is new or wiped."""
 

@@ -15,6 +15,7 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.members import backup, relayed, timers
 from etcd_cluster.components.members.credentials import Credentials, served_name
+from etcd_cluster.components.members.install_warnings import InstallWarnings
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.pki.certificates import Issuers
 from etcd_cluster.config.spec import ClusterSpec, SoftwareSpec
@@ -46,6 +47,7 @@ class MemberFiles(Component):
     not_after: dict[str, pulumi.Output[str]]
     resources: list[pulumi.Input[pulumi.Resource]]
     installed: HostInstallation
+    warnings: InstallWarnings
 
     def __init__(
         self,
@@ -96,18 +98,22 @@ class MemberFiles(Component):
             client_expiry=shared.client_expiry,
         )
         refuse_csh = pulumi.ResourceHook(f"{name}-shell", installed.refuse_csh)
+        self.warnings = InstallWarnings(name, host.name)
 
         def register(is_relayed: bool) -> pulumi.Resource:
             run_script = relayed.run_script if is_relayed else commands.run_script
-            return run_script(
+            trigger = installed.install_trigger()
+            install = run_script(
                 f"{name}-install",
-                replace(host, before_write=(*host.before_write, refuse_csh)),
+                replace(host, before_write=(*host.before_write, refuse_csh, self.warnings.hook)),
                 script,
-                trigger=installed.install_trigger(),
-                recorded_input=installed.recorded_input,
+                trigger=trigger,
+                recorded_input=installed.reusable_input(trigger),
                 shown=spec.backup is not None,
                 opts=self.child(depends_on=uploads, transforms=installed.keep_if_left_out()),
             )
+            self.warnings.watch(install.stderr)
+            return install
 
         install = installed.register(f"{name}-install", register)
         file_set = file_set_input(
@@ -194,6 +200,7 @@ def install_script(
     def text(own_files: Mapping[str, str], expiry: ExpiryByClient) -> str:
         return commands.script_text(
             *parts,
+            INSTALL_MEMBER=member.name,
             BINARY_SUMS="\n".join(checksums),
             SETTINGS_BUNDLE=pack_public(own_files),
             **timers.timer_bundles(spec, member, expiry),

@@ -9,6 +9,7 @@ import shlex
 from pathlib import Path
 
 import pulumi
+import pulumi_command as command
 
 from etcd_cluster.components.bridge.local_commands import command_line, local_command
 from etcd_cluster.components.bridge.operation_input import member_input
@@ -23,10 +24,10 @@ def run_script(
     script: InstallScript,
     *,
     trigger: pulumi.Input[str],
-    recorded_input: str,
+    recorded_input: pulumi.Input[str],
     shown: bool = False,
     opts: pulumi.ResourceOptions,
-) -> pulumi.Resource:
+) -> command.local.Command:
     """Run a script on a host, and again when its text, arguments, input or trigger change."""
     line = command_line("relay", "--", shlex.join(LOGIN_HOME))
     return local_command(

@@ -15,10 +15,9 @@ import pulumi_command as command
 
 from etcd_cluster.remote.host import SshLogin, SshTarget
 from etcd_cluster.remote.shell_input import shell_input
-from etcd_cluster.shell import library
+from etcd_cluster.remote.stages import as_stages
 from etcd_cluster.shell.arguments import quote_argument
 
-SCRIPTS = Path(__file__).parent / "scripts"
 DIAL_SECONDS = 15
 # Pulumi prints the command line above its error, so keep it short: its only argument is the login
 # user's home directory, which the script cannot know once it runs as root.
@@ -91,8 +90,7 @@ def agent_problem(path: str) -> str:
 def script_text(*names: str, **values: str) -> str:
     """Return one script that sets `values` as shell variables, then runs the named scripts."""
     assignments = [f"{name}={shlex.quote(value)}" for name, value in values.items()]
-    files = [SCRIPTS / name for name in names]
-    return "\n".join([*assignments, library.script_text("for_install", *files)])
+    return "\n".join([*assignments, as_stages(names)])
 
 
 def command_line(user: str, arguments: Sequence[str]) -> str:
@@ -112,19 +110,20 @@ class InstallScript:
     arguments: Sequence[pulumi.Input[str]]
     stdin: pulumi.Input[str]
 
-    def shell_input(self, recorded: str) -> pulumi.Output[str]:
+    def shell_input(self, recorded: pulumi.Input[str]) -> pulumi.Output[str]:
         """Return the stdin that makes a remote shell run this script with its arguments and input.
 
         `recorded` is the previous stdin from the Pulumi state, or "". Its encoding is reused.
         """
 
         def with_arguments(values: list[str]) -> str:
-            text, stdin, *arguments = values
+            text, stdin, previous, *arguments = values
             quoted = " ".join(quote_argument(argument, home='"$1"') for argument in arguments)
             one_line = quoted.replace("\n", r"'$'\n''")
-            return shell_input(f"set -- {one_line}\n{text}", stdin, recorded)
+            return shell_input(f"set -- {one_line}\n{text}", stdin, previous)
 
-        return pulumi.Output.all(self.text, self.stdin, *self.arguments).apply(with_arguments)
+        values = pulumi.Output.all(self.text, self.stdin, recorded, *self.arguments)
+        return values.apply(with_arguments)
 
 
 def run_script(
@@ -133,7 +132,7 @@ def run_script(
     script: InstallScript,
     *,
     trigger: pulumi.Input[str],
-    recorded_input: str,
+    recorded_input: pulumi.Input[str],
     shown: bool = False,
     opts: pulumi.ResourceOptions,
 ) -> command.remote.Command:

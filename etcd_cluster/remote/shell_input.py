@@ -8,6 +8,8 @@ import base64
 import re
 import zlib
 
+from etcd_cluster.remote.stages import without_stages
+
 _GZIP = 31  # with this value of `wbits`, zlib reads and writes the format of gzip
 # The script is read completely before it runs, and gzip fails if a part of it is missing.
 _READER = (
@@ -22,7 +24,10 @@ def shell_input(script: str, data: str, recorded: str = "") -> str:
 
     `recorded` is the stdin in the state, if any. Its encoding is reused if the script is unchanged.
     """
-    encoded, _ = _split(recorded)
+    encoded, recorded_data = _split(recorded)
+    # Better error messages are no reason to install the same files again.
+    if encoded and recorded_data == data and _decode(encoded) == without_stages(script):
+        return recorded
     # The zlib of another machine can compress differently, which must not look like a change.
     if not encoded or _decode(encoded) != script:
         encoded = _encode(script)

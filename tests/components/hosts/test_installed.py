@@ -96,6 +96,14 @@ def test_the_run_after_a_repair_shows_no_difference_and_a_second_loss_is_repaire
     assert triggers(recorded(AGAIN)) == ["machine (repeated 2)"] * 3
 
 
+@pytest.mark.parametrize(("trigger", "expected"), [(SAME, STDIN), (AGAIN, ""), (pulumi.UNKNOWN, "")])
+def test_an_installation_that_is_repeated_gets_the_current_script(trigger: object, expected: str) -> None:
+    async def reusable() -> str:
+        return await recorded().reusable_input(pulumi.Output.from_input(trigger)).future()
+
+    assert asyncio.run(reusable()) == expected
+
+
 def test_a_host_of_an_earlier_release_needs_no_list_of_its_files(host_has) -> None:
     host_has(has_list=False)
     assert triggers(recorded(stdin=f"script\n{DATA}")) == [SAME] * 3
