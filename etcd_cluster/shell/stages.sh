@@ -9,8 +9,11 @@ await_last_stage() { # < "stage ACTIVITY" and "failed COMMAND", one on each line
     if [[ "$word" == stage ]]; then stage=$text; else failed=${failed:-$text}; fi
   done
   echo "The installation on the host of ${INSTALL_MEMBER:-a member} failed while $stage."
-  [[ -z "$failed" ]] || printf 'This command failed:\n  %s\n' "$failed"
-  echo "Fix the cause that is reported above, then run 'pulumi up' again."
+  if [[ -n "$failed" ]]; then # tools can mislead: `install -d` calls a read-only directory missing
+    printf 'This command failed:\n  %s\n' "$failed"
+    echo "If the cause is not clear, check that /opt/etcd and /etc are writable and not full."
+  fi
+  echo "Fix the cause, then run 'pulumi up' again."
 }
 
 begin_stage() { echo "stage $1" >&8; } # ACTIVITY

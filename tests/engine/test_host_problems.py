@@ -35,8 +35,8 @@ def test_read_only_directory_is_reported_by_the_preflight_or_else_by_install(
     stack.configure({"preflight": {"skip": ["disk"]}})
     failed = stack.failed_up().partition("Diagnostics:")[2]
     assert re.search(
-        r"(?s)Read-only file system.*The installation on the host of m1 failed while preparing the user etcd"
-        r".*then run 'pulumi up' again",
+        r"(?s)The installation on the host of m1 failed while preparing the user etcd"
+        r".*/opt/etcd and /etc are writable.*then run 'pulumi up' again",
         failed,
     ), failed
 
@@ -89,9 +89,9 @@ def test_full_database_is_repaired_without_room_for_a_snapshot(stack: Stack, mac
     steps = ON_HOST.findall(failed.stderr)
     assert len(steps) == 5, failed.stderr
     printed = [machines.run(name, command) for name, command in steps]
-    assert "IN USE" in printed[0]
+    assert re.search(r"MB \| 1\.\d MB \|", printed[0]), printed[0]  # the size, and the part in use
 
     machines.run("m1", "etcdctl put written after-the-repair")
     assert len(machines.run("m2", "etcdctl get large --print-value-only")) > 1000000
     assert processes(machines, *NAMES) == running
-    stack.operation("status")
+    assert "3 of 3 members healthy" in stack.attempt_operation("status").stdout

@@ -11,7 +11,8 @@ from etcd_cluster.remote.shell_input import readable_input, shell_input
 from etcd_cluster.shell import library
 
 FAILED = "The installation on the host of m2 failed while setting up backups.\n"
-NEXT_STEP = "Fix the cause that is reported above, then run 'pulumi up' again.\n"
+HINT = "If the cause is not clear, check that /opt/etcd and /etc are writable and not full.\n"
+NEXT_STEP = "Fix the cause, then run 'pulumi up' again.\n"
 
 
 def install(folder: Path, monkeypatch: pytest.MonkeyPatch, second_stage: str) -> subprocess.CompletedProcess[str]:
@@ -43,7 +44,7 @@ def test_the_stage_and_the_next_step_follow_the_cause(
     before, found, after = done.stderr.partition(FAILED)
     assert (done.returncode != 0, done.stdout, found) == (True, "", FAILED)
     assert cause in before
-    assert after == (f"This command failed:\n  {command}\n" if command else "") + NEXT_STEP
+    assert after == (f"This command failed:\n  {command}\n{HINT}" if command else "") + NEXT_STEP
 
 
 def test_a_successful_installation_reports_nothing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

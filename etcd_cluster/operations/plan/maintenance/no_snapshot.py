@@ -19,7 +19,8 @@ def without_snapshot_fix(observation: Observation) -> Fix:
     names = restart_order(observation, observation.reached, ())
     first = (names[0],)
     room = size_text(min(host.disk_free for host in observation.hosts) // 2)
-    words = f"check that IN USE is below {room} in each row. If it is not, free up space first"
+    # All members have the same data, but only the one that got the request updates this value.
+    words = f"check that the smallest IN USE is below {room}. If it is not, free up space first"
     actions: list[Action] = [
         OnHost(members=first, command=f"{paths.CHECK}/compact && {paths.CHECK}/status"),
         ByHand(task="compare_size_in_use", words=words),
