@@ -24,7 +24,7 @@ from etcd_cluster.operations.plan.planner import plan, refuse_hosts
 from etcd_cluster.operations.plan.preview.blocked import may_prepare_restore
 from etcd_cluster.operations.plan.preview.plan_text import NO_STEPS, NOTHING_TO_CHANGE, PlanText
 from etcd_cluster.operations.plan.preview.preview import Preview, preview
-from etcd_cluster.operations.plan.preview.summary import describe_cluster
+from etcd_cluster.operations.plan.preview.summary import describe_cluster, describe_evidence
 from etcd_cluster.operations.plan.steps import Pause, Refusal
 from etcd_cluster.operations.plan.unreachable import can_skip_unreachable, left_out_text
 from etcd_cluster.operations.review.cautions import find_cautions
@@ -266,6 +266,8 @@ def review_run(
     review = _with_plan(
         Review(cluster=desired.cluster, state=expected.state), expected, installation
     )
+    evidence = describe_evidence(observation, desired, besides=expected.issues)
+    review = replace(review, remarks=(*evidence, *review.remarks))
     if changes.edits and review.plan == NO_STEPS:
         review = replace(review, plan=ONLY_OUTSIDE_ETCD)
     cautions = find_cautions(changes, result.recreated, stops_service=expected.stops_service)

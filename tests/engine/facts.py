@@ -3,8 +3,9 @@
 IDs, digests and sizes differ, so of most fields only their presence counts. A new field is compared by itself.
 """
 
-from etcd_cluster.operations.state.causes import DAMAGE, START
+from etcd_cluster.operations.state.causes import DAMAGE
 from etcd_cluster.operations.state.health import is_down
+from etcd_cluster.operations.state.journal import last_attempt
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 OF_PROCESS = {"running", "restart", "status", "entries", "complaint", "served", "journal", "is down"}
@@ -42,7 +43,7 @@ def _facts(seen: Observation) -> dict[tuple[str, str], object]:
 
 def _facts_of_host(host: ObservedHost, seen: Observation) -> dict[str, object]:
     unit, status = host.unit, host.status
-    attempt = START.split(host.journal)[-1]
+    attempt = last_attempt(host)
     return {name: bool(getattr(host, name)) for name in ObservedHost.model_fields} | {
         "unit": unit.load,
         "is started": unit.is_started,

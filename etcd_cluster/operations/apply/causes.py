@@ -12,36 +12,22 @@ from etcd_cluster.operations.state.causes import known_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import with_other_action
 from etcd_cluster.operations.state.health import HealthIssue, issue_of, repair_action
-from etcd_cluster.operations.state.observed import Observation
-
-LOOKS = 5  # observations, a second apart, of an etcd that systemd keeps restarting
 
 
 async def add_inspected_causes(error: OperationError, desired: Desired, hosts: Hosts) -> None:
-    """Inspect the hosts where etcd crashed, and put any more specific cause into `error`."""
-    ended = {issue.member for issue in error.issues if issue.has_ended}.intersection(desired.names)
-    inspections = await inspect_hosts(sorted(ended), desired, hosts, whole=False)
+    """Inspect the hosts where etcd does not answer, and put any better cause into `error`."""
+    silent = {issue.member for issue in error.issues if issue.is_silent}.intersection(desired.names)
+    inspections = await inspect_hosts(sorted(silent), desired, hosts, whole=False)
     suspects = [name for name, one in inspections.items() if one.changed or one.unreadable]
     if not suspects:
         return
-    observation = await _observe_ended(
-        copy_with(desired, members=tuple(map(desired.target, suspects))), hosts
-    )
+    members = tuple(map(desired.target, suspects))
+    observation = await observe(copy_with(desired, members=members), hosts)
     inspected = copy_with(observation, inspections=inspections)
     for host in observation.hosts:
         cause = known_cause(host, inspected)
         if cause and cause != known_cause(host, observation):
-            _replace_issue(error, issue_of(host, cause).without_journal())
-
-
-async def _observe_ended(desired: Desired, hosts: Hosts) -> Observation:
-    """Observe up to LOOKS times, until no etcd is starting: only an exit shows a crash's cause."""
-    for _ in range(LOOKS):
-        observation = await observe(desired, hosts)
-        if all(host.status or host.unit.has_failed for host in observation.hosts):
-            break
-        await hosts.sleep(1)
-    return observation
+            _replace_issue(error, issue_of(host, cause))
 
 
 def _replace_issue(error: OperationError, better: HealthIssue) -> None:

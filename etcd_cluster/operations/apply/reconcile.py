@@ -29,6 +29,7 @@ from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.findings import with_inspections
 from etcd_cluster.operations.observe.links import with_links
 from etcd_cluster.operations.observe.vms import with_vm_states
+from etcd_cluster.operations.observe.wait import not_healthy_error
 from etcd_cluster.operations.plan.accounts.order import watch_reminders
 from etcd_cluster.operations.plan.accounts.reads import begins_unrelated, next_steps
 from etcd_cluster.operations.plan.accounts.steps import AccountStep
@@ -45,8 +46,8 @@ from etcd_cluster.operations.plan.preview.summary import (
 from etcd_cluster.operations.plan.repetition import repeated_step_error
 from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.rollout.rollout import refuse_damaged
-from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Step
-from etcd_cluster.operations.plan.unreachable import left_out_warning
+from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Start, Step
+from etcd_cluster.operations.plan.unreachable import left_out_warning, with_quorum_repair
 from etcd_cluster.operations.progress import print_progress, print_step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import CHANGED
@@ -56,6 +57,7 @@ from etcd_cluster.operations.state.client_hosts.endpoints import missing_name_wa
 from etcd_cluster.operations.state.client_hosts.hosts import delivered_hosts
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import Command, fix_option
+from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
 
 MAX_SURPRISES = 3  # how often the cluster may change unexpectedly during a run
@@ -161,7 +163,7 @@ async def _with_fix_of_next_run(
             next_plan if isinstance(next_plan, Refusal) else refuse_damaged(observation, desired)
         )
         if obstacle:
-            refusal = obstacle.error()
+            refusal = with_quorum_repair(obstacle, observation, desired).error()
             problem = (*error.parts, *refusal.parts)
             return NotHealthyError(problem, *refusal.fix, issues=refusal.issues)
     restore = restore_options(observation, desired) if observation.identities else ()
@@ -318,6 +320,8 @@ def _steps_or_error(
     if isinstance(planned, Refusal):
         return planned.error()
     if planned and (problem := repeated_step_error(planned[0], done)):
+        if isinstance(planned[0], Start):
+            return not_healthy_error(problem, health_issues(observation, desired))
         status = Command(arguments=("status",), stack=desired.stack)
         fix = fix_option(status, note="It shows what to repair.")
         return NotHealthyError(f"{problem}\n{describe_cluster(observation, desired)}\n", fix)

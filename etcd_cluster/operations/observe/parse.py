@@ -4,6 +4,7 @@ import json
 import re
 from collections import defaultdict
 from collections.abc import Mapping
+from contextlib import suppress
 from functools import cache
 from typing import Any
 
@@ -34,6 +35,7 @@ except ImportError:  # PyYAML without libyaml
     from yaml import SafeLoader as Loader  # type: ignore[assignment]
 
 LINE_LENGTH = 300  # longer lines of the journal are cut after so many characters
+CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")  # a terminal would interpret these characters
 
 
 def parse_host(member: Member, printed: str) -> ObservedHost | Unreachable:
@@ -65,7 +67,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
     if values["incomplete"]:
         current = None
     last_good, last_good_release = _parse_links(values["last_good"])
-    disk_size, disk_free = [*values["disk"].split(), "0", "0"][:2]
+    disk_size, disk_free, inodes, free_inodes = [*values["disk"].split(), "", "", "", ""][:4]
     return ObservedHost(
         name=member.name,
         unit=_parse_unit(values["unit"]),
@@ -94,6 +96,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         peers=members_in(values["peers"]),
         status=parse_status(values["status"]),
         entries=parse_member_list(values["members"]),
+        unstarted_voters=_parse_unstarted_voters(values["own_members"]),
         complaint=_complaint(values),
         served=tuple(map(ServedCertificate.read, values.get("served", "").splitlines())),
         names=_certificate_names(values["certificate"]),
@@ -101,6 +104,8 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         clock=float(values["clock"]),
         disk_size=_number_or_zero(disk_size),
         disk_free=_number_or_zero(disk_free),
+        inodes=_number_or_zero(inodes),
+        free_inodes=_number_or_zero(free_inodes),
         snapshot_room=int(values["snapshot_room"]) if values["snapshot_room"] else None,
         boot=values["boot"],
         defragmenting=bool(values["defragmenting"]),
@@ -147,14 +152,11 @@ def _parse_links(links: str) -> tuple[str | None, str | None]:
 
 def shorten_journal_line(line: str) -> str:
     """Truncate a journal line, reducing etcd's JSON to the level, message and error."""
-    try:
+    with suppress(ValueError, KeyError, TypeError):
         entry = json.loads(line)
-        text = f"{entry['level']}: {entry['msg']}"
-    except (ValueError, KeyError, TypeError):
-        return line[:LINE_LENGTH]
-    if entry.get("error"):
-        text += f": {entry['error']}"
-    return text[:LINE_LENGTH]
+        error = f": {entry['error']}" if entry.get("error") else ""
+        line = f"{entry['level']}: {entry['msg']}{error}"
+    return CONTROL.sub(" ", line[:LINE_LENGTH])
 
 
 def _parse_unit(text: str) -> Unit:
@@ -165,6 +167,7 @@ def _parse_unit(text: str) -> Unit:
         sub=properties.get("SubState", "dead"),
         result=properties.get("Result", "success"),
         restarts=int(properties.get("NRestarts") or 0),
+        has_job=bool(properties.get("Job")),
     )
 
 
@@ -230,6 +233,16 @@ def _parse_entry(member: dict[str, Any]) -> Entry:
         client_url=(member.get("clientURLs") or [""])[0],
         learner=member.get("isLearner", False),
     )
+
+
+def _parse_unstarted_voters(response: str) -> tuple[str, ...]:
+    """Return the peer URLs of the voters without a name in etcd's HTTP response for /members."""
+    try:
+        members = json.loads(response.rpartition("\n")[2])
+    except ValueError:  # not asked, or no answer
+        return ()
+    unstarted = [member for member in members if not member.get("name")]
+    return tuple(member["peerURLs"][0] for member in unstarted if not member.get("isLearner"))
 
 
 def _complaint(values: Mapping[str, str]) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import NotHealthyError
 from etcd_cluster.operations.observe.cluster import observe
+from etcd_cluster.operations.observe.inspection import inspect_hosts
 from etcd_cluster.operations.observe.links import do_all_links_work
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
@@ -28,6 +29,7 @@ STABLE_SECONDS = 1.0  # seconds between the two checks that have to pass
 # because observations need all of the CPU of a slow host.
 POLL = 0.2
 CRASHES = 3  # restarts during the wait that count as a crash loop
+STUCK_SECONDS = 10.0  # how long a member may make no progress
 CONTINUES = "The run continues from the current state."
 QUIET = 3.0  # seconds until the first progress line
 EVERY = 10.0  # seconds between two progress lines
@@ -56,6 +58,9 @@ async def wait_healthy(
     async def check() -> tuple[HealthIssue, ...]:
         previous = observations[-1] if observations else None
         observation = first if first and previous is None else await observe(desired, hosts)
+        if silent := _silent_in_both(previous, observation):
+            inspections = await inspect_hosts(silent, desired, hosts, whole=False)
+            observation = copy_with(observation, inspections=inspections)
         observations.append(observation)
         return judge(observation, desired) or disagreements(observation, previous, desired)
 
@@ -66,6 +71,14 @@ async def wait_healthy(
 
     await wait_until(check, hosts, desired.limits, limit, stable_seconds, in_pause=try_links)
     return copy_with(observations[-1], links_worked_at=links_worked_at)
+
+
+def _silent_in_both(previous: Observation | None, observation: Observation) -> list[str]:
+    """Return the members that run without answering clients in both observations."""
+    before = {host.name for host in previous.hosts if host.runs_without_answer} if previous else ()
+    return [
+        host.name for host in observation.hosts if host.runs_without_answer and host.name in before
+    ]
 
 
 async def wait_for_reachable(
@@ -95,11 +108,15 @@ async def wait_until(
     passing_since: float | None = None
     last_reasons: set[str] = set()
     first_restarts: dict[str, int] = {}  # by member: its count of restarts at its first issue
+    stuck_since: dict[str, float] = {}  # by member
     progress = _Progress(began, numbers_count=limit_per_issue)
     while True:
         check_began = hosts.clock()
         issues = await check()
         now = hosts.clock()
+        stuck_since = {
+            one.member: stuck_since.get(one.member, now) for one in issues if one.is_stuck
+        }
         if not issues:
             if passing_since is None:
                 passing_since = now
@@ -117,29 +134,33 @@ async def wait_until(
         last_reasons = reasons
         for issue in issues:
             first_restarts.setdefault(issue.member, issue.restarts)
-        _raise_if_hopeless(issues, first_restarts)
+        stuck = [name for name, since in stuck_since.items() if now - since >= STUCK_SECONDS]
+        _raise_if_hopeless(issues, first_restarts, stuck)
         seconds_left = limits.seconds(limit) - (now - began)
         if seconds_left <= 0:
             problem = f"not all members became healthy within {limits.described(limit)}"
-            raise _not_healthy_error(problem, issues)
+            raise not_healthy_error(problem, issues)
         progress.report(issues, now, limit, left=seconds_left)
         await hosts.sleep(max(POLL, now - check_began))
 
 
-def _raise_if_hopeless(issues: tuple[HealthIssue, ...], first_restarts: dict[str, int]) -> None:
+def _raise_if_hopeless(
+    issues: tuple[HealthIssue, ...], first_restarts: dict[str, int], stuck: list[str]
+) -> None:
     """Raise NotHealthyError if a member keeps crashing or cannot recover without a repair."""
     crashing = [
         issue.member for issue in issues if issue.restarts >= first_restarts[issue.member] + CRASHES
     ]
     if crashing:
-        raise _not_healthy_error(f"etcd on {', '.join(crashing)} crashes repeatedly", issues)
-    broken = [issue.member for issue in issues if issue.final]
+        raise not_healthy_error(f"etcd on {', '.join(crashing)} crashes repeatedly", issues)
+    broken = [issue.member for issue in issues if issue.final or issue.member in stuck]
     if broken:
         problem = f"{', '.join(broken)} cannot become healthy without a repair"
-        raise _not_healthy_error(problem, issues)
+        raise not_healthy_error(problem, issues)
 
 
-def _not_healthy_error(problem: str, issues: tuple[HealthIssue, ...]) -> NotHealthyError:
+def not_healthy_error(problem: str, issues: tuple[HealthIssue, ...]) -> NotHealthyError:
+    """Return the error that lists these health issues below `problem`, and says to repair them."""
     fix = fix_option(repair_action(issues), AGAIN, note=CONTINUES)
     unhealthy = [issue.member for issue in issues]
     return NotHealthyError(

@@ -14,7 +14,7 @@ from etcd_cluster.operations.plan.questions import (
 )
 from etcd_cluster.operations.plan.refusals import RECOVERY_PAGE, comma_list
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.state.causes import damage_cause, was_removed
+from etcd_cluster.operations.state.causes import damage_cause, unstarted_voters_cause, was_removed
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import (
     UP,
@@ -29,6 +29,7 @@ from etcd_cluster.operations.state.fixes import (
     add_again_action,
     fix_option,
 )
+from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.member_list import listed_entry
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
@@ -190,6 +191,25 @@ def refuse_replacing_only_voter(
             restore("latest" if observation.backups else "FILE"), when="that fails", loses_data=True
         ),
     )
+
+
+def refuse_unstarted_voters(observation: Observation, desired: Desired) -> Refusal | None:
+    """Return a refusal if quorum is impossible without voters that were added but never started."""
+    cause = unstarted_voters_cause(observation)
+    source = newest_member(observation)
+    if not cause or not source or observation.unreachable:
+        return None
+    if can_repairs_bring_quorum(observation, desired):
+        return None
+    is_alone = members_in_firewalls(observation) == {source}  # then it has every committed write
+    loss = "No acknowledged write is lost." if is_alone else "It asks before it changes anything."
+    restore = fix_option(
+        Command(arguments=("restore", "--from", source), stack=desired.stack),
+        note=f"This continues with the data of {source}, and without that voter. {loss}",
+        loses_data=not is_alone,
+    )
+    stated = [issue for issue in health_issues(observation, desired) if issue.words == cause.words]
+    return refusals.IssueRefusal(problem=cause.words, fix=(restore,), stated=tuple(stated))
 
 
 def install_before_restore(observation: Observation, when: str = "") -> FixOption:

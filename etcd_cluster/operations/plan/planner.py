@@ -23,7 +23,7 @@ from etcd_cluster.operations.plan.client_hosts.passwords import with_passwords_o
 from etcd_cluster.operations.plan.firewall import with_firewall_step
 from etcd_cluster.operations.plan.installation import refuse_missing_files
 from etcd_cluster.operations.plan.links import unless_links_block
-from etcd_cluster.operations.plan.lost_quorum import restore_options
+from etcd_cluster.operations.plan.lost_quorum import refuse_unstarted_voters, restore_options
 from etcd_cluster.operations.plan.members.departures import refuse_replaced_data
 from etcd_cluster.operations.plan.members.leave import can_skip_leave, plan_leave
 from etcd_cluster.operations.plan.members.membership import plan_joins
@@ -38,7 +38,7 @@ from etcd_cluster.operations.plan.restore.unfinished import refuse_during_restor
 from etcd_cluster.operations.plan.rollout.rollout import plan_rollout
 from etcd_cluster.operations.plan.slow_disks import unless_disk_blocks
 from etcd_cluster.operations.plan.steps import Plan, RecordNewMember, Refusal
-from etcd_cluster.operations.plan.unreachable import refuse_unreachable
+from etcd_cluster.operations.plan.unreachable import refuse_unreachable, with_quorum_repair
 from etcd_cluster.operations.state.adoption.stages import members_to_take_over
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
@@ -84,7 +84,20 @@ def plan_early_joins(observation: Observation, desired: Desired, *names: str) ->
     if not observation.identities or members_to_take_over(observation, desired):
         return ()  # the rollout bootstraps these members, or takes them over
     refusal = refuse_any_change(observation, desired) or refuse_small_quota(observation, desired)
-    return refusal or plan_joins(observation, desired, *names, rule=refuse_new_host)
+    return refusal or _with_quorum_advice(
+        plan_joins(observation, desired, *names, rule=refuse_new_host), observation, desired
+    )
+
+
+def _with_quorum_advice(
+    planned: Plan | Refusal, observation: Observation, desired: Desired
+) -> Plan | Refusal:
+    """Return `planned`, with the cause of a lost quorum or its repair if `planned` lacks them."""
+    if refusal := refuse_unstarted_voters(observation, desired):
+        return refusal
+    if isinstance(planned, Refusal):
+        return with_quorum_repair(planned, observation, desired)
+    return planned
 
 
 def plan_early_leave(
@@ -156,7 +169,8 @@ def _plan_members(observation: Observation, desired: Desired) -> Plan | Refusal:
     ):
         return refusal
     if observation.identities:
-        return plan_rollout(observation, desired, refuse_new_host)
+        planned = plan_rollout(observation, desired, refuse_new_host)
+        return _with_quorum_advice(planned, observation, desired)
     if desired.known_cluster:
         return _plan_without_identities(observation, desired)
     if members_with_data(observation):

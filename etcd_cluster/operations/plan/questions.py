@@ -71,7 +71,8 @@ def can_repairs_bring_quorum(observation: Observation, desired: Desired) -> bool
     """
     members = members_in_firewalls(observation) or set(desired.names)
     leaving = members.difference(desired.names)
-    return len(repairable_voters(observation)) + len(leaving) >= quorum_of(len(members))
+    size = len(members) + len(observation.unstarted_voters)
+    return len(repairable_voters(observation)) + len(leaving) >= quorum_of(size)
 
 
 def voting_entries(entries: Iterable[Entry]) -> list[Entry]:

@@ -479,7 +479,7 @@ def release_change(wanted: str, problem: str, *fix: FixOption) -> Refusal:
 
 def needs_repair(issues: Iterable[HealthIssue], restore: Fix = ()) -> Refusal:
     """Return the refusal for members that cannot start, so that waiting would not help."""
-    issues = tuple(issue.without_journal() for issue in issues)  # the cause is known
+    issues = tuple(issues)
     if not any(issue.fix for issue in issues) and restore:
         problem = "; ".join(issue.headline for issue in issues)
         return IssueRefusal(problem=problem, fix=restore, stated=issues)

@@ -1,4 +1,4 @@
-"""Detects steps that a run would repeat because something undid them. Pure."""
+"""Detects steps that a run would repeat because they have no lasting effect. Pure."""
 
 from collections.abc import Sequence
 
@@ -7,11 +7,13 @@ from etcd_cluster.operations.plan.steps import (
     DisarmAlarms,
     Downgrade,
     PromoteLearner,
+    Start,
     Step,
 )
 
 # These steps have a lasting effect, so they are planned again only if something undid them.
 LASTING = (AddLearner, PromoteLearner, Downgrade, DisarmAlarms)
+STARTS = 2  # attempts in a row to start the same members
 
 
 def _effect(step: Step) -> tuple[type[Step], tuple[str, ...]]:
@@ -24,6 +26,8 @@ def _effect(step: Step) -> tuple[type[Step], tuple[str, ...]]:
 def repeated_step_error(step: Step, done: Sequence[Step]) -> str:
     """Return an error message if a step that should be needed only once is in `done`, else ""."""
     effects = list(map(_effect, done))
+    if isinstance(step, Start) and effects[-STARTS:] == STARTS * [_effect(step)]:
+        return f"the step '{step.action}' was done {STARTS} times, but etcd did not start"
     if not isinstance(step, LASTING) or _effect(step) not in effects:
         return ""
     problem = f"the step '{step.action}' was done and then undone, so it is not repeated."

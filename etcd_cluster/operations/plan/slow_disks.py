@@ -18,9 +18,5 @@ def unless_disk_blocks(
     unhealthy = unhealthy_members(observation, desired)
     hosts = [host for host in observation.hosts if host.name in unhealthy]
     causes = {host.name: slow_disk_cause(host, observation) for host in hosts}
-    issues = [
-        issue_of(observation[name], cause).without_journal()
-        for name, cause in causes.items()
-        if cause
-    ]
+    issues = [issue_of(observation[name], cause) for name, cause in causes.items() if cause]
     return after_repair("these members cannot keep up:", issues) if issues else planned

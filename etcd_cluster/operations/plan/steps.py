@@ -264,7 +264,8 @@ def plan_json(steps: Plan | Refusal) -> str:
 def error_json(error: OperationError) -> str:
     """Serialize an error's message, fix and health issues as JSON."""
     issues = [
-        issue.model_dump(mode="json", include={"member", "words", "fix"}) for issue in error.issues
+        issue.model_dump(mode="json", include={"member", "words", "evidence", "fix"})
+        for issue in error.issues
     ]
     fix = [fix_option.model_dump(mode="json") for fix_option in error.fix]
     kind = "refusal" if isinstance(error, RefusalError) else "error"

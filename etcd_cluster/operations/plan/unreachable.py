@@ -2,6 +2,7 @@
 
 from collections.abc import Collection
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.lost_quorum import restore_options
 from etcd_cluster.operations.plan.questions import (
@@ -121,5 +122,19 @@ def issues_blocking_quorum(observation: Observation, desired: Desired) -> list[H
     if observation.has_quorum or not can_repairs_bring_quorum(observation, desired):
         return []
     voters = names_of(repairable_voters(observation))
-    issues = health_issues(observation, desired)
-    return [issue.without_journal() for issue in issues if issue.member in voters and issue.fix]
+    issues = [issue for issue in health_issues(observation, desired) if issue.member in voters]
+    # A member without a fix only waits for the others, unless no cause is known at all.
+    return [issue for issue in issues if issue.fix] or issues
+
+
+def with_quorum_repair(refusal: Refusal, observation: Observation, desired: Desired) -> Refusal:
+    """Put the repair that can bring quorum back before the restore that `refusal` advises."""
+    restore = restore_options(observation, desired)
+    if refusal.issues or not restore or restore[0] not in refusal.fix or not restore[0].loses_data:
+        return refusal
+    issues = issues_blocking_quorum(observation, desired)
+    issues = [issue for issue in issues if not set(issue.fix).intersection(refusal.fix)]
+    if not issues:
+        return refusal
+    repair = fix_option(repair_action(issues), AGAIN, note="That can bring quorum back.")
+    return copy_with(refusal, fix=(repair, *refusal.fix), issues=tuple(issues))

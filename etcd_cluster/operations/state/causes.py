@@ -29,8 +29,9 @@ from etcd_cluster.operations.state.fixes import (
 )
 from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.inventory import INSTALL_AGAIN, describe_missing
+from etcd_cluster.operations.state.journal import evidence, last_attempt
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
-from etcd_cluster.operations.state.units import size_text
+from etcd_cluster.operations.state.units import MIB, size_text
 
 # Errors of the write-ahead log, the raft log and the database (etcd: storage/wal, raft; bbolt:
 # errors). Other errors also name these files, for example if the disk is full or the owner wrong.
@@ -45,7 +46,6 @@ DAMAGE = re.compile(
     r"|proto:\s(?:cannot parse|wrong wireType|illegal|\w+: (?:illegal|wiretype))"
     r").*"
 )
-START = re.compile("^Starting etcd.*$", re.MULTILINE)  # systemd prints it before each attempt
 FATAL = re.compile(
     "^(?:fatal|panic|fatal error|warn: failed to verify flags): .*"
     "|^etcd.service: Failed at step .*",
@@ -54,9 +54,11 @@ FATAL = re.compile(
 ERROR = re.compile("^(?:error|fatal|panic): .*", re.MULTILINE)
 EXIT = re.compile("^etcd.service: (?:Main|Control) process exited, .*", re.MULTILINE)
 EMPTY_LOG = "member/wal is empty"  # from guard.sh, which runs as the user etcd
+FAILED_DEPENDENCY = "Dependency failed for etcd"
 DATA = f"{paths.ROOT}/data"
 KERNEL_LOG = with_commands("To see the errors of the disk, run on the host", "journalctl --dmesg")
 UNITS = "/etc/systemd/"
+WAL_SIZE = 64 * MIB  # etcd allocates each file of its write-ahead log in full
 RESTART_FROZEN = "systemctl kill --signal=KILL etcd; systemctl restart --no-block etcd"
 
 
@@ -68,6 +70,7 @@ class Cause(Record):
     # Identifies the cause if `words` contains the state of the unit, which keeps changing.
     topic: str = Field(default="", exclude=True)
     alarms: tuple[str, ...] = Field(default=(), exclude=True)  # those that `words` quotes
+    evidence: tuple[str, ...] = ()  # lines of the journal, if `words` is only a symptom
 
 
 def known_cause(host: ObservedHost, observation: Observation) -> Cause | None:
@@ -82,7 +85,8 @@ def known_cause(host: ObservedHost, observation: Observation) -> Cause | None:
         or read_only_cause(host)
         or damage_cause(host, observation)
         or _mask_cause(host)
-        or failure_cause(host, observation.inspections.get(host.name))
+        or _owner_cause(host, observation.inspections.get(host.name))
+        or failure_cause(host)
         or _lost_files_cause(host)
         or _changed_files_cause(host, observation.inspections.get(host.name))
     )
@@ -94,6 +98,14 @@ def frozen_cause(host: ObservedHost) -> Cause | None:
         return None
     restart = OnHost(members=(host.name,), command=RESTART_FROZEN)
     return Cause(words="etcd is frozen by SIGSTOP", fix=(fix_option(restart),))
+
+
+def unstarted_voters_cause(observation: Observation) -> Cause | None:
+    """Return the cause if the cluster has no quorum, and lists voters that never started."""
+    if not observation.unstarted_voters:
+        return None
+    urls = " and ".join(observation.unstarted_voters)
+    return Cause(words=f"etcd has no quorum: a voter was added at {urls}, but never started")
 
 
 def mount_cause(host: ObservedHost) -> Cause | None:
@@ -151,11 +163,11 @@ def _mask_cause(host: ObservedHost) -> Cause | None:
     return Cause(words="etcd.service is masked", fix=fix)
 
 
-def failure_cause(host: ObservedHost, inspection: Inspection | None = None) -> Cause | None:
+def failure_cause(host: ObservedHost) -> Cause | None:
     """Diagnose a crash from permissions, memory, disk, network or a file lock. Otherwise None."""
     if host.status or not host.unit.has_failed:
         return None
-    if cause := _owner_cause(host, inspection.unreadable if inspection else ()):
+    if cause := _owner_cause(host):
         return cause
     # etcd's last line often shows only the symptom, and an earlier line the cause.
     for error in [last_error(host), *reversed(ERROR.findall(_last_attempt(host)))]:
@@ -165,18 +177,24 @@ def failure_cause(host: ObservedHost, inspection: Inspection | None = None) -> C
     return None
 
 
-def _owner_cause(host: ObservedHost, unreadable: Sequence[str]) -> Cause | None:
-    """Return the cause if file ownership or permissions keep etcd from starting."""
-    if not host.data:  # then no run starts this member
+def _owner_cause(host: ObservedHost, inspection: Inspection | None = None) -> Cause | None:
+    """Return the cause if file ownership or permissions keep etcd from starting or answering."""
+    if not host.data or not host.is_failing:  # no run starts a member without data
         return None
-    if host.has_wrong_owner:
+    # A process with an earlier ID of the user etcd still has access.
+    if host.has_wrong_owner and not host.runs_as_other:
         place = host.wrong_owner_of or "its files"
         fault = "is missing" if host.lacks_user else f"does not own {place}"
         note = "This gives the files to that user with chown, and keeps the data."
-        return _cause_with_fix(f"etcd cannot start, because the user etcd {fault}", note=note)
+        return _cause_with_fix(f"{_symptom(host)}, because the user etcd {fault}", note=note)
+    unreadable = inspection.unreadable if inspection and not host.runs_as_other else ()
     if not unreadable and not host.unmounted and EMPTY_LOG in _last_attempt(host):
-        unreadable = [f"{DATA}/member"]
+        unreadable = (f"{DATA}/member",)
     return _unreadable_cause(host, unreadable) if unreadable else None
+
+
+def _symptom(host: ObservedHost) -> str:
+    return "etcd does not answer clients" if host.unit.is_running else "etcd cannot start"
 
 
 def _access_cause(host: ObservedHost, error: str) -> Cause | None:
@@ -185,22 +203,27 @@ def _access_cause(host: ObservedHost, error: str) -> Cause | None:
 
 
 def _unreadable_cause(host: ObservedHost, files: Sequence[str]) -> Cause:
-    words = f"etcd cannot start, because the user etcd cannot open {describe_missing(files)}"
+    words = f"{_symptom(host)}, because the user etcd cannot open {describe_missing(files)}"
     return Cause(words=words, fix=(open_files_option(host.name, files),))
 
 
 def open_files_option(name: str, files: Sequence[str]) -> FixOption:
     """Return the fix that restores the etcd user's access to these files."""
     commands = []
+    note = ""
     for file in files:
         place = shlex.quote(file)
         if file.startswith(DATA):
             commands.append(f"chown -R etcd: {DATA}/member && chmod -R u+rwX {DATA}/member")
         elif file.startswith(str(paths.SSL)):
             commands.append(f"chown etcd: {place} && chmod u+r {place}")
+        elif file.endswith(".yml"):
+            commands.append(f"chmod a+r {place}")
         else:
-            commands.append(f"chmod {'a+r' if file.endswith('.yml') else 'a+rx'} {place}")
-    return fix_option(OnHost(members=(name,), command=" && ".join(dict.fromkeys(commands))), UP)
+            commands.append(f"chmod a+rx {place}")
+            note = f"If {file} is on a file system with the mount option noexec, remove that first."
+    repair = OnHost(members=(name,), command=" && ".join(dict.fromkeys(commands)))
+    return fix_option(repair, UP, note=note)
 
 
 def _lock_cause(host: ObservedHost, error: str) -> Cause | None:
@@ -214,12 +237,13 @@ def _lock_cause(host: ObservedHost, error: str) -> Cause | None:
 
 
 def _changed_files_cause(host: ObservedHost, inspection: Inspection | None) -> Cause | None:
-    if not inspection or not inspection.changed or not host.unit.has_failed:
+    """Return the changed files as a likely cause. Only the evidence shows whether they are."""
+    if not inspection or not inspection.changed or not host.is_failing:
         return None
-    files, error = ", ".join(inspection.changed), last_error(host)
-    words = f"etcd cannot start, and these files were changed on its host: {files}"
+    files = ", ".join(inspection.changed)
+    words = f"{_symptom(host)}, and these files were changed on its host: {files}"
     fix = changed_files_fix(host.name, inspection.changed)
-    return Cause(words=f"{words} ({error})" if error else words, fix=fix)
+    return Cause(words=words, fix=fix, evidence=evidence(host))
 
 
 def changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
@@ -241,6 +265,9 @@ def _memory_cause(host: ObservedHost, error: str) -> Cause | None:
 
 
 def _disk_cause(host: ObservedHost, error: str) -> Cause | None:
+    if "no space left on device" in error and host.lacks_inodes and host.disk_free > 2 * WAL_SIZE:
+        problem = f"etcd exits because the file system of {DATA} has no free inodes"
+        return _cause_with_fix(problem, free_inodes_action(host.name))
     if "no space left on device" in error:
         free = size_text(host.disk_free)
         problem = f"etcd exits because the disk of {DATA} is full ({free} free)"
@@ -252,6 +279,16 @@ def _disk_cause(host: ObservedHost, error: str) -> Cause | None:
         repair = by_hand_on(host.name, "repair_disk", "repair or replace the disk")
         return _cause_with_fix("etcd exits because a disk reports errors", repair, note=KERNEL_LOG)
     return None
+
+
+def free_inodes_action(name: str) -> ByHand:
+    """Return the manual task that frees inodes on the file system with this member's data."""
+    words = with_commands(
+        f"on {name}, delete files that you do not need from that file system, but none in "
+        f"{DATA}/member. To find the directories with the most files, run as root",
+        f'du --inodes -xS "$(findmnt -no TARGET --target {DATA} | tail -n 1)" | sort -n | tail',
+    )
+    return by_hand_on(name, "free_inodes", words)
 
 
 def _network_cause(host: ObservedHost, error: str) -> Cause | None:
@@ -279,9 +316,15 @@ def unknown_cause(host: ObservedHost, observation: Observation) -> Cause:
     error = host.complaint or last_error(host)
     if not error and host.unit.has_failed and not host.journal:
         error = "the journal is empty for this start"
+    if host.unit.is_queued:
+        error = "its start waits for the units that 'systemctl list-jobs' shows"
     detail = f"; {error}" if error else ""
-    problem = f"etcd does not answer clients ({host.unit}{detail})"
-    return Cause(words=problem, fix=_unknown_cause_fix(host, observation), topic=f"silent{detail}")
+    return Cause(
+        words=f"etcd does not answer clients ({host.unit}{detail})",
+        fix=_unknown_cause_fix(host, observation),
+        topic=f"silent{detail}",
+        evidence=tuple(line for line in evidence(host) if line != error),
+    )
 
 
 def _unknown_cause_fix(host: ObservedHost, observation: Observation) -> Fix:
@@ -291,7 +334,8 @@ def _unknown_cause_fix(host: ObservedHost, observation: Observation) -> Fix:
         return (fix_option(UP),) if observation.has_quorum and host.identity else ()
     if _is_unlisted(host, observation):
         return (fix_option(UP),)
-    if host.unit.has_failed and host.current == host.last_good:
+    is_blocked = not host.unit.is_started and FAILED_DEPENDENCY in _last_attempt(host)
+    if is_blocked or (host.is_failing and host.current == host.last_good):
         return _journal_fix(host, observation)
     if host.identity and not host.unit.is_started:
         return (
@@ -301,9 +345,9 @@ def _unknown_cause_fix(host: ObservedHost, observation: Observation) -> Fix:
 
 
 def _journal_fix(host: ObservedHost, observation: Observation) -> Fix:
-    """Return the fix for an unexplained crash: read the journal, or enable it if it is empty."""
-    if not host.journal:
-        return (_empty_journal_option(host.name),)
+    """Return the fix for an unexplained fault: read the journal, or enable it if it is empty."""
+    if not host.journal:  # a running etcd may have had nothing to log
+        return (_empty_journal_option(host.name),) if host.unit.has_failed else ()
     read = fix_option(by_hand_on(host.name, "read_journal", read_journal_text("the host")), UP)
     # Damaged data can crash etcd in more ways than DAMAGE lists.
     if observation.has_quorum and last_error(host).startswith(("panic:", "fatal error:")):
@@ -366,8 +410,8 @@ def _last_damage_error(host: ObservedHost) -> str:
 
 
 def _last_attempt(host: ObservedHost) -> str:
-    """Return the journal since etcd's last start. Earlier starts may have failed differently."""
-    return START.split(host.journal)[-1]
+    """Return the journal that can prove a cause. The errors of a running etcd prove none."""
+    return "" if host.unit.is_running else last_attempt(host)
 
 
 def by_hand_on(name: str, task: str, words: str) -> ByHand:

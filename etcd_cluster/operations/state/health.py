@@ -3,13 +3,14 @@
 Every member must be a healthy voter of one cluster, and have the desired member list.
 """
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
+from operator import not_
 from typing import NamedTuple
 
 from pydantic import Field
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.etcd.text_layout import paragraphs, with_commands
+from etcd_cluster.etcd.text_layout import with_commands, with_period
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.alarms import is_alarm, lasting_errors
 from etcd_cluster.operations.state.causes import (
@@ -19,9 +20,11 @@ from etcd_cluster.operations.state.causes import (
     known_cause,
     read_journal_text,
     unknown_cause,
+    unstarted_voters_cause,
 )
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 from etcd_cluster.operations.state.fixes import AFTER_FAILED_CHANGE, ByHand, Fix, Repair
+from etcd_cluster.operations.state.journal import evidence
 from etcd_cluster.operations.state.links import link_cause
 from etcd_cluster.operations.state.member_list import (
     has_lost_data,
@@ -43,9 +46,10 @@ class HealthIssue(Record):
     member: str
     words: str
     fix: Fix = ()  # none: the member waits for others, or the plan repairs it
-    journal: str = ""
+    evidence: tuple[str, ...] = Field(default=(), exclude_if=not_)  # see Cause
     restarts: int = 0
-    has_ended: bool = Field(default=False, exclude=True)  # etcd crashed and is still down
+    is_silent: bool = Field(default=False, exclude=True)  # its host answers, but etcd does not
+    is_stuck: bool = Field(default=False, exclude=True)  # etcd makes no progress at the moment
     final: bool = False  # waiting does not help
     has_other_host_key: bool = Field(default=False, exclude=True)  # so its host is unreachable
     topic: str = Field(default="", exclude=True)  # see Cause
@@ -56,21 +60,23 @@ class HealthIssue(Record):
         """The member and the reason in one line."""
         return f"{self.member}: {self.words}"
 
-    def without_journal(self) -> "HealthIssue":
-        """Return a copy without the journal lines."""
-        return copy_with(self, journal="")
-
     def __str__(self) -> str:
         """Return the member and the detail."""
         return f"{self.member}: {self.detail}"
 
     @property
     def detail(self) -> str:
-        """The reason with the fix, and below it the last lines of the journal."""
-        lines = [problem_with_fix(self.words, self.fix)]
-        if self.journal:
-            lines.append(with_commands("The last lines of its journal", *self.journal.splitlines()))
-        return paragraphs(lines)
+        """The reason, the evidence and the fix."""
+        return problem_with_fix(with_evidence(self.words, self.evidence), self.fix)
+
+
+def with_evidence(words: str, lines: Collection[str]) -> str:
+    """Return why a member is unhealthy, followed by these lines of its journal, if any."""
+    if not lines:
+        return words
+    return (
+        f"{with_period(words)}\n{with_commands('Its latest warnings and errors', *lines)}".rstrip()
+    )
 
 
 class _ListedMember(NamedTuple):
@@ -93,7 +99,8 @@ def health_issues(observation: Observation, desired: Desired) -> tuple[HealthIss
         if host is None:
             issues.append(unreachable_issue(observation, desired, target))
         elif cause := _cause(host, observation, desired, target):
-            issues.append(issue_of(host, cause, final=_is_wait_useless(host, observation)))
+            issue = issue_of(host, cause, final=_is_wait_useless(host, observation))
+            issues.append(copy_with(issue, is_stuck=_is_stuck(host, observation)))
     return tuple(issues)
 
 
@@ -105,9 +112,9 @@ def issue_of(host: ObservedHost, cause: Cause, *, final: bool = False) -> Health
         fix=cause.fix,
         topic=cause.topic,
         alarms=cause.alarms,
-        journal=host.journal,
+        evidence=cause.evidence,
         restarts=host.unit.restarts,
-        has_ended=not host.status and (host.unit.has_failed or host.unit.restarts > 0),
+        is_silent=not host.status,
         final=final,
     )
 
@@ -182,7 +189,8 @@ def is_down(host: ObservedHost) -> bool:
     unit = host.unit
     waits_for_restart = unit.sub.startswith("auto-restart")
     starts_again = unit.active == "activating" and unit.restarts > 0
-    return waits_for_restart or starts_again or host.frozen or not unit.is_started
+    is_stopped = not unit.is_started or unit.is_queued
+    return waits_for_restart or starts_again or host.frozen or is_stopped
 
 
 def is_restart_needed(host: ObservedHost, target: DesiredMember) -> bool:
@@ -215,6 +223,14 @@ def _is_wait_useless(host: ObservedHost, observation: Observation) -> bool:
     return host.frozen or has_wrong_certificate or damage_cause(host, observation) is not None
 
 
+def _is_stuck(host: ObservedHost, observation: Observation) -> bool:
+    """Return whether etcd is stopped, or runs with a known fault that only a repair removes."""
+    if host.runs_without_answer:
+        cause = known_cause(host, observation)
+        return cause is not None and not cause.evidence
+    return not host.status and not host.unit.is_started and not host.unit.has_job
+
+
 def _cause(
     host: ObservedHost, observation: Observation, desired: Desired, target: DesiredMember
 ) -> Cause | None:
@@ -227,15 +243,18 @@ def _cause(
         return _silence_cause(host, observation, desired)
     if cause := link_cause(host, observation):
         return cause
+    if cause := unstarted_voters_cause(observation):
+        return cause
     if errors := lasting_errors(host, desired):
         alarms = tuple(error.strip() for error in errors if is_alarm(error))
-        return Cause(words=f"etcd reports {'; '.join(errors)}", alarms=alarms)
+        words = f"etcd reports {'; '.join(errors)}"
+        return Cause(words=words, alarms=alarms, evidence=evidence(host))
     problem = (
         _status_problem(host, host.status)
         or _cluster_problem(host, observation, desired)
         or _version_problem(host, host.status, target)
     )
-    return Cause(words=problem) if problem else None
+    return Cause(words=problem, evidence=evidence(host)) if problem else None
 
 
 def _silence_cause(host: ObservedHost, observation: Observation, desired: Desired) -> Cause:
@@ -244,6 +263,7 @@ def _silence_cause(host: ObservedHost, observation: Observation, desired: Desire
         cause := known_cause(host, observation)
         or frozen_cause(host)
         or link_cause(host, observation)
+        or (unstarted_voters_cause(observation) if host.unstarted_voters else None)
     ):
         return cause
     cause = unknown_cause(host, observation)

@@ -161,8 +161,8 @@ def without_unreachable(observation: Observation, desired: Desired) -> Desired:
     return without_members(observation, desired, frozenset(observation.why_unreachable))
 
 
-def running_members(observation: Observation) -> list[ObservedHost]:
-    """Return the hosts of answering, fully set up members, unless removed or in a restore.
+def installed_members(observation: Observation) -> list[ObservedHost]:
+    """Return the hosts of fully set up members, unless they were removed or are in a restore.
 
     An etcd that still has to be adopted is omitted too.
     """
@@ -170,10 +170,15 @@ def running_members(observation: Observation) -> list[ObservedHost]:
     return [
         host
         for host in observation.hosts
-        if host.status and host.identity and host.data and host.current
+        if host.identity and host.data and host.current
         if not host.has_begun_restore and not host.former
-        if host.status.member_id in listed or not observation.has_quorum
+        if (host.status or host.identity).member_id in listed or not observation.has_quorum
     ]
+
+
+def running_members(observation: Observation) -> list[ObservedHost]:
+    """Return the hosts of the installed members that answer clients."""
+    return [host for host in installed_members(observation) if host.status]
 
 
 def unconfigured_entries(observation: Observation, desired: Desired) -> list[Entry]:

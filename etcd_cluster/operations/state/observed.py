@@ -25,6 +25,7 @@ from etcd_cluster.operations.state.restores import Origin, RestoreRecord
 from etcd_cluster.operations.state.vms import VmState
 
 NOT_YET_VALID = "certificate is not yet valid"  # text of openssl
+FEW_INODES = 10_000
 
 
 def _is_none(value: object) -> bool:
@@ -39,11 +40,22 @@ class Unit(Record):
     sub: str = "dead"
     result: str = "success"
     restarts: int = 0
+    has_job: bool = Field(default=False, exclude=True)  # systemd is starting or stopping the unit
 
     @property
     def is_started(self) -> bool:
-        """Whether systemd keeps etcd running; also while it waits to restart etcd after a crash."""
-        return self.active in {"active", "activating", "reloading"}
+        """Whether systemd keeps etcd running; also while it waits to start or restart etcd."""
+        return self.active in {"active", "activating", "reloading"} or self.is_queued
+
+    @property
+    def is_queued(self) -> bool:
+        """Whether the start of etcd waits for other units, such as a mount."""
+        return self.has_job and self.active == "inactive"
+
+    @property
+    def is_running(self) -> bool:
+        """Whether etcd has finished its start, and has not exited since."""
+        return self.sub == "running"
 
     @property
     def has_failed(self) -> bool:
@@ -137,7 +149,7 @@ class ObservedHost(Record):
 
     name: str
     unit: Unit
-    journal: str  # its last lines, if the unit is not running
+    journal: str  # its last lines, if etcd is not running, does not answer or has no quorum
 
     installed: bool = True  # the host has a release of etcd
     # What only `pulumi up` installs: directories of the desired file set, the user etcd.
@@ -172,6 +184,8 @@ class ObservedHost(Record):
     # The member list. None: etcd has no quorum, which it needs to read the list.
     entries: tuple[Entry, ...] | None
     complaint: str  # the error of etcdctl if one of these two is None
+    # The peer URLs of voters that never started. Read only if etcd has no quorum.
+    unstarted_voters: tuple[str, ...] = Field(default=(), exclude_if=not_)
     # Read only if its certificates are new, or etcd does not answer clients.
     served: tuple[ServedCertificate, ...] = ()
     # The DNS names in its current server certificate, in lower case.
@@ -182,6 +196,8 @@ class ObservedHost(Record):
     clock: float  # seconds since 1970
     disk_size: int  # bytes of the file system that holds the data
     disk_free: int
+    inodes: int = Field(default=0, exclude=True)  # 0: that file system has no fixed number
+    free_inodes: int = Field(default=0, exclude=True)
     snapshot_room: int | None = None  # free bytes for snapshots, which may be on another disk
     boot: str = ""  # an ID that changes with every boot
     # The process exists, but the kernel does not run it. systemd still reports a started unit.
@@ -226,6 +242,21 @@ class ObservedHost(Record):
     def fails_for_its_owner(self) -> bool:
         """Whether etcd has failed, and the etcd user does not own all its data and private keys."""
         return self.has_wrong_owner and self.unit.has_failed
+
+    @property
+    def runs_without_answer(self) -> bool:
+        """Whether etcd runs, and does not answer clients although it is neither busy nor frozen."""
+        return self.unit.is_running and not (self.status or self.defragmenting or self.frozen)
+
+    @property
+    def is_failing(self) -> bool:
+        """Whether etcd has exited on its own, or runs without answering clients."""
+        return self.unit.has_failed or self.runs_without_answer
+
+    @property
+    def lacks_inodes(self) -> bool:
+        """Whether the file system that holds the data has few inodes left."""
+        return self.free_inodes < min(self.inodes / 10, FEW_INODES)
 
     @property
     def is_bare(self) -> bool:
@@ -423,6 +454,12 @@ class Observation(Record):
     def member_list(self) -> tuple[Entry, ...]:
         """The etcd member list from the first host with quorum; empty if no host has quorum."""
         return self.entries or ()
+
+    @property
+    def unstarted_voters(self) -> tuple[str, ...]:
+        """The peer URLs of the voters that never started, if the cluster has no quorum."""
+        urls = {url for host in self.hosts for url in host.unstarted_voters}
+        return () if self.has_quorum else tuple(sorted(urls))
 
     @cached_property
     def cluster_ids(self) -> tuple[str, ...]:

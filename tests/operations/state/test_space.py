@@ -8,7 +8,7 @@ from etcd_cluster.operations.commands.status.table import status_table
 from etcd_cluster.operations.state.desired import DesiredPreflight
 from tests.operations.drawn import confirmed
 from tests.operations.observations import changed
-from tests.operations.symptoms import with_status
+from tests.operations.symptoms import crashed, with_status
 
 
 @pytest.mark.parametrize(("size", "warned"), [((80 << 20) - 1, False), (80 << 20, True)])
@@ -37,3 +37,19 @@ def test_a_nearly_full_disk_gets_a_warning_unless_it_still_has_room_for_twice_th
     desired = copy_with(desired, preflight=DesiredPreflight(quota=100 << 20))
     text = status_table(build_status(changed(seen, "m2", disk_size=disk << 20, disk_free=free << 20), desired))
     assert (f"warning: m2: only {free} MiB of {disk} MiB are free" in text) == warned
+
+
+@pytest.mark.parametrize(
+    ("inodes", "free", "warned"), [(1000, 99, True), (1000, 100, False), (10**7, 10**4, False), (0, 0, False)]
+)
+def test_few_free_inodes_get_a_warning_unless_the_file_system_has_no_limit(inodes, free, warned):
+    seen, desired = confirmed()
+    status = build_status(changed(seen, "m2", inodes=inodes, free_inodes=free), desired)
+    assert (f"warning: m2: only {free} of {inodes} inodes are free" in status_table(status)) == warned
+    assert status.has_warning == warned
+
+
+@pytest.mark.parametrize(("free", "words"), [(2 << 30, "has no free inodes"), (1 << 20, "is full (1 MiB free)")])
+def test_a_disk_with_free_space_is_not_called_full(free, words):
+    seen = changed(crashed("fatal: no space left on device"), "m3", inodes=1000, free_inodes=0, disk_free=free)
+    assert words in build_status(seen, confirmed()[1]).members[2].health

@@ -17,6 +17,7 @@ from tests.operations.walk.stack import GIB, served_names
 from tests.operations.walk.world import Cluster, Machine, World
 
 CLOCK = 1_800_000_000
+NO_PEER = '{"level":"warn","msg":"prober detected unhealthy status","error":"connection refused"}'
 
 
 def observed(world: World, name: str, stores: list[str]) -> str:
@@ -51,7 +52,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "peers": machine.files,
         "data": "there" if (machine.data if is_mounted else machine.identity) else "",
         "unmounted": "/opt/etcd/data" if not is_mounted else "",
-        "disk": f"{100 * GIB} {0 if machine.full else 50 * GIB}",
+        "disk": f"{100 * GIB} {0 if machine.full else 50 * GIB} 1000000 900000",
         "snapshot_room": str(50 * GIB),
         "boot": name,
         "backups": _backups(world, name) if machine.backups else "",
@@ -66,6 +67,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
             values["members_error"] = "Error: etcdserver: rpc not supported for learner"
         elif name not in cluster.joined:
             values["members_error"] = "Error: context deadline exceeded"
+            values["journal"] = NO_PEER
         else:
             values["members"] = members_json(cluster)
     return printed(values)

@@ -25,9 +25,11 @@ from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.previous_output import previous_text
 from etcd_cluster.operations.stack.roster import read_member_roster
+from etcd_cluster.operations.state.causes import Cause
 from etcd_cluster.operations.state.desired import Desired, Record
 from etcd_cluster.operations.state.fixes import RaiseKey, fix_option
-from etcd_cluster.operations.state.health import HealthIssue, is_down, unreachable_issue
+from etcd_cluster.operations.state.health import HealthIssue, is_down, issue_of, unreachable_issue
+from etcd_cluster.operations.state.journal import evidence
 from etcd_cluster.operations.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.operations.state.observed import Entry, Observation, ObservedHost
 
@@ -123,8 +125,7 @@ def _stage_issue(host: ObservedHost) -> HealthIssue:
     """
     if host.installed and host.current is not None:
         words = "etcd does not answer, or has no quorum"
-        restarts = host.unit.restarts
-        return HealthIssue(member=host.name, words=words, journal=host.journal, restarts=restarts)
+        return issue_of(host, Cause(words=words, evidence=evidence(host)))
     state = "installed, but has not been started" if host.installed else "not installed"
     # Other resources install and start etcd. Until then, its journal is empty.
     fix = (fix_option(RaiseKey(key="limits.step"), when="the run has no other error"),)

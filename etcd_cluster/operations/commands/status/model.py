@@ -59,6 +59,8 @@ class MemberStatus(Record):
     host: str
     unit: str = ""
     health: str  # HEALTHY, or the health issue
+    # Its latest warnings and errors, if the cause of the health issue is not known.
+    evidence: tuple[str, ...] = Field(default=(), exclude_if=not_)
     fix: Fix = ()  # of the health issue, or of its first finding
     leader: bool = False
     learner: bool = False
@@ -243,6 +245,7 @@ def _member_status(
         name=target.name,
         host=_host_address(target),
         health=issue.words if issue else HEALTHY,
+        evidence=issue.evidence if issue else (),
         alarms_in_health=issue.alarms if issue else (),
         fix=issue.fix if issue else next(iter(own), ()),
         wanted=target.revision.id,

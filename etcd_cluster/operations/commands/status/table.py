@@ -11,6 +11,7 @@ from etcd_cluster.operations.commands.status.model import HEALTHY, ClusterStatus
 from etcd_cluster.operations.plan.findings.refusals import is_reported
 from etcd_cluster.operations.plan.preview.plan_text import NO_STEPS
 from etcd_cluster.operations.plan.preview.preview import Preview
+from etcd_cluster.operations.state.health import with_evidence
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.units import duration_text, size_text
 
@@ -104,12 +105,16 @@ def status_notes(status: ClusterStatus) -> list[str]:
 
 
 def _health_notes(status: ClusterStatus) -> list[str]:
-    findings = [(member.name, member.health) for member in status.members if not member.is_healthy]
+    in_refusal = {(issue.member, issue.words) for issue in status.preview.issues}
+    findings = [
+        (member.name, with_evidence(member.health, member.evidence))
+        for member in status.members
+        if not member.is_healthy and (member.name, member.health) not in in_refusal
+    ]
     for member in status.members:
         alarms = [alarm for alarm in member.alarms if alarm not in member.alarms_in_health]
         findings += [(member.name, f"alarm {alarm}") for alarm in alarms]
-    in_refusal = {(issue.member, issue.words) for issue in status.preview.issues}
-    return group_by_text(finding for finding in findings if finding not in in_refusal)
+    return group_by_text(findings)
 
 
 def _finding_notes(status: ClusterStatus) -> Iterator[str]:

@@ -3,35 +3,52 @@
 from collections.abc import Iterator
 
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.state.causes import changed_files_fix, open_files_option
+from etcd_cluster.operations.state.causes import changed_files_fix, known_cause, open_files_option
 from etcd_cluster.operations.state.finding import ClusterFinding, Trouble, member_finding
-from etcd_cluster.operations.state.fixes import UP, ByHand, FixOption, OnHost, SetKey, fix_option
+from etcd_cluster.operations.state.fixes import (
+    UP,
+    ByHand,
+    Fix,
+    FixOption,
+    OnHost,
+    SetKey,
+    fix_option,
+)
 from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.inventory import describe_missing
-from etcd_cluster.operations.state.member_list import running_members
+from etcd_cluster.operations.state.member_list import installed_members
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
 
 FSTAB = "/etc/fstab"
 
 
 def changed_files(observation: Observation) -> Iterator[ClusterFinding]:
-    """Yield a finding for each running member whose installed files were edited on its host."""
+    """Yield a finding for each member whose installed files were edited on its host."""
+    installed = installed_members(observation)
     for name, inspection in observation.inspections.items():
         host = observation.reached.get(name)
-        if not host or not inspection.changed or not host.status:  # already in its health issue
+        if not host or not inspection.changed or not (host.status or host in installed):
             continue
         files_were = "these files were" if len(inspection.changed) > 1 else "this file was"
         words = f"{files_were} changed on the host: {', '.join(inspection.changed)}"
         fix = changed_files_fix(name, inspection.changed)
-        yield member_finding("changed_files", (name,), words, fix)
+        if not _is_fix_of_cause(fix, host, observation):
+            yield member_finding("changed_files", (name,), words, fix)
 
 
 def boot_findings(observation: Observation) -> Iterator[ClusterFinding]:
-    """Yield findings for running members that would not serve after a reboot."""
-    for host in running_members(observation):
+    """Yield findings for members that would not serve after a reboot."""
+    for host in installed_members(observation):
         if inspection := observation.inspections.get(host.name):
             for kind, words, fix in _problems(host, inspection):
-                yield member_finding(kind, (host.name,), words, fix)
+                if not _is_fix_of_cause(fix, host, observation):
+                    yield member_finding(kind, (host.name,), words, fix)
+
+
+def _is_fix_of_cause(fix: Fix, host: ObservedHost, observation: Observation) -> bool:
+    """Return whether the health issue of this member already advises the same actions."""
+    cause = known_cause(host, observation)
+    return cause is not None and any(option.actions == fix[0].actions for option in cause.fix)
 
 
 def _problems(

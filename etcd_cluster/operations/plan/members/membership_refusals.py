@@ -74,7 +74,7 @@ def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
         f"{name} cannot join: "
         f"the cluster with {name} needs more healthy members for quorum than there are now."
     )
-    issues = _without_journals(issues)
+    issues = tuple(issues)
     note = f"That run repairs the other members, or shows how to. Add {name} again after it."
     postpone = fix_option(RemoveMembers(members=(name,)), UP, note=note)
     if any(issue.fix for issue in issues):
@@ -129,7 +129,7 @@ def removing_from_a_weak_cluster(names: Iterable[str], issues: Iterable[HealthIs
     return after_repair(
         f"{comma_list(names)} cannot be removed yet: "
         "members that stay are unhealthy, and the cluster could lose its quorum.",
-        _without_journals(issues),
+        issues,
     )
 
 
@@ -157,7 +157,7 @@ def leaving_without_quorum(
         "and without quorum it cannot remove a member.",
         _postpone_option(member),
         _status_option(stack),
-        issues=_without_journals(filter(_can_bring_vote, issues)),
+        issues=filter(_can_bring_vote, issues),
     )
 
 
@@ -174,7 +174,7 @@ def leaving_a_weak_cluster(
         for other in sorted(absent)
     ]
     # Pulumi starts all replacements of a run at once, so the absent members may join shortly.
-    issues = _without_journals([*missing, *issues])
+    issues = dict.fromkeys([*missing, *issues])
     return refusal(problem, _postpone_option(member), issues=issues, retryable=bool(absent))
 
 
@@ -198,7 +198,7 @@ def stopping_needed_member(
         f"{name} cannot be stopped: {healthy} of the other members are healthy, "
         f"but a cluster of {size} needs {quorum_of(size)} for quorum."
     )
-    if issues := _without_journals(issues):
+    if issues := tuple(dict.fromkeys(issues)):
         repair = fix_option(repair_action(issues), AGAIN, when="no repair needs 'pulumi up'")
         return refusal(problem, REPAIR_FIRST, repair, issues=issues)
     wait = fix_option(Wait(until="the other members are healthy voters"), AGAIN)
@@ -221,7 +221,7 @@ def _without_quorum(
     problem: str, issues: Iterable[HealthIssue], *fix_options: FixOption
 ) -> Refusal:
     """Build a refusal with these fix options, preceded by member repairs if they can help."""
-    if repairable := _without_journals(filter(_can_bring_vote, issues)):
+    if repairable := tuple(filter(_can_bring_vote, issues)):
         return after_repair(problem, repairable, *fix_options)
     return refusal(problem, *fix_options)
 
@@ -233,10 +233,6 @@ def _can_bring_vote(issue: HealthIssue) -> bool:
     no data, so it cannot vote.
     """
     return bool(issue.fix) and not issue.has_other_host_key
-
-
-def _without_journals(issues: Iterable[HealthIssue]) -> tuple[HealthIssue, ...]:
-    return tuple(dict.fromkeys(issue.without_journal() for issue in issues))
 
 
 def _status_option(stack: str) -> FixOption:

@@ -133,11 +133,12 @@ def preview(
 
 
 def _preview_refusal(state: str, refusal: Refusal) -> Preview:
+    stated = refusal.stated if isinstance(refusal, IssueRefusal) else ()
     return Preview(
         state=state,
         refusal=refusal.words,
         refusal_with_note=refusal.text(unchanged=True),
-        issues=refusal.stated if isinstance(refusal, IssueRefusal) else refusal.issues,
+        issues=(*stated, *refusal.issues),
         fix=refusal.fix,
     )
 
@@ -279,9 +280,7 @@ def _issues_for_a_person(
 ) -> list[HealthIssue]:
     """Return the health issues that no step fixes: known host faults and repeated crashes."""
     faulty = {
-        host.name
-        for host in observation.hosts
-        if known_cause(host, observation) or host.unit.has_failed
+        host.name for host in observation.hosts if known_cause(host, observation) or host.is_failing
     }
     faulty.difference_update(replaced)
     return [

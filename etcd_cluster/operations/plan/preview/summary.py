@@ -1,7 +1,8 @@
 """Summarizes the state of a cluster and its plan as text. Pure."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
+from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.plan.adoption.steps import TakeOver
 from etcd_cluster.operations.plan.preview.plan_text import PlanText
 from etcd_cluster.operations.plan.questions import names_of, quorum_of, voting_entries
@@ -10,7 +11,7 @@ from etcd_cluster.operations.plan.steps import Roll, Step
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import UP, Fix, RemoveKey, RevertKeys, fix_option
-from etcd_cluster.operations.state.health import health_issues
+from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.links import broken_pairs
 from etcd_cluster.operations.state.member_list import (
     unconfigured_entries,
@@ -32,6 +33,18 @@ def describe_cluster(observation: Observation, desired: Desired) -> str:
         issue.headline for issue in health_issues(observation, desired) if issue.member in learners
     ]
     return "; ".join(parts)
+
+
+def describe_evidence(
+    observation: Observation, desired: Desired, besides: Collection[HealthIssue]
+) -> list[str]:
+    """Return the journal lines of each unhealthy member, unless `besides` has its health issue."""
+    stated = {issue.member for issue in besides}
+    return [
+        with_commands(f"The latest warnings and errors of {issue.member}", *issue.evidence)
+        for issue in health_issues(observation, desired)
+        if issue.evidence and issue.member not in stated
+    ]
 
 
 def health_summary(observation: Observation, desired: Desired) -> str:
@@ -93,7 +106,8 @@ def _voter_problems(observation: Observation, desired: Desired) -> list[str]:
     problems = [f"{name}: the data is missing" for name in sorted(lost)]
     problems += [issue.headline for issue in health_issues(observation, joined)]
     others = voting_entries(unconfigured_entries(observation, desired))
-    problems += [f"{one.name}: {GONE}" for one in others if one.peer_url in observation.failed]
+    failed = [one.name or one.peer_url for one in others if one.peer_url in observation.failed]
+    problems += [f"{name}: {GONE}" for name in failed]
     return problems
 
 

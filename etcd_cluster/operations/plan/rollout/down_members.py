@@ -9,7 +9,13 @@ from etcd_cluster.operations.plan.questions import (
     outdated_members,
     reached_members,
 )
-from etcd_cluster.operations.plan.steps import Plan, RestartFrozen, Start, SwitchFileSet
+from etcd_cluster.operations.plan.steps import (
+    Plan,
+    RepairOwner,
+    RestartFrozen,
+    Start,
+    SwitchFileSet,
+)
 from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.health import is_outdated
 from etcd_cluster.operations.state.member_list import listed_entry, matches_entry
@@ -74,19 +80,21 @@ def plan_frozen_restart(observation: Observation, desired: Desired) -> Plan:
 
 
 def plan_owner_repair(observation: Observation, desired: Desired) -> Plan:
-    """Plan to start members that fail because their files have the wrong owner.
+    """Plan to repair members that crash or do not answer because their files have the wrong owner.
 
     This program repairs the owner when it starts a member, but systemd does not. The step comes
     before all steps that need healthy members, because those may need the quorum that it restores.
     """
-    failed = tuple(
-        name
+    hosts = [
+        observation[name]
         for name in names_of(reached_members(observation, desired))
-        if observation[name].fails_for_its_owner and _has_member_data(observation, desired, name)
-    )
-    if not failed:
-        return ()
-    return (Start(members=failed, reason="the user etcd gets its files back"),)
+        if observation[name].has_wrong_owner and _has_member_data(observation, desired, name)
+    ]
+    if failed := names_of(host for host in hosts if host.unit.has_failed):
+        return (Start(members=failed, reason="the user etcd gets its files back"),)
+    # etcd reads its certificates at each handshake, so it needs no restart.
+    silent = names_of(host for host in hosts if host.runs_without_answer and not host.runs_as_other)
+    return (RepairOwner(members=silent),) if silent else ()
 
 
 def members_to_renew(observation: Observation, desired: Desired) -> tuple[str, ...]:

@@ -62,6 +62,18 @@ ask_member() {
     from_file "$name" "$scratch/$name"
     from_file "${name}_error" "$scratch/$name.error"
   done
+  # A healthy learner does not list the members either.
+  if [[ -s "$scratch/members" || "$output" == *"rpc not supported for learner"* ]]; then return; fi
+  # Only etcdctl knows why a connection did not reach etcd.
+  report journal "$(end_of_journal 2>/dev/null || true; grep '^{' "$scratch/status.error" || true)"
+  [[ ! -s "$scratch/status" ]] || report_own_members
+}
+
+# The member list as this member knows it. Only the peer port serves it without quorum in all releases.
+report_own_members() {
+  local own=$ROOT/current/ssl/peer
+  report own_members "$(printf 'GET /members HTTP/1.0\r\n\r\n' | timeout "$SECONDS_EACH" \
+    openssl s_client -quiet -connect "$PEER" -cert "$own.crt" -key "$own.key" 2>/dev/null || true)"
 }
 
 # The members, and everything that `update_firewall` wrote. Only the members if /etc/hosts or the
@@ -94,17 +106,21 @@ report_expired() {
   report expired "$names"
 }
 
-# The end of the journal. If etcd fails repeatedly, its last start that has failed, because a new
-# start does not show the reason yet. Without stacks and notes, the line with the cause is among these.
+# The end of the journal. The stack trace of a crash can have hundreds of lines, so it is removed here.
 end_of_journal() {
   local journal=(journalctl -u etcd.service --no-pager -o cat)
   local noise=$'^($|\t|goroutine |created by |[^ ]+\\(.*\\)$|\\{"level":"(info|debug)")'
   ! is_failure_unlogged || return 0
-  if [[ "$unit" == *NRestarts=0* && "$unit" != *SubState=auto-restart* ]] ||
-    ! "${journal[@]}" -n 1000 | grep -vE "$noise" | grep -B 14 '^etcd.service: Failed with result' | tail -n 15; then
-    "${journal[@]}" -n 15
+  if [[ "$unit" == *NRestarts=0* && "$unit" != *Result=@(exit-code|signal|core-dump)* ]]; then
+    "${journal[@]}" -n 100
+  else
+    "${journal[@]}" -n 1000 | grep -vE "$noise" | tail -n 100
   fi
-  print_removal
+  [[ "$unit" == *SubState=running* ]] || print_removal
+}
+
+print_failed_dependencies() {
+  systemctl list-dependencies --plain etcd.service | xargs systemctl list-units --failed --plain --no-legend -- || true
 }
 
 # After a change to Storage=none, the journal still has earlier starts, with other errors.
@@ -169,8 +185,18 @@ report_reset_directory() {
   done
 }
 
-unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts -p MainPID \
-  -p InvocationID)
+# In a crash loop, only the pause between two starts shows the failure, so wait briefly for it.
+read_unit() {
+  local last=$((SECONDS + SECONDS_EACH))
+  while unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts \
+    -p MainPID -p InvocationID -p Job); do
+    [[ "$unit" =~ NRestarts=[1-9] && "$unit" =~ SubState=(start|stop|final) ]] && ((SECONDS < last)) || return 0
+    sleep 0.2
+  done
+  return 1
+}
+
+read_unit
 # systemd repeats such a start for ever, without success. Only the step `start` repairs the unit.
 if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then
   unit=${unit/ActiveState=activating/ActiveState=failed}
@@ -205,7 +231,12 @@ printf -v now '%(%s)T' -1
 report clock "$now"
 report unit "$unit"
 if [[ "$unit" != *SubState=running* && "$unit" != *LoadState=not-found* ]]; then
-  report journal "$(end_of_journal 2>/dev/null || true)"
+  journal=$(end_of_journal 2>/dev/null || true)
+  # systemd does not say which dependency.
+  [[ "${journal: -300}" != *"Dependency failed"* ]] || journal+=$'\n'$(print_failed_dependencies)
+  report journal "$journal"
+  # etcd logs this every few seconds while it waits for quorum.
+  if [[ "$process" != 0 && "$journal" == *"failed to publish local member"* ]]; then report_own_members; fi
   # For root, only a read-only file system is not writable.
   for place in "$ROOT/data" "$ROOT"; do
     if [[ -d "$place" && ! -w "$place" ]]; then report read_only "$place"; fi
@@ -248,8 +279,8 @@ fi
 # Snapshots may be on another disk than the data.
 place="$ROOT/snapshots" disk="" room=""
 [[ -d "$place" ]] || place=$ROOT
-{ read -r _ && read -r disk && read -r _ room; } \
-  < <(exec df -B1 --output=size,avail "$ROOT/data" "$place" 2>/dev/null) || true
+{ read -r _ && read -r disk && read -r _ room _; } \
+  < <(exec df -B1 --output=size,avail,itotal,iavail "$ROOT/data" "$place" 2>/dev/null) || true
 # A run that was killed has left these files. The next snapshot deletes them.
 for file in "$ROOT"/snapshots/*.new*; do
   if [[ -f "$file" ]]; then room=$((room + $(stat -c %s "$file"))); fi
