@@ -8,8 +8,10 @@
 served_certificates() {
   if type -P openssl >/dev/null; then
     # During a restore, the firewall closes the client port to all other addresses.
-    handshake client "$CLIENT" server client-ca.crt "127.0.0.1:${CLIENT##*:}"
+    handshake client "$CLIENT" server client-ca.crt "127.0.0.1:${CLIENT##*:}" &
+    # In parallel: after two timeouts in a row, a preview would consider the host unreachable.
     handshake peer "$PEER" peer peer-ca.crt
+    wait $!
   fi
 }
 

@@ -38,12 +38,13 @@ UNKNOWN_FAULTS = {
     "no IP sockets": in_unit(
         "[Service]\\nRestrictAddressFamilies=\\nRestrictAddressFamilies=AF_UNIX", "address family not supported"
     ),
+    "no fsync": in_unit("[Service]\\nSystemCallFilter=~@sync", "operation not permitted"),
     "missing hook": in_unit("[Service]\\nExecStartPre=/usr/local/bin/register", "/usr/local/bin/register"),
     "failed dependency": DEPENDENCY._replace(cause=f"{UNLOCK}; {DEPENDENCY.cause}"),
     "noexec": Fault(
         f"mount -o bind,noexec /opt/etcd/releases /opt/etcd/releases; {RESTART}", "umount /opt/etcd/releases", "noexec"
     ),
-    "loopback down": Fault("ip link set lo down", "ip link set lo up", "127.0.0.1:2379"),
+    "loopback down": Fault("ip link set lo down", "ip link set lo up", "loopback interface"),
 }
 
 

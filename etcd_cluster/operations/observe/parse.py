@@ -98,7 +98,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         entries=parse_member_list(values["members"]),
         unstarted_voters=_parse_unstarted_voters(values["own_members"]),
         complaint=_complaint(values),
-        served=tuple(map(ServedCertificate.read, values.get("served", "").splitlines())),
+        served=tuple(map(ServedCertificate.read, sorted(values["served"].splitlines()))),
         names=_certificate_names(values["certificate"]),
         addresses=tuple(re.findall(r"\binet6? ([^/\s]+)", values["addresses"])),
         clock=float(values["clock"]),

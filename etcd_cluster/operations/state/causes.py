@@ -57,6 +57,7 @@ EMPTY_LOG = "member/wal is empty"  # from guard.sh, which runs as the user etcd
 FAILED_DEPENDENCY = "Dependency failed for etcd"
 DATA = f"{paths.ROOT}/data"
 KERNEL_LOG = with_commands("To see the errors of the disk, run on the host", "journalctl --dmesg")
+CHECK_LOOPBACK = "If it shows none, check the loopback interface and the firewall of the host."
 UNITS = "/etc/systemd/"
 WAL_SIZE = 64 * MIB  # etcd allocates each file of its write-ahead log in full
 RESTART_FROZEN = "systemctl kill --signal=KILL etcd; systemctl restart --no-block etcd"
@@ -348,7 +349,10 @@ def _journal_fix(host: ObservedHost, observation: Observation) -> Fix:
     """Return the fix for an unexplained fault: read the journal, or enable it if it is empty."""
     if not host.journal:  # a running etcd may have had nothing to log
         return (_empty_journal_option(host.name),) if host.unit.has_failed else ()
-    read = fix_option(by_hand_on(host.name, "read_journal", read_journal_text("the host")), UP)
+    note = CHECK_LOOPBACK if host.unit.is_running else ""
+    read = fix_option(
+        by_hand_on(host.name, "read_journal", read_journal_text("the host")), UP, note=note
+    )
     # Damaged data can crash etcd in more ways than DAMAGE lists.
     if observation.has_quorum and last_error(host).startswith(("panic:", "fatal error:")):
         return (read, _rebuild_option(host.name, when="the journal shows no fault of the host"))

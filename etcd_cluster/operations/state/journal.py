@@ -16,7 +16,8 @@ ROUTINE = re.compile(
     r"|^(?:Started|Stopping|Stopped|Failed to start) etcd"
     r"|^etcd.service: (?:Scheduled restart|Service RestartSec|Failed with result|Consumed"
     r"|Deactivated successfully|Succeeded)"
-    r"|Running http and grpc server on single port|use of closed network connection|http: Server closed"
+    r"|Running http and grpc server on single port|simple token is not cryptographically signed"
+    r"|use of closed network connection|http: Server closed"
 )
 
 

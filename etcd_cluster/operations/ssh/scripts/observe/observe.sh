@@ -65,7 +65,7 @@ ask_member() {
   # A healthy learner does not list the members either.
   if [[ -s "$scratch/members" || "$output" == *"rpc not supported for learner"* ]]; then return; fi
   # Only etcdctl knows why a connection did not reach etcd.
-  report journal "$(end_of_journal 2>/dev/null || true; grep '^{' "$scratch/status.error" || true)"
+  report journal "$(end_of_journal 2>/dev/null || true; sed -n 's/"msg":"/&etcdctl: /p' "$scratch/status.error")"
   [[ ! -s "$scratch/status" ]] || report_own_members
 }
 
