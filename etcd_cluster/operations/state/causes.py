@@ -93,6 +93,12 @@ def known_cause(host: ObservedHost, observation: Observation) -> Cause | None:
     )
 
 
+def is_fix_of_cause(fix: Fix, host: ObservedHost, observation: Observation) -> bool:
+    """Return whether the fix of this member's known cause already starts with the same action."""
+    cause = known_cause(host, observation)
+    return cause is not None and any(one.actions[0] == fix[0].actions[0] for one in cause.fix)
+
+
 def frozen_cause(host: ObservedHost) -> Cause | None:
     """Return the cause and its fix if the etcd process is suspended by SIGSTOP, otherwise None."""
     if not host.frozen:

@@ -225,6 +225,8 @@ def _is_wait_useless(host: ObservedHost, observation: Observation) -> bool:
 
 def _is_stuck(host: ObservedHost, observation: Observation) -> bool:
     """Return whether etcd is stopped, or runs with a known fault that only a repair removes."""
+    if host.unstarted_voters:
+        return len(host.unstarted_voters) >= len(host.peers)  # then the others are no majority
     if host.runs_without_answer:
         cause = known_cause(host, observation)
         return cause is not None and not cause.evidence

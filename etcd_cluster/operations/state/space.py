@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state.causes import free_inodes_action
+from etcd_cluster.operations.state.causes import free_inodes_action, is_fix_of_cause
 from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import fix_option
 from etcd_cluster.operations.state.names import group_by_text
@@ -62,11 +62,12 @@ def _disk_warnings(observation: Observation, desired: Desired) -> Iterator[str]:
     # A large disk can be nearly full, and still have room for a full database and its copy.
     enough_to_defragment = 2 * desired.preflight.quota
     for host in observation.hosts:
-        if host.data and host.lacks_inodes:
+        fix = (fix_option(free_inodes_action(host.name)),)
+        if host.data and host.lacks_inodes and not is_fix_of_cause(fix, host, observation):
             yield problem_with_fix(
                 f"{host.name}: only {host.free_inodes} of {host.inodes} inodes are free in the "
                 "file system of /opt/etcd/data. etcd exits when it cannot create a file",
-                (fix_option(free_inodes_action(host.name)),),
+                fix,
             )
         if host.data and host.disk_free < min(NEARLY_FULL * host.disk_size, enough_to_defragment):
             yield (

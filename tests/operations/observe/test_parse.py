@@ -64,3 +64,18 @@ def test_a_host_with_invalid_output_is_unreachable() -> None:
         assert isinstance(parse_host(MEMBER, said), Unreachable)
     assert isinstance(host(initial="a: b"), Unreachable)
     assert isinstance(host(identity="{}"), Unreachable)
+
+
+def test_only_a_voter_without_a_name_counts_as_never_started() -> None:
+    members = (
+        '[{"id":1,"peerURLs":["https://192.0.2.1:2380"],"name":"m1"},{"id":2,"peerURLs":["https://192.0.2.2:2380"]},'
+        '{"id":3,"peerURLs":["https://192.0.2.3:2380"],"isLearner":true}]'
+    )
+    assert host(own_members=f"HTTP/1.0 200 OK\r\n\r\n{members}\n").unstarted_voters == ("https://192.0.2.2:2380",)
+    assert host(own_members="HTTP/1.0 404 Not Found\r\n\r\n404 page not found\n").unstarted_voters == ()
+
+
+def test_a_file_system_without_a_number_of_inodes_does_not_lack_any() -> None:
+    assert host(disk="1000 900 200 0").lacks_inodes
+    assert not host(disk="1000 900 - -").lacks_inodes
+    assert not host(disk="1000 900 0 0").lacks_inodes

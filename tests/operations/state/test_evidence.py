@@ -160,6 +160,7 @@ def test_running_members_get_their_files_back_without_a_restart_even_if_a_change
     for name in DESIRED.names:
         seen = changed(seen, name, **SILENT, unit=RUNNING, has_wrong_owner=True, wrong_owner_of="/opt/etcd/current/ssl")
     assert "does not answer clients, because the user etcd does not own" in health_issues(seen, DESIRED)[0].words
+    assert status_table(build_status(seen, DESIRED)).count("pulumi up") == 1
     assert plan(seen, with_settings(DESIRED, "other")) == (RepairOwner(members=DESIRED.names),)
 
 
@@ -173,6 +174,8 @@ def test_running_members_get_their_files_back_without_a_restart_even_if_a_change
         (SYMPTOMS["does not answer"] | {"defragmenting": True}, {}, False),
         (SYMPTOMS["does not finish its start"], {}, False),
         (SILENT | {"unit": copy_with(STOPPED, has_job=True)}, {}, False),
+        ({"entries": None, "unstarted_voters": (URL,), "peers": ("m2",)}, {}, True),
+        ({"entries": None, "unstarted_voters": (URL,), "peers": ("m1", "m2", "m3")}, {}, False),
     ],
 )
 def test_a_run_waits_only_if_the_cause_can_go_away(fields, facts, is_stuck, monkeypatch) -> None:

@@ -3,12 +3,15 @@
 from collections.abc import Iterator
 
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.state.causes import changed_files_fix, known_cause, open_files_option
+from etcd_cluster.operations.state.causes import (
+    changed_files_fix,
+    is_fix_of_cause,
+    open_files_option,
+)
 from etcd_cluster.operations.state.finding import ClusterFinding, Trouble, member_finding
 from etcd_cluster.operations.state.fixes import (
     UP,
     ByHand,
-    Fix,
     FixOption,
     OnHost,
     SetKey,
@@ -32,7 +35,7 @@ def changed_files(observation: Observation) -> Iterator[ClusterFinding]:
         files_were = "these files were" if len(inspection.changed) > 1 else "this file was"
         words = f"{files_were} changed on the host: {', '.join(inspection.changed)}"
         fix = changed_files_fix(name, inspection.changed)
-        if not _is_fix_of_cause(fix, host, observation):
+        if not is_fix_of_cause(fix, host, observation):
             yield member_finding("changed_files", (name,), words, fix)
 
 
@@ -41,14 +44,8 @@ def boot_findings(observation: Observation) -> Iterator[ClusterFinding]:
     for host in installed_members(observation):
         if inspection := observation.inspections.get(host.name):
             for kind, words, fix in _problems(host, inspection):
-                if not _is_fix_of_cause(fix, host, observation):
+                if not is_fix_of_cause(fix, host, observation):
                     yield member_finding(kind, (host.name,), words, fix)
-
-
-def _is_fix_of_cause(fix: Fix, host: ObservedHost, observation: Observation) -> bool:
-    """Return whether the health issue of this member already advises the same actions."""
-    cause = known_cause(host, observation)
-    return cause is not None and any(option.actions == fix[0].actions for option in cause.fix)
 
 
 def _problems(

@@ -291,8 +291,11 @@ def _issues_for_a_person(
 
 
 def _describe_fixes(issues: Iterable[HealthIssue]) -> str:
-    """Return one line per fix option of these health issues, prefixed with the member's name."""
-    return "".join(f"{issue.member}: {way_out}\n" for issue in issues for way_out in issue.fix)
+    """Return each fix option of these health issues, prefixed with the members' names."""
+    names: dict[Fix, list[str]] = {}
+    for issue in issues:
+        names.setdefault(issue.fix, []).append(issue.member)
+    return "".join(f"{', '.join(names[fix])}: {option}\n" for fix in names for option in fix)
 
 
 def _options_to_continue(steps: Plan, observation: Observation, desired: Desired) -> Fix:
