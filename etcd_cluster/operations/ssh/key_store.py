@@ -4,10 +4,11 @@ Each request is a transaction on etcdctl's standard input. So values never appea
 arguments, and keys and values can contain any bytes.
 """
 
-import base64
 import json
-from collections.abc import AsyncIterator, Iterator, Sequence
+from binascii import a2b_base64
+from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import chain
 from typing import Any, Literal, Self
 
 from etcd_cluster.operations.errors import RETRYABLE, DeniedError, OperationError, ScriptError
@@ -67,7 +68,7 @@ class KeyStore:
         """Yield the entries of the range in key order, holding only one page in memory."""
         limit = FIRST_PAGE
         while True:
-            page = list(_entries(await self._read([self._get(keys, f"--limit={limit}")])))
+            page = _entries(await self._read([self._get(keys, f"--limit={limit}")]))
             for entry in page:
                 yield entry
             if len(page) < limit:
@@ -160,18 +161,17 @@ def _operation(write: KeyWrite) -> str:
     return f"put -- {_quoted(write.key)} {_quoted(write.value)}"
 
 
-def _entries(answer: object) -> Iterator[KeyValue]:
-    """Yield the entries in a transaction's answer, whose nesting depends on the etcdctl version."""
-    if isinstance(answer, list):
-        for part in answer:
-            yield from _entries(part)
-    elif isinstance(answer, dict) and "key" in answer:
-        yield KeyValue(
-            key=base64.b64decode(answer["key"]),
-            value=base64.b64decode(answer.get("value") or ""),
-            create_revision=int(answer.get("create_revision", 0)),
-            mod_revision=int(answer.get("mod_revision", 0)),
-            lease=int(answer.get("lease", 0)),
-        )
-    elif isinstance(answer, dict):
-        yield from _entries(list(answer.values()))
+def _entries(answer: object) -> list[KeyValue]:
+    """Return the entries in a transaction's answer, whose nesting depends on etcdctl's version."""
+    if isinstance(answer, dict) and "key" in answer:
+        return [
+            KeyValue(
+                key=a2b_base64(answer["key"]),
+                value=a2b_base64(answer.get("value") or ""),
+                create_revision=int(answer.get("create_revision", 0)),
+                mod_revision=int(answer.get("mod_revision", 0)),
+                lease=int(answer.get("lease", 0)),
+            )
+        ]
+    parts = list(answer.values()) if isinstance(answer, dict) else answer
+    return list(chain.from_iterable(map(_entries, parts))) if isinstance(parts, list) else []

@@ -1,10 +1,12 @@
 """etcd keys, values and key ranges, and their formatting for display. Pure."""
 
+import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple, Self
 
 NO_END = b"\0"  # as the end of a range, etcd reads this as "no upper bound"
+PREFIX = re.compile(rb"/registry/[^/.]*\.[^/]*/[^/]*/|/?(?:[^/]*/){0,2}")
 MOST_LINES = 20  # of a list or table of keys
 SAMPLE_LINES = 10  # of a list that shares the screen with a table
 
@@ -65,13 +67,8 @@ def key_prefix(key: bytes) -> bytes:
 
     Kubernetes custom resources get three, because their second segment is the API group.
     """
-    folders = key.split(b"/")[:-1]
-    count = 2
-    if key.startswith(b"/"):  # the split begins with an empty name
-        count += 1
-    if key.startswith(b"/registry/") and b"." in b"".join(folders[2:3]):
-        count += 1
-    return b"".join(folder + b"/" for folder in folders[:count])
+    match = PREFIX.match(key)
+    return match[0] if match else b""
 
 
 def printable_key(key: bytes) -> str:

@@ -42,6 +42,8 @@ def plan_transactions(writes: Sequence[Difference]) -> list[Transaction]:
 
     An interrupted restore can be repeated after any of them.
     """
+    if not objects_of(writes):  # the same result, but much faster for many keys
+        return list(batches(([one] for one in sorted(writes)), request_size))
     owners = restored_owners(writes)
     groups: list[list[Difference]] = []
     for family in sorted(_families(writes, owners), key=_family_rank):

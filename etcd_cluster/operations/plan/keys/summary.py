@@ -1,10 +1,12 @@
 """Reduces a comparison of etcd keys to the rows of a table that fits on a screen. Pure."""
 
 import re
+from collections import defaultdict
 from collections.abc import Callable
 
 from etcd_cluster.operations.plan.keys.differences import (
     STATES,
+    Counts,
     GroupCounts,
     KeyComparison,
     KeyGroup,
@@ -18,7 +20,11 @@ OTHERS = KeyGroup("", "(all others)")
 
 def differing(groups: GroupCounts) -> GroupCounts:
     """Return the groups that have missing or changed keys, sorted by name."""
-    return {group: one for group, one in sorted(groups.items()) if one["missing"] or one["changed"]}
+    return {group: groups[group] for group in sorted(groups) if _differences(groups[group])}
+
+
+def _differences(counts: Counts) -> int:
+    return counts["missing"] + counts["changed"]
 
 
 def summary_groups(comparison: KeyComparison) -> GroupCounts:
@@ -26,12 +32,11 @@ def summary_groups(comparison: KeyComparison) -> GroupCounts:
 
     If there are too many, widen the groups. If that is not enough, merge the smallest ones.
     """
-    groups = differing(comparison.counts)
-    if len(groups) > MOST_LINES:
-        groups = differing(_merged(comparison.counts, _widened))
+    is_long = sum(map(bool, map(_differences, comparison.counts.values()))) > MOST_LINES
+    groups = differing(_merged(comparison.counts, _widened) if is_long else comparison.counts)
     if len(groups) <= MOST_LINES:
         return groups
-    by_size = sorted(groups, key=lambda group: -groups[group]["missing"] - groups[group]["changed"])
+    by_size = sorted(groups, key=lambda group: -_differences(groups[group]))
     largest = {group: groups.pop(group) for group in by_size[: MOST_LINES - 1]}
     return largest | _merged(groups, lambda _: OTHERS)
 
@@ -44,9 +49,9 @@ def _widened(group: KeyGroup) -> KeyGroup:
 
 
 def _merged(groups: GroupCounts, target_of: Callable[[KeyGroup], KeyGroup]) -> GroupCounts:
-    merged: GroupCounts = {}
+    merged: GroupCounts = defaultdict(no_counts)
     for group, counts in groups.items():
-        total = merged.setdefault(target_of(group), no_counts())
+        total = merged[target_of(group)]
         for state in STATES:
             total[state] += counts[state]
     return merged
