@@ -10,8 +10,7 @@ from tests.vm.touched import POOL, REFRESH, STATUS, cluster_on_vms, follow_comma
 
 pytestmark = [pytest.mark.vm, pytest.mark.soak]
 # The inspection reads the journal after the health check has passed.
-WRITING_JOURNALCTL = """cat >/usr/local/bin/journalctl <<'END'
-#!/bin/sh
+WRITING_JOURNALCTL = """cat >/usr/local/bin/journalctl <<'END'\n#!/bin/sh
 case "$*" in *--since=-1h*) rm "$0"; dd if=/dev/urandom of=/var/tmp/written bs=1M count=48 conv=fsync ;; esac
 exec /usr/bin/journalctl "$@"
 END
