@@ -57,6 +57,11 @@ import json, pkgutil, sys
 models = {command: pkgutil.resolve_name(name) for command, name in json.load(sys.stdin).items()}
 json.dump({command: model.model_json_schema(mode="serialization") for command, model in models.items()}, sys.stdout)
 """
+PRINT_EDITOR_SCHEMA = """
+import json, sys
+from etcd_cluster.config.json_schema import SCHEMA_FILE, schema_text
+json.dump([SCHEMA_FILE, json.loads(schema_text())], sys.stdout)
+"""
 PRINT_ERRORS = """
 import json, sys
 from etcd_cluster.operations import errors
@@ -163,6 +168,17 @@ def test_manual_actions_keep_the_names_of_their_tasks(release: Path) -> None:
     previous = task_names(release)
     assert {"repair_login", "correct_backup_"} <= previous
     assert sorted(previous - task_names(released.PROJECT)) == []
+
+
+@pytest.mark.slow
+def test_the_schema_for_editors_keeps_its_file_name_and_its_keys(tmp_path: Path) -> None:
+    def schema_keys(program: Path) -> set[str]:
+        name, schema = printed_json(program, PRINT_EDITOR_SCHEMA)
+        return set(keys(name, schema, schema.get("$defs") or schema.get("definitions", {})))
+
+    previous = schema_keys(released.checkout(tmp_path, released.SEVENTH))
+    assert "etcd-cluster.schema.json.config.etcd-cluster:settings.heartbeat_interval: ['string', 'number']" in previous
+    assert sorted(previous - schema_keys(released.PROJECT)) == []
 
 
 def test_observe_prints_the_same_values_under_the_keys_of_both_releases() -> None:

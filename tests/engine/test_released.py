@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.config.json_schema import SCHEMA_FILE, schema_text
 from etcd_cluster.version import VERSION
 from tests.company_ca import LAST_CA, root_ca
 from tests.engine.access import BACKUP, NAMES, files_of, rights_of, urls
@@ -278,13 +277,11 @@ def test_a_stack_of_the_seventh_release_keeps_its_members_its_preflight_and_its_
 ) -> None:
     lab("restic")
     settings = {"heartbeat_interval": "200ms", "election_timeout": "2s"}  # the preflight records the heartbeat
-    schema = tmp_path / SCHEMA_FILE
-    schema.touch()
     with made("released") as machines:
         stack = Stack("released-7", tmp_path, machines.config("test", backup=BACKUP, settings=settings))
         stack.secret("ssh.private_key", machines.key)
         stack.program = checkout(tmp_path_factory.mktemp("seventh"), SEVENTH)
-        assert f"updated {SCHEMA_FILE}" in stack.up()
+        stack.up()
         before, running = stack.outputs(), processes(machines, *NAMES)
         assert before["etcd_cluster_version"] == "0.7.0"
         stored = json.loads(stack.operation("backup", "--json").stdout)["id"]
@@ -298,7 +295,6 @@ def test_a_stack_of_the_seventh_release_keeps_its_members_its_preflight_and_its_
         assert after["etcd_cluster_version"] == VERSION
         assert [key for key in ("cluster_id", "ca_certificate", "clients") if after[key] != before[key]] == []
         assert processes(machines, *NAMES) == running
-        assert schema.read_text() == schema_text()
         assert " passed " in stack.operation("drill", stored).stdout
         stack.forget()
 
