@@ -42,6 +42,7 @@ OWN_FILES = {
     "etcd_cluster/operations/stack/client_directories.py",
     "etcd_cluster/operations/stack/local_notes.py",
     "etcd_cluster/operations/stack/lock.py",
+    "etcd_cluster/remote/stages.py",
     "etcd_cluster/shell/library.py",
 }
 DECODING_CALLS = {"read_text", "read_private_key", "read_public_key", "read_certificate"}
