@@ -68,18 +68,19 @@ def refuse_fixed_keys(spec: ClusterSpec, memory: Memory) -> None:
 
 
 def _changes_to(values: Values, memory: Memory) -> Changes:
+    data_sizes = {
+        name: memory.recorded(VOLUME, f"-{name}-data").outputs.get("size", 0)
+        for name in Changes(values=values).names("members")
+    }
     if not memory.is_bootstrapped:
-        return Changes(values=values, is_first_run=True)
+        return Changes(values=values, is_first_run=True, data_sizes=data_sizes)
     rollout = memory.recorded_input(ROLLOUT)
     return Changes(
         values=values,
         edits=edits.find_edits(edits.applied_values(memory.last, rollout, values), values),
         is_whole=edits.recorded_values(memory.last) is not None,
         previous_version=memory.last.etcd_cluster_version or FIRST_VERSION,
-        data_sizes={
-            member.name: memory.recorded(VOLUME, f"-{member.name}-data").outputs.get("size", 0)
-            for member in rollout.members
-        },
+        data_sizes=data_sizes,
         file_sets={member.name: member.revision for member in rollout.members},
     )
 

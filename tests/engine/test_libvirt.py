@@ -374,3 +374,25 @@ def test_the_advice_for_a_session_lets_the_plugin_connect(user: Workstation) -> 
     with user.edited() as config:
         config["hypervisors"]["local"]["uri"] += f"?socket={user.home}/.cache/libvirt/libvirt-sock"
     assert "libvirt plugin" not in user.succeed("pulumi preview")
+
+
+@pytest.mark.soak
+def test_enlarged_data_volumes_and_a_deleted_image_replace_no_vm(user: Workstation) -> None:
+    local = user.hypervisor
+    user.succeed(f"etcd-cluster init {LOCAL}")
+    with user.edited() as config:
+        make_small(config)
+        config["machine"]["protect_data"] = False
+    user.fail(f"{UP} --continue-on-error")  # the VMs never answer
+    vms = sorted(local.virsh("list --name").split())
+    before = sorted([*local.virsh("list --uuid").split(), *local.belongings()])
+    deleted = local.run("cd /var/lib/libvirt/images; ls *-production-local-* *-m1-seed-*").split()
+    local.virsh(f"blockresize {vms[1]} vdb 20GiB", f"blockresize {vms[2]} vdb 12GiB", f"destroy {vms[0]}")
+    local.virsh(*(f"vol-delete --pool default {name}" for name in deleted))
+    user.succeed("pulumi refresh --yes --skip-preview")
+    preview = user.succeed("pulumi preview")
+    assert re.findall(r"\d+ to (?:replace|delete)", preview) == []
+    assert "is kept with its size of 20" in preview
+    user.fail(f"{UP} --continue-on-error")
+    local.virsh(f"start {vms[0]}")
+    assert sorted([*local.virsh("list --uuid").split(), *local.belongings()]) == before

@@ -248,3 +248,24 @@ def test_every_run_refuses_the_replacement_and_a_rebuild_lists_the_overlays(vm: 
     with user.edited() as config:
         config["members"]["m1"]["rebuild"] = 1
     assert "stay on local, and can contain keys and data of etcd" in " ".join(user.run("pulumi preview").text.split())
+
+
+@pytest.mark.soak
+def test_runs_refuse_a_deleted_image_and_a_larger_disk_of_the_only_member_with_steps_that_work(vm: Vm) -> None:
+    user = vm.user
+    record_as_member(user)
+    with user.edited() as config:
+        config["machine"] |= {"memory": "64MiB", "data_disk": "20GiB"}
+        config["members"]["m1"].pop("rebuild", None)
+        config["probe"] = False
+    refused = user.run(UP)
+    assert "m1 is the only member" in refused.text
+    vm.virsh(f"vol-delete {vm.recorded.uploads[0]}")
+    user.succeed(re.findall(r"virsh .* blockresize .* 20GiB", refused.text)[0])
+    with user.edited() as config:
+        config["machine"] |= {"memory": "96MiB", "data_disk": "10GiB"}
+    assert f"without these deleted volumes: {vm.recorded.uploads[0]}" in user.fail(UP)
+    user.succeed("pulumi refresh --yes --skip-preview")
+    with user.edited() as config:
+        config["machine"] |= {"memory": "64MiB", "data_disk": "20GiB"}
+    assert re.findall(r"libvirt:index:\w+ .*(?:replace|delete)", user.succeed("pulumi preview")) == []

@@ -9,6 +9,7 @@ from tests.engine.workstations import UP, Workstation
 from tests.vm.touched import POOL, REFRESH, STATUS, cluster_on_vms, follow_commands, run_on, wait_until_healthy
 
 pytestmark = [pytest.mark.vm, pytest.mark.soak]
+ETCDCTL = "etcdctl --dial-timeout 120s --command-timeout 120s"  # the VM is emulated
 # The inspection reads the journal after the health check has passed.
 WRITING_JOURNALCTL = """cat >/usr/local/bin/journalctl <<'END'\n#!/bin/sh
 case "$*" in *--since=-1h*) rm "$0"; dd if=/dev/urandom of=/var/tmp/written bs=1M count=48 conv=fsync ;; esac
@@ -20,10 +21,7 @@ chmod 755 /usr/local/bin/journalctl"""
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Workstation]:
     with cluster_on_vms(tmp_path_factory.mktemp("volumes"), hypervisor=7, members=1, has_own_pool=True) as user:
-        with user.edited() as config:
-            config["limits"] |= {"connect": "30s", "observe": "90s"}
-        user.succeed(UP)
-        run_on(user, "m1", "etcdctl put greeting hello")
+        run_on(user, "m1", f"{ETCDCTL} put greeting hello")
         yield user
 
 
@@ -32,7 +30,7 @@ def user(cluster: Workstation) -> Iterator[Workstation]:
     vm = cluster.hypervisor.virsh("list --uuid")
     yield cluster
     assert cluster.hypervisor.virsh("list --uuid") == vm
-    assert "hello" in run_on(cluster, "m1", "etcdctl get greeting")
+    assert "hello" in run_on(cluster, "m1", f"{ETCDCTL} get greeting")
 
 
 def only_vm(user: Workstation) -> str:

@@ -77,7 +77,7 @@ def _refuse_larger_volume(
 ) -> Iterator[RefusalError | None]:
     """Yield a refusal if `machine.data_disk` is larger than the volume of the only member."""
     [name, *others] = spec.members
-    if others or name not in spec.vm_members or not memory.is_bootstrapped:
+    if others or name not in spec.vm_members or not memory.command(f"-{name}{MEMBERSHIP}").urn:
         return
     vm, size = vms.get(name), spec.machine.data_disk
     is_larger = 0 < RecordedVm(name, spec, memory).data_size < size * GIB

@@ -31,7 +31,7 @@ from etcd_cluster.operations.state.fixes import (
     fix_option,
     rebuild_action,
 )
-from etcd_cluster.operations.state.units import GIB, KIB, size_text
+from etcd_cluster.operations.state.units import GIB, KIB
 from etcd_cluster.operations.virsh import HypervisorError
 
 CHECK = "domain"  # its name in preflight.skip
@@ -189,7 +189,7 @@ def refuse_larger_volume(vm: LiveVm, gibibytes: int) -> RefusalError:
     if 0 < vm.data_size < gibibytes * GIB:  # CRITICAL: blockresize also shrinks a disk
         actions.insert(0, vm.virsh("blockresize", vm.name, target, f"{gibibytes}GiB"))
     return RefusalError(
-        f"{member} is the only member, so a new data volume of {size_text(gibibytes * GIB)} "
+        f"{member} is the only member, so a new data volume of {gibibytes} GiB "
         "would lose the data of the cluster.",
         fix_option(*actions, note="This enlarges the existing volume while etcd keeps running."),
     )
