@@ -12,6 +12,7 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.disks import warn_of_apparmor
 from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.hypervisors.domains import description_of, remove_own_domain
+from etcd_cluster.operations.hypervisors.facts import parsing_virsh
 from etcd_cluster.operations.virsh import HypervisorError, output_lines, virsh, virsh_line
 
 
@@ -28,6 +29,7 @@ async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
         )
 
 
+@parsing_virsh()
 def macs_of(domain_xml: str) -> frozenset[str]:
     """Return the MAC addresses in a domain's XML, in lower case."""
     domain = ElementTree.fromstring(domain_xml)  # noqa: S314  written by the hypervisor

@@ -11,6 +11,7 @@ import pulumi_libvirt as libvirt
 from etcd_cluster.components.engine import messages
 from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.hypervisors.causes import deleted_words
+from etcd_cluster.operations.hypervisors.facts import parsing_virsh
 from etcd_cluster.operations.processes import run_detached
 from etcd_cluster.operations.state.fixes import REFRESH, UP, fix_option
 from etcd_cluster.operations.virsh import virsh
@@ -39,7 +40,8 @@ async def check_volumes(uri: str, private: Sequence[str], shared: Sequence[str] 
     """Make the `private` volumes private, and warn of deleted `shared` ones, with one query."""
     commands = "; ".join(f"vol-dumpxml {shlex.quote(volume)}" for volume in (*private, *shared))
     _, xml, _ = await virsh(uri, commands)
-    document = ElementTree.fromstring(f"<volumes>{xml}</volumes>")  # noqa: S314  written by libvirt
+    with parsing_virsh():
+        document = ElementTree.fromstring(f"<volumes>{xml}</volumes>")  # noqa: S314  libvirt's
     found = {volume.findtext("key"): volume for volume in document}
     # If libvirt finds no volume at all, its pool or the connection is down.
     if found and (deleted := [volume for volume in shared if volume not in found]):
@@ -49,6 +51,7 @@ async def check_volumes(uri: str, private: Sequence[str], shared: Sequence[str] 
         await _make_private(uri, exposed)
 
 
+@parsing_virsh()
 def _is_exposed(volume: ElementTree.Element) -> bool:
     return bool(int(volume.findtext("target/permissions/mode", "0"), 8) & OTHERS)
 

@@ -2,6 +2,7 @@
 
 from xml.etree import ElementTree
 
+from etcd_cluster.operations.hypervisors.facts import parsing_virsh
 from etcd_cluster.operations.virsh import HypervisorError, output_lines, virsh
 
 
@@ -15,6 +16,7 @@ def owner_text(prefix: str, member: str) -> str:
     return f"etcd-cluster {member} of {prefix}"
 
 
+@parsing_virsh()
 def description_of(domain_xml: str) -> str:
     """Return the description in a domain's XML, or "" if there is none."""
     domain = ElementTree.fromstring(domain_xml)  # noqa: S314  written by the hypervisor

@@ -231,9 +231,9 @@ def _manual_changes(vm: LiveVm) -> Iterator[str]:
 
 def _hardware_changes(vm: LiveVm, xml: Element) -> Iterator[str]:
     recorded = vm.recorded
-    if (memory := int(xml.findtext("memory", "0")) // KIB) != recorded.memory:
+    if (memory := _number(xml, "memory") // KIB) != recorded.memory:
         yield f"{memory} MiB of memory"
-    if (vcpus := int(xml.findtext("vcpu", "0"))) != recorded.vcpus:
+    if (vcpus := _number(xml, "vcpu")) != recorded.vcpus:
         yield f"{vcpus} CPUs"
     interfaces = {
         mac.get("address"): source.get("network") or source.get("bridge") or source.get("dev")
@@ -245,6 +245,11 @@ def _hardware_changes(vm: LiveVm, xml: Element) -> Iterator[str]:
             yield f"the interface {mac} on {place}"
     if recorded.mac not in interfaces:
         yield "the removal of its interface"
+
+
+def _number(xml: Element, path: str) -> int:
+    text = xml.findtext(path, "")
+    return int(text) if text.isdecimal() else 0
 
 
 def leftovers(vm: LiveVm) -> str:

@@ -5,10 +5,10 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
-from xml.etree.ElementTree import Element, ParseError, fromstring
+from xml.etree.ElementTree import Element, fromstring
 
 from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.hypervisors.facts import parse_values
+from etcd_cluster.operations.hypervisors.facts import parse_values, parsing_virsh
 from etcd_cluster.operations.stack.export import read_resources
 from etcd_cluster.operations.stack.vms import RecordedDomain, RecordedVolume, recorded_domains
 from etcd_cluster.operations.state.desired import Desired
@@ -67,7 +67,7 @@ class LiveVm:
         for disk in disks:
             chain = tuple(filter(None, map(self._path_of, _sources(disk))))
             if chain and disk.findtext("serial") != "cloudinit":
-                target = next(one.get("dev", "") for one in disk.iterfind("target"))
+                target = "".join(one.get("dev", "") for one in disk.iterfind("target"))
                 by_source.setdefault((target, chain[0]), Disk(target, chain))
         return list(by_source.values())
 
@@ -106,7 +106,7 @@ async def read_vms(domains: Collection[RecordedDomain]) -> dict[str, LiveVm | Hy
         try:
             replies = await virsh_batch(uri, list(dict.fromkeys(commands)))
             return {domain.member: _live_vm(domain, replies) for domain in own}
-        except (HypervisorError, ParseError) as error:
+        except HypervisorError as error:
             return {domain.member: HypervisorError(str(error)) for domain in own}
 
     results = await asyncio.gather(*map(read, {domain.uri for domain in domains}))
@@ -132,6 +132,7 @@ def _data_info(domain: RecordedDomain) -> VirshCommand:
     return "vol-info", "--bytes", "--pool", data.pool, data.name
 
 
+@parsing_virsh()
 def _live_vm(domain: RecordedDomain, replies: VirshReplies) -> LiveVm:
     is_defined = domain.uuid in replies.lines(DOMAINS)
 
