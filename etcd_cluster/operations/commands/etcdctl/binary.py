@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import tarfile
 import tempfile
+import zlib
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path, PurePosixPath
@@ -143,8 +144,8 @@ def _etcdctl_in(file: IO[bytes], release: ReleaseSpec) -> bytes:
                 is_program = entry.isfile() and entry.mode & 0o100
                 if is_program and PurePosixPath(entry.name).name == ETCDCTL:
                     return archive.extractfile(entry).read()  # type: ignore[union-attr]  # a file
-    except tarfile.TarError:
-        pass  # a Debian package
+    except (tarfile.TarError, EOFError, zlib.error):
+        pass  # a Debian package, or a damaged archive
     raise OperationError(f"{release.title} is not a tar archive with etcdctl")
 
 
