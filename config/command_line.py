@@ -5,7 +5,7 @@ import shlex
 from collections.abc import Collection, Iterator, Mapping
 
 from etcd_cluster.config.errors import Violation
-from etcd_cluster.config.namespace import NAMESPACE, set_secret_command
+from etcd_cluster.config.namespace import NAMESPACE, quote_key, set_secret_command
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.urls import hide_url_secrets
 
@@ -25,16 +25,16 @@ def flat_path_violations(
 ) -> Iterator[Violation]:
     """Yield an error for each nested key that `pulumi config set` wrote without --path."""
     for key in filter(is_flat_path, raw):
-        full_key = shlex.quote(f"{NAMESPACE}:{key}")
+        quoted_key = shlex.quote(f"{NAMESPACE}:{key}")
         value = raw[key]
         text = str(value).lower() if isinstance(value, bool) else str(value)
         is_plain = isinstance(value, str | int | float) and hide_url_secrets(text) == text
-        write = f"pulumi config set --path {full_key}"  # Pulumi asks for the value
+        write = f"pulumi config set --path {quoted_key}"  # Pulumi asks for the value
         if key in secrets or SECRET_KEY.search(key):
             write = set_secret_command(key)
         elif is_plain and text.isprintable() and not key.startswith(("ssh", "backup")):
             write += f" {'-- ' * text.startswith('-')}{shlex.quote(text)}"
-        commands = (f"pulumi config rm {full_key}", write)
+        commands = (f"pulumi config rm {quoted_key}", write)
         problem = "was set without --path"
         yield Violation(key=key, value=None, problem=problem, fix=HOW, commands=commands)
 
@@ -62,20 +62,20 @@ def split_name_violations(raw: Mapping[str, object]) -> Iterator[Violation]:
                     problem="looks like a name that --path has split at its dots",
                     fix="remove it, and put the whole name in brackets and quotes: "
                     f"'{NAMESPACE}:members[\"NAME\"].KEY'",
-                    commands=(f"pulumi config rm --path '{NAMESPACE}:members.{name}'",),
+                    commands=(f"pulumi config rm --path {quote_key('members.' + name)}",),
                 )
 
 
-def misplaced_key_warnings(full_keys: Collection[str], project: str) -> Iterator[str]:
+def misplaced_key_warnings(quoted_keys: Collection[str], project: str) -> Iterator[str]:
     """Yield a warning for each etcd-cluster key in a misspelled or the project's namespace.
 
     A key without a namespace gets the project name from Pulumi. A program may have its own `name`
     or `image` there, so in that namespace only keys that are specific to etcd-cluster are reported.
     """
     distinct = {"settings", "members", "hypervisors", "pause_after", "client_networks", "backup"}
-    for full_key in sorted(full_keys):
-        namespace, _, key = full_key.partition(":")
+    for quoted_key in sorted(quoted_keys):
+        namespace, _, key = quoted_key.partition(":")
         first = re.split(r"[.\[]", key)[0]
         is_misspelt = re.fullmatch(r"etcd[-_]?(cluster)?", namespace.lower()) and first in KEYS
         if namespace != NAMESPACE and (is_misspelt or (namespace == project and first in distinct)):
-            yield f"the key {full_key} has no effect. Did you mean {NAMESPACE}:{key}?"
+            yield f"the key {quoted_key} has no effect. Did you mean {NAMESPACE}:{key}?"

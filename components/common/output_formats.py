@@ -115,7 +115,7 @@ def new_files_warning(folder: Path, kubernetes: str, generation: int) -> str:
         "To check a node, run these commands. "
         f"The first one must print an issuer that ends in g{generation}. "
         f"The second one prints all trusted CAs: one subject must end in g{generation}:\n"
-        f"  openssl x509 -noout -issuer -in {CERT_FILE}\n"
+        f"  openssl x509 -noout -issuer -in {CERT_FILE} &&\n"
         f"  openssl crl2pkcs7 -nocrl -certfile {CA_FILE} | openssl pkcs7 -print_certs -noout\n"
         f"{ROTATION_PAGE} has the details"
     )

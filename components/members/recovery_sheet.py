@@ -141,12 +141,12 @@ def _login_steps(backup: BackupSpec) -> str:
 
 def _s3_login_steps(backup: BackupSpec, secret: str) -> str:
     key_id, _, key = secret.partition(":")
-    login = f"AWS_ACCESS_KEY_ID={shlex.quote(key_id)} AWS_SECRET_ACCESS_KEY={shlex.quote(key)}"
-    lines = [_code_block(f"export {login}")]
+    quoted = f"AWS_ACCESS_KEY_ID={shlex.quote(key_id)} AWS_SECRET_ACCESS_KEY={shlex.quote(key)}"
+    lines = [_code_block(f"export {quoted}")]
     if backup.proxy:
-        proxy = shlex.quote(backup.proxy)
+        quoted_proxy = shlex.quote(backup.proxy)
         lines.append("If this machine needs the proxy too:")
-        lines.append(_code_block(f"export HTTPS_PROXY={proxy} HTTP_PROXY={proxy}"))
+        lines.append(_code_block(f"export HTTPS_PROXY={quoted_proxy} HTTP_PROXY={quoted_proxy}"))
     if backup.ca:
         lines.append("Save this certificate as `ca.crt`:")
         lines.append(_code_block(backup.ca.strip()))

@@ -6,7 +6,7 @@ from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.invocation import PROGRAM, command_line
+from etcd_cluster.operations.invocation import CLUSTER_OPTION, PROGRAM, command_line
 from etcd_cluster.operations.stack.recovery_files import PAGE
 
 
@@ -16,7 +16,7 @@ def next_steps(spec: ClusterSpec) -> list[str]:
     They are also a stack output, so they must stay true after later runs.
     """
     members = ", ".join(sorted(spec.members))
-    status = f"status --cluster {spec.name}" if spec.by_name else "status"
+    cluster_option = (CLUSTER_OPTION, spec.name) if spec.by_name else ()
     folders = cluster_folders(spec)
     backups = f"It has no backups. Set them up: {PROGRAM} help backup"
     if spec.backup:
@@ -24,7 +24,7 @@ def next_steps(spec: ClusterSpec) -> list[str]:
     return [
         f"The cluster {spec.name} has the members {members}",
         f"The certificates of its clients are in {folders.clients}",
-        f"Check it: {command_line(status, pulumi.get_stack())}",
+        f"Check it: {command_line('status', pulumi.get_stack(), *cluster_option)}",
         f"Connect Kubernetes: {PROGRAM} help kubernetes",
         backups,
     ]

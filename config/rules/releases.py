@@ -149,7 +149,7 @@ def _check_directory(release: ReleaseSource, directory: str, files: Files) -> It
             )
     elif checksums is None:
         problem = f"has no {CHECKSUMS} file"
-        command = f"(cd {shlex.quote(directory)} && sha256sum {' '.join(BINARIES)} > {CHECKSUMS})"
+        command = f"(cd {shlex.quote(directory)} && sha256sum {shlex.join(BINARIES)} > {CHECKSUMS})"
         fix = with_commands("check the binaries, then run in the project directory", command)
     elif missing:
         problem = f"has a {CHECKSUMS} file without {', '.join(missing)}"

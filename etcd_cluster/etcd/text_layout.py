@@ -14,7 +14,8 @@ WIDTH = 100  # columns
 PULUMI_MARGIN = 4  # before each line under Diagnostics
 COMMAND_MARGIN = "  "
 LIST_MARKER = re.compile(r" *(\d+\.|-) ")
-QUOTED = re.compile(r"(?<!\w)'[^']{1,80}'(?!\w)")
+QUOTED = re.compile(r"(?<!\w)'(?:[^']{1,80}|(?=[^']*/)[^']+)'(?!\w)")  # a path can be longer
+CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")  # all except tab and newline
 NO_CHANGE = "Nothing was changed."
 KEPT_BLANK = "\0"
 
@@ -26,8 +27,21 @@ def output_width() -> int:
 
 
 def with_commands(lead: str, *commands: str) -> str:
-    """Return `lead` and a colon, followed by each command on an indented line of its own."""
-    return "".join([f"{lead}:\n", *(f"{COMMAND_MARGIN}{command}\n" for command in commands)])
+    """Return `lead` and a colon, followed by a block of commands that is safe to paste.
+
+    The commands are joined with `&&`, so that none runs after a failure.
+    """
+    return with_lines(lead, *" &&\n".join(commands).split("\n"))
+
+
+def with_lines(lead: str, *lines: str) -> str:
+    """Return `lead` and a colon, followed by these lines, which are indented and never wrapped."""
+    return "".join([f"{lead}:\n", *(f"{COMMAND_MARGIN}{line}\n" for line in lines)])
+
+
+def escape_controls(text: str) -> str:
+    """Replace the characters that a terminal would interpret with escapes, as JSON writes them."""
+    return CONTROL.sub(lambda control: f"\\u{ord(control[0]):04x}", text.replace("\r\n", "\n"))
 
 
 def sentence(text: str) -> str:
@@ -64,7 +78,7 @@ def wrap_text(text: str, width: int = WIDTH, *, prefix: int = 0, hanging: str = 
 
     `prefix` is the number of columns that the caller prints before the first line.
     """
-    first, *rest = text.split("\n")
+    first, *rest = escape_controls(text).split("\n")
     lines = [_wrap_line(first, width, prefix, hanging)]
     return "\n".join(lines + [_wrap_line(line, width, 0, hanging) for line in rest])
 

@@ -11,6 +11,7 @@ from dataclasses import replace
 from types import TracebackType
 from typing import Any
 
+from etcd_cluster.etcd.text_layout import escape_controls
 from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions, Subcommand
 from etcd_cluster.operations.commands.shared.ending import (
@@ -122,7 +123,7 @@ def _print_ending(text: str) -> None:
 
 def _print_result(text: str) -> None:
     with suppress(BrokenPipeError):  # the reader, such as `head`, closed the pipe
-        sys.stdout.write(f"{text}\n")
+        sys.stdout.write(f"{escape_controls(text)}\n")
     _flush_output()  # the verdict comes after it, on standard error
 
 

@@ -1,9 +1,11 @@
 """Formats `etcd-cluster` command lines and references to the manual for use in messages."""
 
+import shlex
 from collections.abc import Callable, Sequence
 from contextvars import ContextVar
 
 from etcd_cluster.config.stack_names import typed_name
+from etcd_cluster.config.urls import hide_secrets_in_text
 
 PROGRAM = "etcd-cluster"
 CLUSTER_OPTION = "--cluster"
@@ -29,13 +31,23 @@ def with_cluster_option(arguments: Sequence[str]) -> tuple[str, ...]:
     return (*arguments, CLUSTER_OPTION, cluster)
 
 
-def command_line(arguments: str, stack: str) -> str:
+def command_line(verb: str, stack: str, *arguments: str) -> str:
     """Return the `etcd-cluster` command line that a user would type for this stack.
 
     `stack` may start with the organization and the project.
     """
-    words = with_cluster_option(arguments.strip().split(" "))
-    return f"{PROGRAM} {' '.join(words)} --stack {typed_name(stack)}"
+    words = (PROGRAM, verb, *with_cluster_option(arguments), "--stack", typed_name(stack))
+    return quote_arguments(words)
+
+
+def quote_arguments(arguments: Sequence[str]) -> str:
+    """Return arguments of `etcd-cluster`, which are never secret, as the user types them.
+
+    An etcd key can look like a URL with a secret. Empty quotes, which the shell removes, keep the
+    redaction of messages from changing it.
+    """
+    line = shlex.join(arguments)
+    return line if hide_secrets_in_text(line) == line else line.replace("://", ":''//")
 
 
 def manual_page(topic: str) -> str:

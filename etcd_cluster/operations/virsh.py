@@ -4,7 +4,7 @@ import shlex
 import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from urllib.parse import parse_qs, urlsplit
+from urllib.parse import parse_qs, unquote, urlsplit
 
 from etcd_cluster.etcd.text_layout import numbered_steps, sentence, with_commands, with_period
 from etcd_cluster.operations.invocation import manual_page
@@ -148,14 +148,15 @@ def _connection_cause(uri: str, error: HypervisorError) -> str:
     SSH login errors also give "" if the URI has SSH parameters that virsh ignores.
     """
     place, errors = urlsplit(uri), str(error)
-    login = f"{place.username}@{place.hostname}" if place.username else place.hostname
+    hostname = place.hostname or ""
+    login = f"{unquote(place.username)}@{hostname}" if place.username else hostname
     if not is_over_ssh(uri):
         return _cause_without_ssh(errors, is_timeout=error.is_timeout)
     if "virt-ssh-helper: cannot connect" in errors:
         return with_commands(
             "accepts the SSH connection, but libvirt does not answer.\n"
             "Start libvirt there, and make sure that this command works on this machine",
-            f"ssh {login} virsh --connect qemu://{place.path} list",
+            shlex.join(["ssh", login, "virsh", "--connect", f"qemu://{place.path}", "list"]),
         )
     timeout = "did not answer" if error.is_timeout else ""
     if reason := next((words for words in NO_ANSWER if words in errors), timeout):
@@ -165,9 +166,11 @@ def _connection_cause(uri: str, error: HypervisorError) -> str:
         )
     if PROVIDER_PARAMETERS.intersection(parse_qs(place.query)):
         return ""
-    connect = f"ssh {login} true"
+    connect = shlex.join(["ssh", login, "true"])
     if "IDENTIFICATION HAS CHANGED" in errors:
-        renew = with_commands("on this machine, run", f"ssh-keygen -R {place.hostname}", connect)
+        renew = with_commands(
+            "on this machine, run", f"ssh-keygen -R {shlex.quote(hostname)}", connect
+        )
         return (
             "has another SSH host key than known_hosts lists. Either it was reinstalled, "
             "or another machine answers in its place, which may be an attack.\n"

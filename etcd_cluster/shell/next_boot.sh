@@ -43,6 +43,7 @@ print_passing_mount() {
     echo "unchecked mounts 'findmnt' fails"
     return
   fi
+  printf -v place %b "$place" # findmnt escapes non-ASCII bytes, as \xc3
   [[ "$place" != / && "$kind" != zfs ]] || return 0 # ZFS keeps its mount points itself
   is_in_fstab "$place" || has_mount_unit "$place" || is_mounted_by_container_manager "$place" ||
     echo "passing_mount $place"

@@ -7,11 +7,13 @@
 # finds.
 served_certificates() {
   if type -P openssl >/dev/null; then
-    # During a restore, the firewall closes the client port to all other addresses.
-    handshake client "$CLIENT" server client-ca.crt "127.0.0.1:${CLIENT##*:}" &
     # In parallel: after two timeouts in a row, a preview would consider the host unreachable.
-    handshake peer "$PEER" peer peer-ca.crt
-    wait $!
+    handshake peer "$PEER" peer peer-ca.crt | {
+      # During a restore, the firewall closes the client port to all other addresses.
+      handshake client "$CLIENT" server client-ca.crt "127.0.0.1:${CLIENT##*:}"
+      IFS= read -r of_peer
+      printf '%s\n' "$of_peer"
+    }
   fi
 }
 

@@ -32,7 +32,7 @@ def test_a_key_that_was_set_without_path_gets_two_commands(key: str, value: obje
     assert title.endswith("has 1 error:")
     assert problem.startswith("was set without --path")
     assert lead == "In the project directory, run:"
-    assert remove.replace("'", "") == f"pulumi config rm etcd-cluster:{key}"
+    assert remove.replace("'", "") == f"pulumi config rm etcd-cluster:{key} &&"
     assert write == f"pulumi config set {command}"
 
 

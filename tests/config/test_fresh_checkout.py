@@ -23,4 +23,4 @@ def test_only_a_checkout_with_the_lab_points_to_make_up(stack: str, tmp_path: Pa
     monkeypatch.chdir(tmp_path)
     assert "make up" not in errors_of(stack)
     Path("lab").symlink_to(PROJECT / "lab")
-    assert [line.strip() for line in errors_of(stack).splitlines()[-2:]] == ["make up", "make preview"]
+    assert [line.strip() for line in errors_of(stack).splitlines()[-2:]] == ["make up &&", "make preview"]

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.blocks import printed_blocks
 from tests.engine import packages
 from tests.engine.adoption_clusters import SHARED, shared_folder
 from tests.engine.conftest import VERSION, Machines, made
@@ -137,10 +138,10 @@ def remove_the_key(machines: Machines, stack: Stack) -> None:
 def follow_the_advice(machines: Machines, stack: Stack) -> None:
     advice = stack.failed_up()
     assert "each zone that has members or clients: internal" in " ".join(advice.split())
-    firewalld, permanent, ufw = sorted(
-        set(re.findall(r"^ +((?:firewall-cmd --zone|ufw allow).+)", advice, re.MULTILINE))
-    )
-    machines.run("m1", f"{firewalld} && {permanent} && {firewalld.replace('public', 'internal')}")
+    firewalld, ufw = sorted(printed_blocks(advice, "firewall-cmd --zone|ufw allow"))
+    running, permanent = firewalld.split(" &&")
+    assert permanent.split() == [*running.split(), "--permanent"]
+    machines.run("m1", f"{firewalld} && {running.replace('public', 'internal')}")
     machines.run("m2", ufw)
     machines.run("m4", "rm -r /etc/app")
     assert "has no rule" not in stack.up()

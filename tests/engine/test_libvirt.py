@@ -16,6 +16,7 @@ import pytest
 
 from etcd_cluster.components.artifacts.artifacts import file_sha256
 from tests import mirror
+from tests.blocks import printed_blocks
 from tests.engine.conftest import VERSION
 from tests.engine.small_vms import LAST_WORDS, ONE_VM, make_small, write_image
 from tests.engine.stack import PROJECT, SECONDS, Stack
@@ -312,10 +313,9 @@ def test_the_printed_commands_create_a_pool_and_a_network_on_a_remote_hypervisor
     refused = user.run("pulumi preview")
     assert refused.code != 0
     assert "Traceback" not in refused.text
-    commands = dict.fromkeys(re.findall(r"^ +((?:virsh |echo '<network>).*)$", refused.text, re.MULTILINE))
-    assert len(commands) == 6, "define, start and autostart, for the pool and for the network"
-    for command in commands:
-        user.succeed(command)
+    pool, network = sorted(printed_blocks(refused.text, "virsh |echo '<network>"), reverse=True)
+    user.succeed(pool)
+    user.succeed(network)
     assert FINDING not in user.succeed("pulumi preview")
 
 

@@ -23,6 +23,7 @@ from etcd_cluster.operations.state.fixes import REFRESH, Local
 from etcd_cluster.operations.state.fixes import UP as PULUMI_UP
 from etcd_cluster.operations.virsh import LOCALE
 from tests import mirror
+from tests.blocks import printed_blocks
 from tests.engine.small_vms import ONE_VM, make_small, write_image
 from tests.engine.workstations import UP, Workstation, installed, logged_in, started
 
@@ -130,6 +131,20 @@ def test_writes_outside_of_the_volumes_are_refused_and_the_printed_commands_keep
     vm.follow(refusal.fix[0].actions)
     assert drift.refuse_replacement("m1", vm.read()) is None
     assert not [path for path in vm.read().pool_volumes if path.endswith((".before", ".später"))]
+    assert vm.data_volume_has(7)
+
+
+def test_a_pasted_fix_keeps_the_overlay_if_the_merge_fails(vm: Vm) -> None:
+    vm.virsh(SNAPSHOT)
+    vm.write(7)
+    [block] = printed_blocks(str(drift.refuse_replacement("m1", vm.read())), "virsh ")
+    before = vm.belongings()
+    vm.virsh(f"blockcopy $VM vdb --dest {IMAGES}/busy --format qcow2 --transient-job")  # one job at a time
+    assert "already in active block job" in vm.user.fail(block)
+    vm.virsh("blockjob $VM vdb --abort")
+    vm.user.hypervisor.run(f"rm {IMAGES}/busy")
+    assert vm.belongings() == before
+    vm.follow(drift.refuse_replacement("m1", vm.read()).fix[0].actions)
     assert vm.data_volume_has(7)
 
 
@@ -241,8 +256,8 @@ def test_every_run_refuses_the_replacement_and_a_rebuild_lists_the_overlays(vm: 
     refused = user.run(UP)
     assert refused.code != 0
     assert vm.belongings() == before
-    for command in re.findall(r"^ +(virsh .*)$", refused.text, re.MULTILINE):
-        user.succeed(command)
+    [block] = printed_blocks(refused.text, "virsh ")
+    user.succeed(block)
     assert "does not keep these changes: 2 CPUs" in " ".join(user.succeed("pulumi preview").split())
     vm.virsh(SNAPSHOT)
     with user.edited() as config:

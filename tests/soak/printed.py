@@ -27,7 +27,7 @@ TEXTS = {
     "pulumi": r"(?:in the project directory, )?run ['«]pulumi (?P<arguments>[^'»]+)['»]",
     "command": r"in the project directory, run «etcd-cluster (?P<arguments>[^»]+) --stack (?P<stack>[^ »]+)»",
     "on_host": rf"on {MEMBERS}, run as root «(?P<command>[^»]+)»",
-    "move_away": rf"on {MEMBERS}, move these files aside as root «[^»]+ for f in (?P<paths>[^;]+); [^»]+»",
+    "move_away": rf"on {MEMBERS}, move these files aside as root «[^»]+ \(for f in (?P<paths>[^;]+); [^»]+»",
     "bring_back": rf"make the hosts? of {MEMBERS} reachable",
     "switch_off": rf"keep the hosts? of {MEMBERS} switched off until a reinstallation",
     "repair": rf"repair {MEMBERS}",

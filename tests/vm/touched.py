@@ -1,6 +1,5 @@
 """A cluster on VMs of an ordinary user, who follows what is printed."""
 
-import re
 import shlex
 import shutil
 import time
@@ -11,6 +10,7 @@ from pathlib import Path
 import yaml
 
 from tests import mirror
+from tests.blocks import printed_blocks
 from tests.engine.conftest import VERSION, lab, start_lab
 from tests.engine.workstations import LOCAL, UP, Workstation, installed, logged_in, started
 from tests.vm.dev import PROJECT
@@ -48,8 +48,8 @@ def _use_kernel_of_the_lab(user: Workstation) -> None:
 
 
 def follow_commands(user: Workstation, output: str) -> None:
-    for command in dict.fromkeys(re.findall(r"^ +(virsh .*?)(?: &&)?$", output, re.MULTILINE)):
-        user.succeed(command)
+    for block in printed_blocks(output, "virsh "):
+        user.succeed(block)
 
 
 def wait_until_healthy(user: Workstation) -> None:

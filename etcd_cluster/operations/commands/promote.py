@@ -3,6 +3,7 @@
 import difflib
 import json
 import re
+import shlex
 from argparse import ArgumentParser
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -89,12 +90,13 @@ def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
     written = read_yaml_mapping(path).get("config") or {}
 
     exceptions = promotion.exceptions if promotion else ()
-    cluster_option = f" {CLUSTER_OPTION} {own.name}" if own.has_neighbours else ""
+    cluster_option = (CLUSTER_OPTION, own.name) if own.has_neighbours else ()
+    compare_arguments = (*cluster_option, "--stack", stack, "--with", source)
     for key, place in _encrypted_places(written, image=options.image).items():
         print_progress(
             f"{path.name}: {place} is encrypted, so {key} was not changed.\n"
             "To see what differs, run in the project directory:\n"
-            f"  etcd-cluster compare{cluster_option} --stack {stack} --with {source}\n"
+            f"  etcd-cluster compare {shlex.join(compare_arguments)}\n"
             f"Then change {key} yourself"
         )
         exceptions = (*exceptions, key)
@@ -119,7 +121,7 @@ def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
     print_progress(
         f"{path.name} was changed.\n"
         "To see what this changes in the cluster, run in the project directory:\n"
-        f"  pulumi preview --stack {stack}"
+        f"  pulumi preview --stack {shlex.quote(stack)}"
     )
     _warn_of_lower_quota(configuration, changes)
     for reason in reasons_to_wait:
@@ -159,7 +161,7 @@ def _existing_file(stack: str) -> Path:
     if not path.exists():
         raise OperationError(
             f"{path} does not exist.\nCorrect --to, or create the stack in the project directory:\n"
-            f"  pulumi stack init {stack}\n"
+            f"  pulumi stack init {shlex.quote(stack)}\n"
         )
     return path
 

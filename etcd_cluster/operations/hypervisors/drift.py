@@ -124,7 +124,7 @@ def _options_to_merge(vm: LiveVm, foreign: dict[RecordedVolume, Disk]) -> Iterat
     actions += [vm.virsh("snapshot-delete", vm.name, one, "--metadata") for one in vm.snapshots]
     merged = [file for one, disk in foreign.items() for file in _above(disk, vm.paths[one])]
     actions += [vm.virsh("vol-delete", file) for file in merged if file in vm.pool_volumes]
-    note = "Run each command only if the one before it has succeeded. The VM keeps running."
+    note = "The VM keeps running."
     yield fix_option(*actions, AGAIN, note=note)
 
 
@@ -160,8 +160,8 @@ def _refuse_unless_running(vm: LiveVm) -> RefusalError | None:
         return None
     problem = f"the VM of {member} is not replaced, because"
     if not vm.is_persistent:
-        dump = vm.virsh("dumpxml", "--security-info", vm.name).command
-        define = Local(command=f"{dump} | {vm.virsh('define', '/dev/stdin').command}")
+        dump_command = vm.virsh("dumpxml", "--security-info", vm.name).command
+        define = Local(command=f"{dump_command} | {vm.virsh('define', '/dev/stdin').command}")
         return RefusalError(
             f"{problem} its domain runs, but is not defined.", fix_option(define, AGAIN)
         )
@@ -197,7 +197,7 @@ def refuse_larger_volume(vm: LiveVm, gibibytes: int) -> RefusalError:
 
 def grow_action(member: str) -> OnHost:
     """Return the step that grows the file system of an enlarged data volume."""
-    return OnHost(members=(member,), command=f"resize2fs /dev/{TARGETS['data']}")
+    return OnHost(members=(member,), command=shlex.join(["resize2fs", f"/dev/{TARGETS['data']}"]))
 
 
 def discarded_changes(vm: LiveVm) -> str:

@@ -49,9 +49,9 @@ def _create_advice(work: HypervisorWork) -> str:
     ip = f"<ip family='ipv{address.version}' address='{address}' prefix='{spec.subnet.prefixlen}'/>"
     commands = [("net-define", "/dev/stdin"), ("net-start", name), ("net-autostart", name)]
     xml = f"<network><name>{escape(name)}</name><forward/>{ip}</network>".replace("'", '"')
-    define, *start = (virsh_line(spec.uri, command) for command in commands)
+    define_command, *start = (virsh_line(spec.uri, command) for command in commands)
     lead = "to create a NAT network, run on this machine"
-    return with_commands(lead, f"echo {shlex.quote(xml)} | {define}", *start)
+    return with_commands(lead, f"echo {shlex.quote(xml)} | {define_command}", *start)
 
 
 def _check_bridge(work: HypervisorWork, bridge: str) -> Iterator[Finding]:
@@ -59,7 +59,9 @@ def _check_bridge(work: HypervisorWork, bridge: str) -> Iterator[Finding]:
     if exists is None and not work.is_established:
         found = f"the bridge {bridge} was not checked, because libvirt cannot look up interfaces"
         lead = "make sure that this command works on the hypervisor"
-        yield warning("network", found, with_commands(lead, f"ip link show {bridge}"))
+        yield warning(
+            "network", found, with_commands(lead, shlex.join(["ip", "link", "show", bridge]))
+        )
     elif exists is False:
         fix = (
             f"create this bridge, or correct {work.key}.bridge. "

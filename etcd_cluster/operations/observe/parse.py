@@ -35,7 +35,6 @@ except ImportError:  # PyYAML without libyaml
     from yaml import SafeLoader as Loader  # type: ignore[assignment]
 
 LINE_LENGTH = 300  # longer lines of the journal are cut after so many characters
-CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")  # a terminal would interpret these characters
 
 
 def parse_host(member: Member, printed: str) -> ObservedHost | Unreachable:
@@ -71,7 +70,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
     return ObservedHost(
         name=member.name,
         unit=_parse_unit(values["unit"]),
-        journal="\n".join(map(shorten_journal_line, values["journal"].splitlines())),
+        journal="\n".join(map(shorten_journal_line, values["journal"].split("\n"))),
         installed=not values["installed"],
         current=current,
         release=release,
@@ -98,7 +97,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         entries=parse_member_list(values["members"]),
         unstarted_voters=_parse_unstarted_voters(values["own_members"]),
         complaint=_complaint(values),
-        served=tuple(map(ServedCertificate.read, sorted(values["served"].splitlines()))),
+        served=tuple(map(ServedCertificate.read, values["served"].splitlines())),
         names=_certificate_names(values["certificate"]),
         addresses=tuple(re.findall(r"\binet6? ([^/\s]+)", values["addresses"])),
         clock=float(values["clock"]),
@@ -156,7 +155,7 @@ def shorten_journal_line(line: str) -> str:
         entry = json.loads(line)
         error = f": {entry['error']}" if entry.get("error") else ""
         line = f"{entry['level']}: {entry['msg']}{error}"
-    return CONTROL.sub(" ", line[:LINE_LENGTH])
+    return line[:LINE_LENGTH].replace("\n", " ")
 
 
 def _parse_unit(text: str) -> Unit:

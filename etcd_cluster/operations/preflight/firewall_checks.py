@@ -3,6 +3,7 @@
 No client exists yet to try a connection, so the check reads the rules.
 """
 
+import shlex
 from collections.abc import Iterator
 
 from etcd_cluster.etcd.text_layout import with_commands
@@ -59,11 +60,13 @@ def opening_commands(firewall: HostFirewall, desired: Desired) -> str:
     if desired.metrics_networks:
         ports.append(desired.metrics_port)
     if firewall.program == "ufw":
-        return with_commands(ON_HOST, f"ufw allow {','.join(map(str, ports))}/tcp")
+        return with_commands(
+            ON_HOST, shlex.join(["ufw", "allow", f"{','.join(map(str, ports))}/tcp"])
+        )
     zone, *others = firewall.zones
-    options = " ".join(f"--add-port={port}/tcp" for port in ports)
+    options = [f"--add-port={port}/tcp" for port in ports]
     # A reload would delete the rules that are not permanent.
-    command = f"firewall-cmd --zone={zone} {options}"
+    command = shlex.join(["firewall-cmd", f"--zone={zone}", *options])
     text = with_commands(ON_HOST, command, f"{command} --permanent")
     if others:
         text += f"Do the same for each zone that has members or clients: {', '.join(others)}.\n"

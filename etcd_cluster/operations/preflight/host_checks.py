@@ -1,6 +1,7 @@
 """Checks a host's system, disk, memory and data, and looks for leftovers of another etcd. Pure."""
 
 import math
+import shlex
 from collections.abc import Iterator, Mapping
 
 from etcd_cluster.etcd import paths
@@ -47,7 +48,7 @@ def login_shell_error(shell: str, user: str) -> Finding | None:
         "system",
         f"the login shell of {user} is {shell}, which cannot read the commands of this program",
         "set another `user` for this member.\n"
-        + with_commands(f"Or, {ON_HOST}", f"usermod --shell /bin/bash {user}"),
+        + with_commands(f"Or, {ON_HOST}", f"usermod --shell /bin/bash {shlex.quote(user)}"),
     )
 
 
@@ -229,7 +230,7 @@ def check_copy(target: DesiredMember, facts: Facts, desired: Desired) -> Iterato
                 "use an empty host.\n"
                 f"Or stop etcd and move the copied files aside. To do so, {ON_HOST}",
                 "systemctl disable --now etcd",
-                f"mv {paths.DATA}/member {paths.IDENTITY} {paths.INITIAL} {aside}",
+                f"mv {paths.DATA}/member {paths.IDENTITY} {paths.INITIAL} {shlex.quote(aside)}",
             ),
         )
 
@@ -282,7 +283,7 @@ def check_leftovers(facts: Facts) -> Iterator[Finding]:
             f"timers that this program did not install: {', '.join(facts.timers)}",
             with_commands(
                 f"if they belong to a previous cluster, {ON_HOST}",
-                f"systemctl disable --now {' '.join(facts.timers)}",
+                f"systemctl disable --now {shlex.join(facts.timers)}",
             ),
         )
 

@@ -1,6 +1,7 @@
 """Checks ports, connections between hosts, the release download or upload, and clocks. Pure."""
 
 import math
+import shlex
 from collections.abc import Iterator
 
 from etcd_cluster.config.preflight import Check
@@ -118,7 +119,8 @@ def check_source_address(host: str, address: str, visit: HostVisit) -> Iterator[
             f"its packets to the other members leave from {', '.join(wrong_addresses)}, "
             f"not from {address}",
             "set `address` to the address that the packets leave from, "
-            f"or set the source address of the route ('ip route replace ... src {address}')",
+            "or set the source address of the route "
+            f"('ip route replace ... src {shlex.quote(str(address))}')",
         )
 
 

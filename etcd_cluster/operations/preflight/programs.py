@@ -1,5 +1,6 @@
 """Checks for the tools that a member's host needs besides bash, coreutils and systemd. Pure."""
 
+import shlex
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -102,4 +103,4 @@ def _how_to_install(programs: Sequence[str], manager: str) -> str:
     names = sorted({package.dnf if manager == "dnf" else package.apt for package in packages})
     if not manager:
         return f"install {', '.join(names)}.\n"
-    return with_commands(ON_HOST, f"{manager} install {' '.join(names)}")
+    return with_commands(ON_HOST, shlex.join([manager, "install", *names]))

@@ -1,5 +1,6 @@
 """Evaluates trial runs of the systemd sandboxes for etcd and for copies of its data. Pure."""
 
+import shlex
 from collections.abc import Iterator, Sequence
 
 from etcd_cluster.etcd.text_layout import with_commands
@@ -41,7 +42,9 @@ def check_sandboxes(failures: Sequence[FailedSandbox]) -> Iterator[Finding]:
     """Report sandboxes that do not start. Only etcd's own sandbox causes an error."""
     for failure in failures:
         title = TITLES[failure.kind]
-        journal = with_commands(f"to see the reason, {ON_HOST}", f"journalctl -u {failure.unit}")
+        journal = with_commands(
+            f"to see the reason, {ON_HOST}", f"journalctl -u {shlex.quote(failure.unit)}"
+        )
         if not failure.status:
             why = failure.output or "its trial was killed, or did not finish in time"
             yield warning("sandbox", f"{title} was not checked: {why}", journal)

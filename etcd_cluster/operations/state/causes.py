@@ -60,7 +60,7 @@ KERNEL_LOG = with_commands("To see the errors of the disk, run on the host", "jo
 CHECK_LOOPBACK = "If it shows none, check the loopback interface and the firewall of the host."
 UNITS = "/etc/systemd/"
 WAL_SIZE = 64 * MIB  # etcd allocates each file of its write-ahead log in full
-RESTART_FROZEN = "systemctl kill --signal=KILL etcd; systemctl restart --no-block etcd"
+RESTART_FROZEN = "systemctl kill --signal=KILL etcd && systemctl restart --no-block etcd"
 
 
 class Cause(Record):
@@ -219,15 +219,15 @@ def open_files_option(name: str, files: Sequence[str]) -> FixOption:
     commands = []
     note = ""
     for file in files:
-        place = shlex.quote(file)
+        quoted = shlex.quote(file)
         if file.startswith(DATA):
             commands.append(f"chown -R etcd: {DATA}/member && chmod -R u+rwX {DATA}/member")
         elif file.startswith(str(paths.SSL)):
-            commands.append(f"chown etcd: {place} && chmod u+r {place}")
+            commands.append(f"chown etcd: {quoted} && chmod u+r {quoted}")
         elif file.endswith(".yml"):
-            commands.append(f"chmod a+r {place}")
+            commands.append(f"chmod a+r {quoted}")
         else:
-            commands.append(f"chmod a+rx {place}")
+            commands.append(f"chmod a+rx {quoted}")
             note = f"If {file} is on a file system with the mount option noexec, remove that first."
     repair = OnHost(members=(name,), command=" && ".join(dict.fromkeys(commands)))
     return fix_option(repair, UP, note=note)

@@ -16,8 +16,19 @@ from typing import Annotated, Literal
 from pydantic import AfterValidator, Field
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.etcd.text_layout import numbered_steps, paragraphs, sentence, with_commands
-from etcd_cluster.operations.invocation import command_line, typed_command, with_cluster_option
+from etcd_cluster.etcd.text_layout import (
+    numbered_steps,
+    paragraphs,
+    sentence,
+    with_commands,
+    with_lines,
+)
+from etcd_cluster.operations.invocation import (
+    command_line,
+    quote_arguments,
+    typed_command,
+    with_cluster_option,
+)
 from etcd_cluster.operations.state.desired import Desired, DesiredMember, Record
 
 IN_PROJECT = "in the project directory, run"
@@ -48,9 +59,10 @@ class Again(Record):
             text += f" without {' '.join(removed)}"
         if removed and self.add:
             text += " and"
-        if self.add:
-            text += f" with {' '.join(self.add)}"
-        return text
+        added = quote_arguments(self.add)
+        if "'" in added:  # wrapping could break a quoted argument
+            return with_lines(f"{text} with", added)
+        return f"{text} with {added}" if added else text
 
 
 class Pulumi(Record):
@@ -73,7 +85,8 @@ class Command(Record):
 
     def __str__(self) -> str:
         """Format this step of a fix as an instruction for the user."""
-        return with_commands(IN_PROJECT, command_line(" ".join(self.arguments), self.stack))
+        verb, *arguments = self.arguments
+        return with_commands(IN_PROJECT, command_line(verb, self.stack, *arguments))
 
 
 class OnHost(Record):
@@ -115,8 +128,8 @@ class MoveAway(Record):
     def command(self) -> str:
         """The shell command that moves the files into a new private directory under /root."""
         create = "aside=$(mktemp -d /root/etcd-aside.XXXXXX)"
-        move = '[ ! -e "$f" ] || mv --backup=numbered "$f" "$aside"'
-        return f"{create} && for f in {shlex.join(self.paths)}; do {move}; done"
+        move = '[ ! -e "$f" ] || mv --backup=numbered "$f" "$aside" || exit'
+        return f"{create} && (for f in {shlex.join(self.paths)}; do {move}; done)"
 
 
 class CopyFile(Record):

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from pydantic import Field
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.etcd.text_layout import with_commands, with_period
+from etcd_cluster.etcd.text_layout import with_lines, with_period
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.alarms import is_alarm, lasting_errors
 from etcd_cluster.operations.state.causes import (
@@ -74,9 +74,7 @@ def with_evidence(words: str, lines: Collection[str]) -> str:
     """Return why a member is unhealthy, followed by these lines of its journal, if any."""
     if not lines:
         return words
-    return (
-        f"{with_period(words)}\n{with_commands('Its latest warnings and errors', *lines)}".rstrip()
-    )
+    return f"{with_period(words)}\n{with_lines('Its latest warnings and errors', *lines)}".rstrip()
 
 
 class _ListedMember(NamedTuple):

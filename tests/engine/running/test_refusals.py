@@ -1,5 +1,7 @@
 """`pulumi up --skip-preview` refuses what the preview refuses, before it changes any resource."""
 
+import shlex
+
 import pytest
 
 from tests.engine.conftest import Machines
@@ -40,3 +42,13 @@ def test_logs_says_why_the_journal_is_empty(cluster: Stack, machines: Machines) 
     assert "journald has Storage=none" in text_of(done.stderr)
     assert "discarded" not in done.stdout.splitlines()
     assert "Storage" not in cluster.operation("logs", "m2").stderr
+
+
+def test_logs_prints_no_control_character_of_a_host(cluster: Stack, machines: Machines) -> None:
+    script = r"#!/bin/sh\nprintf 'Größe\033[2J\n'\n"
+    machines.run(
+        "m2", f"printf %b {shlex.quote(script)} >/usr/local/bin/journalctl; chmod +x /usr/local/bin/journalctl"
+    )
+    done = cluster.attempt_operation("logs", "m2")
+    machines.run("m2", "rm /usr/local/bin/journalctl")
+    assert done.stdout == "Größe\\u001b[2J\n"

@@ -165,12 +165,12 @@ def test_a_script_with_letters_of_several_bytes_is_read_to_its_end(place: Place)
 def test_the_reason_of_the_last_crash_is_in_the_journal_lines(place: Place) -> None:
     stack = ["", "goroutine 1 [running]:", *(["main.main(0x1, {0x2, 0x3})", "\t/src/main.go:1 +0x1"] * 9)]
     failed = "etcd.service: Failed with result 'exit-code'."
-    told = "\n".join(["panic: the reason", *stack, failed, "beginning anew"])
+    starting = "Starting etcd.service - etcd..."
+    told = "\n".join(["panic: the reason", *stack, failed, starting])
     (place.bin / "journalctl").write_text(f"#!/bin/bash\ncat <<'END'\n{told}\nEND\n")
     (place.bin / "journalctl").chmod(0o755)
     said = place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout
-    assert f"panic: the reason\n{failed}\n" in said
-    assert "beginning anew" not in said
+    assert f"panic: the reason\n{failed}\n{starting}\n" in said
 
 
 def test_a_host_is_stopped_only_if_it_has_the_member_with_that_peer_url(place: Place) -> None:

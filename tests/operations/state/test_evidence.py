@@ -131,7 +131,10 @@ def test_the_evidence_of_real_journals_has_no_routine_lines(minor: str) -> None:
 
 def test_no_control_character_of_a_journal_reaches_the_terminal() -> None:
     lines = ["\x1b[2Jplain", json.dumps({"level": "warn", "msg": "a\x1b[2J\nb", "error": "\x9b"})]
-    assert all(shorten_journal_line(line).isprintable() for line in lines)
+    seen = changed(HEALTHY, "m2", entries=None, journal="\n".join(map(shorten_journal_line, lines)))
+    for text in (status_table(build_status(seen, DESIRED)), preview_text(seen)):
+        assert "a\\u001b[2J b" in text
+        assert text.replace("\n", "").isprintable()
 
 
 def test_the_errors_of_a_running_etcd_prove_no_damage() -> None:

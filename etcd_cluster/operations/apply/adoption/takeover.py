@@ -1,6 +1,7 @@
 """Takes over one member of a running cluster, and gives it back if it is not healthy afterwards."""
 
 import json
+import shlex
 from functools import partial
 from typing import NoReturn
 
@@ -130,13 +131,13 @@ async def _finish(
             f"{name}: the package {package} was not removed, and its next upgrade restarts the "
             f"member. dpkg printed: {output}"
         )
-        command = f"apt-get remove {package}"
+        command = shlex.join(["apt-get", "remove", *package.split()])
     elif output:
         problem = (
             f"{name}: an upgrade of the package {output} can restart the member, and its removal "
             "can stop it."
         )
-        command = f"rpm --erase --noscripts {output}"
+        command = shlex.join(["rpm", "--erase", "--noscripts", *output.split()])
     else:
         return
     print_progress(f"{problem}\n{fix_option(OnHost(members=(name,), command=command))}")

@@ -96,7 +96,7 @@ def _machine_obstacle(manifest: "dict[str, Any]") -> str:
         return (
             f"The bundle is for {manifest['platform']}, but this machine is {own_platform()}.\n"
             "Make another one, on a machine with internet access:\n"
-            f"  etcd-cluster bundle --platform {own_platform()}"
+            f"  etcd-cluster bundle --platform {shlex.quote(own_platform())}"
         )
     if python != own_python():
         return (
@@ -199,10 +199,10 @@ def main() -> int:
     except KeyboardInterrupt:
         _say("The installation was interrupted. Run the command again to finish it.")
         return INTERRUPTED
-    commands = shlex.quote(str(folder / "bin"))
+    quoted = shlex.quote(str(folder / "bin"))
     _say(
         "etcd-cluster and Pulumi are installed. In each new shell, run:",
-        f'  export PATH={commands}:"$PATH"',
+        f'  export PATH={quoted}:"$PATH"',
     )
     return 0
 

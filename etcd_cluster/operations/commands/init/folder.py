@@ -2,6 +2,7 @@
 
 import os
 import re
+import shlex
 import shutil
 from collections.abc import Mapping
 from contextlib import ExitStack
@@ -75,7 +76,7 @@ def plan_folder(stack: str) -> ProjectFolder:
             "To create its cluster, run 'pulumi up'. For another cluster, add --stack NAME.\n"
             f"For more members, run in this folder:\n  {PROGRAM} init --add HOST\n"
             "If the stack has no cluster, this command removes the stack and its file:\n"
-            f"  pulumi stack rm {stack}"
+            f"  pulumi stack rm {shlex.quote(stack)}"
         )
     if taken := [str(path) for path in folder.project_files if os.path.lexists(path)]:
         raise RefusalError(

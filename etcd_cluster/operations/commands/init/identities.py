@@ -16,6 +16,7 @@ from etcd_cluster.operations.ssh.auth import NoAccessError, login_keys
 from etcd_cluster.operations.ssh.identity_file import CERTIFICATE, identity_keys
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.state.desired import SshAccess
+from etcd_cluster.shell.arguments import quote_argument
 
 
 @dataclass(frozen=True)
@@ -105,7 +106,8 @@ def _with_private_key(certificate: LoginKey, files: Sequence[LoginKey]) -> Login
 def agent_command(files: Sequence[Path]) -> str:
     """Return the shell command that loads these keys into an SSH agent."""
     start = "" if os.environ.get("SSH_AUTH_SOCK") else 'eval "$(ssh-agent)" && '
-    return f"  {start}ssh-add {' '.join(map(short_path, files)) or 'KEY'}"
+    quoted = " ".join(quote_argument(short_path(file), home="~/") for file in files)
+    return f"  {start}ssh-add {quoted or 'KEY'}"
 
 
 def _named_keys(typed: str, *, has_agent: bool) -> list[LoginKey]:

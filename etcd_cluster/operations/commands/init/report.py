@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.etcd.text_layout import WIDTH, sentence, wrap_text
+from etcd_cluster.etcd.text_layout import WIDTH, sentence, with_commands, wrap_text
 from etcd_cluster.operations.commands.init.backend import SERVICE
 from etcd_cluster.operations.commands.init.folder import ProjectFolder
 from etcd_cluster.operations.commands.init.loopback import BYPASS_PROXY
@@ -225,22 +225,23 @@ def _next_text(result: InitResult) -> str:
         sentences.append("Repair the errors. Then create the cluster:")
     else:
         sentences.append("To create the cluster, run:")
-    commands = [f"  {command}" for command in _next_commands(result)]
+    block = with_commands(" ".join(sentences).removesuffix(":"), *_next_commands(result))
     if result.needs_export:
-        commands[0] += "   # type the passphrase"
-    return wrap_text("\n".join([" ".join(sentences), *commands]), hanging="")
+        block = block.replace(" &&\n", " &&   # type the passphrase\n", 1)
+    return wrap_text(block.rstrip(), hanging="")
 
 
 def _next_commands(result: InitResult) -> list[str]:
-    option = "" if result.is_selected else f" --stack {shlex.quote(result.stack)}"
+    quoted_option = "" if result.is_selected else f" --stack {shlex.quote(result.stack)}"
     commands = [EXPORT_PASSPHRASE] if result.needs_export else []
     if result.is_loopback_proxied:
         commands.append(BYPASS_PROXY)
     if result.needs_install:
         commands.append("pulumi install")
     if result.store_login:
-        commands.append(f"{set_secret_command('backup.credentials', option)} < FILE")
+        commands.append(f"{set_secret_command('backup.credentials', quoted_option)} < FILE")
     if cluster := result.proposal.cluster:
-        adopt = f"pulumi config set{option} etcd-cluster:adopt {cluster.cluster_id}"
-        return [*commands, adopt, f"pulumi preview{option}"]
-    return [*commands, f"pulumi up --suppress-outputs{option}"]
+        quoted_id = shlex.quote(cluster.cluster_id)
+        adopt = f"pulumi config set{quoted_option} etcd-cluster:adopt {quoted_id}"
+        return [*commands, adopt, f"pulumi preview{quoted_option}"]
+    return [*commands, f"pulumi up --suppress-outputs{quoted_option}"]

@@ -3,6 +3,7 @@
 import hashlib
 import os
 import re
+import shlex
 import subprocess
 import sys
 import tarfile
@@ -247,7 +248,7 @@ def _binaries_source(directory: Path, architecture: str) -> Keys:
         raise RefusalError(
             f"{directory} has no {CHECKSUMS} with {', '.join(BINARIES)}.\n"
             "Name the archive of the release with --release. Or check the binaries, and run this "
-            f"in their directory:\n  sha256sum {' '.join(BINARIES)} > {CHECKSUMS}"
+            f"in their directory:\n  sha256sum {shlex.join(BINARIES)} > {CHECKSUMS}"
         )
     for name, sha256 in checksums.items():
         _require_checksum(directory / name, sha256)

@@ -1,7 +1,6 @@
 """Compares the selected etcd keys of a source with the live keys, one page at a time."""
 
 import os
-import shlex
 from collections.abc import AsyncIterator
 
 from etcd_cluster.operations.commands.keys.options import KeyOptions
@@ -78,7 +77,7 @@ async def _chosen_ranges(
     for problem, keys in named.items():
         if not await source.keys.first_keys(keys):
             earlier = earlier_option(source.earlier, options.choice, desired.stack)
-            arguments = ("keys", "--from", shlex.quote(options.source))
+            arguments = ("keys", "--from", options.source)
             listing = fix_option(
                 Command(arguments=arguments, stack=desired.stack),
                 when="you want to see all that is missing",

@@ -3,7 +3,6 @@
 import os
 import posixpath
 import re
-import shlex
 from argparse import ArgumentParser
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -121,7 +120,7 @@ class KeyOptions(CommandOptions):
             words += ["--etcd-prefix", self.etcd_prefix]
         for prefix in self.without:
             words += ["--without", prefix]
-        return tuple(map(shlex.quote, words))
+        return tuple(words)
 
     @property
     def is_whole(self) -> bool:

@@ -4,6 +4,7 @@ import asyncio
 import sys
 from contextlib import suppress
 
+from etcd_cluster.etcd.text_layout import escape_controls
 from etcd_cluster.operations.commands.keys.source import kept_open
 from etcd_cluster.operations.commands.restore.consent import Question, ask_for_consent
 from etcd_cluster.operations.ssh.interface import Session
@@ -12,7 +13,7 @@ from etcd_cluster.operations.state.desired import Desired
 
 async def confirm(proposal: str, desired: Desired, session: Session, *, yes: bool) -> None:
     """Print the proposal and, unless `yes` is set, ask. Raise StoppedError if the user declines."""
-    sys.stderr.write(f"\n{proposal}\n\n")
+    sys.stderr.write(f"\n{escape_controls(proposal)}\n\n")
     if yes:
         return
     stack = desired.stack.rpartition("/")[2]

@@ -185,7 +185,7 @@ def _proposal_lines(
 
 
 def _undo_line(undo: UndoFile, desired: Desired) -> str:
-    return command_line(f"restore-keys --undo {undo.path}", desired.stack)
+    return command_line("restore-keys", desired.stack, "--undo", str(undo.path))
 
 
 def _outcome_json(outcome: KeyOutcome, comparison: KeyComparison, undo: UndoFile) -> str:

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from pydantic import SecretStr, ValidationError
 
+from etcd_cluster.etcd.text_layout import escape_controls
 from etcd_cluster.operations.commands.shared.declaration import (
     NO_RESULT,
     Answer,
@@ -92,7 +93,7 @@ async def _relay(request: RelayRequest, arguments: Sequence[str]) -> None:
             return
         errors = await hosts.install(name, arguments, request.shell_input.get_secret_value())
         if request.is_shown:
-            sys.stderr.write(errors)
+            sys.stderr.write(escape_controls(errors))
 
 
 COMMAND = Subcommand(

@@ -8,6 +8,7 @@ from contextlib import suppress
 from datetime import datetime
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.text_layout import escape_controls
 from etcd_cluster.operations.commands.shared.declaration import Answer, CommandOptions
 from etcd_cluster.operations.commands.shared.edits import WaitingEdits, read_edits
 from etcd_cluster.operations.commands.status.model import build_status, with_edits
@@ -112,7 +113,7 @@ def frame(text: str, columns: int, lines: int, now: datetime | None = None) -> s
     room = max(1, lines - 2)  # the last two lines are an empty one and the footer
     if len(rows) > room:
         rows = [*rows[: room - 1], f"({len(rows) - room + 1} more lines: enlarge the window)"]
-    body = "".join(f"{row[:columns]}\x1b[K\r\n" for row in [*rows, ""])
+    body = "".join(f"{escape_controls(row)[:columns]}\x1b[K\r\n" for row in [*rows, ""])
     footer = f"{now or datetime.now():%H:%M:%S}  Ctrl-C quits"
     return f"\x1b[H{body}{footer[:columns]}\x1b[J"
 

@@ -1,6 +1,7 @@
 """Parses the output of adoption_process.sh. Pure."""
 
 import posixpath
+import shlex
 from collections.abc import Mapping, Sequence
 
 import yaml
@@ -135,7 +136,7 @@ def _moved_files(
 
 def _drop_in_folders(unit: Mapping[str, str]) -> list[str]:
     """Return the drop-in directories of etcd.service, which would also apply to our unit."""
-    folders = set(map(posixpath.dirname, unit.get("DropInPaths", "").split()))
+    folders = set(map(posixpath.dirname, shlex.split(unit.get("DropInPaths", ""))))
     return sorted(folder for folder in folders if folder.endswith("/etcd.service.d"))
 
 

@@ -152,12 +152,12 @@ def _denial_obstacle(user: str, *, is_checked: bool) -> AdoptionObstacle:
             "authentication is enabled, and the certificate of the member has no common name",
             with_commands(f"{AS_ROOT} (users and roles are kept)", "etcdctl auth disable"),
         )
-    word = shlex.quote(user)
-    problem = f"the common name {word} does not have the role root"
+    quoted = shlex.quote(user)
+    problem = f"the common name {quoted} does not have the role root"
     condition = ""
     if not is_checked:
-        problem = f"it was not checked whether the common name {word} has the role root"
-        condition = f", unless 'etcdctl user get {word}' shows that role"
+        problem = f"it was not checked whether the common name {quoted} has the role root"
+        condition = f", unless 'etcdctl user get {quoted}' shows that role"
     return AdoptionObstacle(
         "grant_root",
         f"authentication is enabled, and {problem}. "
@@ -165,8 +165,8 @@ def _denial_obstacle(user: str, *, is_checked: bool) -> AdoptionObstacle:
         "Until the takeover has ended, clients of etcd's gateway can use that role too",
         with_commands(
             f"{AS_ROOT}{condition}",
-            f"etcdctl user add {word} --no-password",
-            f"etcdctl user grant-role {word} root",
+            f"(etcdctl user get {quoted} || etcdctl user add {quoted} --no-password)",
+            f"etcdctl user grant-role {quoted} root",
         ),
     )
 

@@ -1,5 +1,6 @@
 """Builds the refusals for etcd keys that cannot be compared or must not be restored. Pure."""
 
+import shlex
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
@@ -137,7 +138,7 @@ def _namespace_refusals(keys: Collection[bytes], live: LiveObjects) -> Iterator[
     for key in sorted(keys):
         name = printable_key(key.rpartition(b"/")[2])
         if key not in live.containers:
-            words = with_commands(WITH_KUBECTL, f"kubectl create namespace {name}")
+            words = with_commands(WITH_KUBECTL, f"kubectl create namespace {shlex.quote(name)}")
             create = ByHand(task="create_namespace", words=words)
             yield Refusal(
                 problem=f"the namespace {name} does not exist, but its objects would be listed.",
@@ -153,7 +154,8 @@ def _namespace_refusals(keys: Collection[bytes], live: LiveObjects) -> Iterator[
                 "so its objects would be deleted again.",
                 fix=(
                     fix_option(
-                        Wait(until=f"'kubectl get namespace {name}' does not find it"), AGAIN
+                        Wait(until=f"'kubectl get namespace {shlex.quote(name)}' does not find it"),
+                        AGAIN,
                     ),
                     fix_option(earlier, when="it is gone already"),
                 ),

@@ -3,6 +3,7 @@
 A deletion in etcd skips the finalizers: pods keep running, and a mounted claim loses its volume.
 """
 
+import shlex
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -59,7 +60,7 @@ def _kubectl_option(objects: Sequence[CreatedObject]) -> FixOption:
     names = sorted(one.parts.name for one in objects if one.parts.kind == kubernetes.NAMESPACES)
     words = "delete the objects with 'kubectl delete'"
     if names:
-        command = f"kubectl delete namespace {printable_key(b' '.join(names))}"
+        command = shlex.join(["kubectl", "delete", "namespace", *map(printable_key, names)])
         words = with_commands(WITH_KUBECTL, command)
     return fix_option(
         ByHand(task="delete_objects", words=words),

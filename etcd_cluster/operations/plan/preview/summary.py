@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Sequence
 
-from etcd_cluster.etcd.text_layout import with_commands
+from etcd_cluster.etcd.text_layout import with_lines
 from etcd_cluster.operations.plan.adoption.steps import TakeOver
 from etcd_cluster.operations.plan.preview.plan_text import PlanText
 from etcd_cluster.operations.plan.questions import names_of, quorum_of, voting_entries
@@ -41,7 +41,7 @@ def describe_evidence(
     """Return the journal lines of each unhealthy member, unless `besides` has its health issue."""
     stated = {issue.member for issue in besides}
     return [
-        with_commands(f"The latest warnings and errors of {issue.member}", *issue.evidence)
+        with_lines(f"The latest warnings and errors of {issue.member}", *issue.evidence)
         for issue in health_issues(observation, desired)
         if issue.evidence and issue.member not in stated
     ]

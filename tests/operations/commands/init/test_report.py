@@ -46,7 +46,7 @@ def test_each_advice_is_printed_once_and_its_command_stays_on_one_line() -> None
 
 
 def test_it_ends_with_all_that_is_left_to_do() -> None:
-    assert result_text(RESULT).splitlines()[-3:] == [f"  {command}" for command in COMMANDS]
+    assert result_text(RESULT).endswith(":\n  " + " &&\n  ".join(COMMANDS))
     assert json.loads(result_json(RESULT))["next"] == COMMANDS
     assert RESULT.has_errors
 

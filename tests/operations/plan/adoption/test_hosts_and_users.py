@@ -42,6 +42,11 @@ def test_a_unit_outside_of_etc_moves_away_with_its_own_drop_ins(place: str) -> N
     assert (process.starter, process.files) == ("unit", (f"{unit}.d", unit))
 
 
+def test_a_drop_in_whose_name_systemctl_quotes_is_found() -> None:
+    unit = "/usr/lib/systemd/system/etcd.service"
+    assert process_of(unit, f'"{unit}.d/my limits.conf"').files == (f"{unit}.d", unit)
+
+
 def test_a_generated_unit_is_not_taken_over() -> None:
     assert process_of("/run/systemd/generator/etcd.service").starter == "unknown"
 

@@ -93,6 +93,12 @@ def test_no_program_that_fails_counts_as_well(sound: Place, script: str) -> None
     assert unreported == []
 
 
+def test_the_mount_point_of_the_data_keeps_its_characters(sound: Place) -> None:
+    write_program(sound, "findmnt", r"[[ $* != *--fstab* ]] && echo 'ext4 /srv/Gr\xc3\xb6\xc3\x9fe 2'")
+    write_program(sound, "systemd-detect-virt", "false")
+    assert parse_inspection(sound.run("inspect", **VALUES).stdout).passing_mount == "/srv/Größe 2"
+
+
 def test_every_probe_has_its_words() -> None:
     assert SUBJECTS.keys() == set(get_args(Probe))
 
