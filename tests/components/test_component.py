@@ -128,7 +128,7 @@ def test_a_first_preview_has_all_resources_and_no_stand_in(program) -> None:
             "members=HOSTS | {'m2': HOSTS['m2'] | {'host_key': pulumi.Output.secret('-----BEGIN secret')}}",
             "members.m2.host_key\n    is not an SSH host key",
         ),
-        (f"ssh={{'private_key': made('key', {PUBLIC_KEY!r})}}", "ssh.private_key: [secret]\n    is not a private key"),
+        (f"ssh={{'private_key': made('key', {PUBLIC_KEY!r})}}", "ssh.private_key: [secret]\n    is a public key"),
     ],
 )
 def test_an_error_names_the_argument(refusal, arguments: str, error: str) -> None:
