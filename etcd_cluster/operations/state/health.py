@@ -223,6 +223,8 @@ def _is_wait_useless(host: ObservedHost, observation: Observation) -> bool:
 
 def _is_stuck(host: ObservedHost, observation: Observation) -> bool:
     """Return whether etcd is stopped, or runs with a known fault that only a repair removes."""
+    if host.identity is None or host.former:  # another unit or the kubelet may be starting etcd
+        return False
     if host.unstarted_voters:
         return len(host.unstarted_voters) >= len(host.peers)  # then the others are no majority
     if host.runs_without_answer:

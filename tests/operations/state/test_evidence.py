@@ -172,6 +172,7 @@ def test_running_members_get_their_files_back_without_a_restart_even_if_a_change
     [
         (SYMPTOMS["is stopped"], {}, True),
         (SYMPTOMS["does not answer"], {"unreadable": (KEY,)}, True),
+        (SYMPTOMS["is stopped"] | {"identity": None}, {}, False),
         (SYMPTOMS["does not answer"], {}, False),
         (SYMPTOMS["does not answer"], {"changed": ("/opt/etcd/x",)}, False),
         (SYMPTOMS["does not answer"] | {"defragmenting": True}, {}, False),
