@@ -288,7 +288,10 @@ def test_a_stack_of_the_seventh_release_keeps_its_members_its_preflight_and_its_
 
         stack.program = PROJECT
         stack.operation("status")
-        assert not re.search("(restart|remove) m|to (replace|delete)|-preflight ", stack.pulumi("preview"))
+        preview = stack.pulumi("preview")
+        assert not re.search("(restart|remove) m|to (create|replace|delete)", preview)
+        # This resource records the version of the program.
+        assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == {"test-client-files"}
         stack.up()
         stack.pulumi("preview", "--expect-no-changes")
         after = stack.outputs()

@@ -112,7 +112,7 @@ class KeyOptions(CommandOptions):
 
     @property
     def choice(self) -> tuple[str, ...]:
-        """The shell-quoted arguments that repeat this selection of etcd keys in another command."""
+        """The arguments that repeat this selection of etcd keys in another command."""
         words = list(self.prefixes)
         for name in self.namespaces:
             words += ["--namespace", name]
