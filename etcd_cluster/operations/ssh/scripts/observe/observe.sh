@@ -187,10 +187,10 @@ report_reset_directory() {
 
 # In a crash loop, only the pause between two starts shows the failure, so wait briefly for it.
 read_unit() {
-  local last=$((SECONDS + SECONDS_EACH))
+  local deadline=$((SECONDS + SECONDS_EACH))
   while unit=$(systemctl show etcd.service -p LoadState -p ActiveState -p SubState -p Result -p NRestarts \
     -p MainPID -p InvocationID -p Job); do
-    [[ "$unit" =~ NRestarts=[1-9] && "$unit" =~ SubState=(start|stop|final) ]] && ((SECONDS < last)) || return 0
+    [[ "$unit" =~ NRestarts=[1-9] && "$unit" =~ SubState=(start|stop|final) ]] && ((SECONDS < deadline)) || return 0
     sleep 0.2
   done
   return 1
@@ -231,12 +231,12 @@ printf -v now '%(%s)T' -1
 report clock "$now"
 report unit "$unit"
 if [[ "$unit" != *SubState=running* && "$unit" != *LoadState=not-found* ]]; then
-  journal=$(end_of_journal 2>/dev/null || true)
+  latest=$(end_of_journal 2>/dev/null || true)
   # systemd does not say which dependency.
-  [[ "${journal: -300}" != *"Dependency failed"* ]] || journal+=$'\n'$(print_failed_dependencies)
-  report journal "$journal"
+  [[ "$latest" != *"Dependency failed"* ]] || latest+=$'\n'$(print_failed_dependencies)
+  report journal "$latest"
   # etcd logs this every few seconds while it waits for quorum.
-  if [[ "$process" != 0 && "$journal" == *"failed to publish local member"* ]]; then report_own_members; fi
+  if [[ "$process" != 0 && "$latest" == *"failed to publish local member"* ]]; then report_own_members; fi
   # For root, only a read-only file system is not writable.
   for place in "$ROOT/data" "$ROOT"; do
     if [[ -d "$place" && ! -w "$place" ]]; then report read_only "$place"; fi
