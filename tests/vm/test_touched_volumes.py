@@ -10,9 +10,9 @@ from tests.vm.touched import POOL, REFRESH, STATUS, cluster_on_vms, follow_comma
 
 pytestmark = [pytest.mark.vm, pytest.mark.soak]
 ETCDCTL = "etcdctl --dial-timeout 120s --command-timeout 120s"  # the VM is emulated
-# The inspection reads the journal after the health check has passed.
+# The inspection reads the journal after the health check has passed. The first writes can reuse blocks of the volume.
 WRITING_JOURNALCTL = """cat >/usr/local/bin/journalctl <<'END'\n#!/bin/sh
-case "$*" in *--since=-1h*) rm "$0"; dd if=/dev/urandom of=/var/tmp/written bs=1M count=48 conv=fsync ;; esac
+case "$*" in *--since=-1h*) rm "$0"; dd if=/dev/zero of=/var/tmp/written bs=1M count=300 oflag=direct ;; esac
 exec /usr/bin/journalctl "$@"
 END
 chmod 755 /usr/local/bin/journalctl"""
