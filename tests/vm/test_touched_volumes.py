@@ -98,8 +98,9 @@ def test_a_pool_that_fills_up_during_the_check_is_named_at_once(user: Workstatio
     status = user.run(STATUS)
     user.hypervisor.run("rm /srv/other")
     text = " ".join(status.text.split())
-    assert "0 of 1 members healthy" in text
-    assert "its VM is paused (I/O error)" in text
+    assert status.code == 4
+    assert "members healthy" not in text
+    assert "m1: the host is unreachable: its VM is paused (I/O error)" in text
     assert "space in the storage pool default" in text
     follow_commands(user, status.text)
     wait_until_healthy(user)
