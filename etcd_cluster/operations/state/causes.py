@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from pydantic import Field
 
 from etcd_cluster.etcd import paths
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.state.desired import Record
 from etcd_cluster.operations.state.fixes import (
@@ -71,7 +72,7 @@ class Cause(Record):
     # Identifies the cause if `words` contains the state of the unit, which keeps changing.
     topic: str = Field(default="", exclude=True)
     alarms: tuple[str, ...] = Field(default=(), exclude=True)  # those that `words` quotes
-    evidence: tuple[str, ...] = ()  # lines of the journal, if `words` is only a symptom
+    evidence: tuple[str, ...] = ()  # the lines of the journal that show the cause, or may show it
 
 
 def known_cause(host: ObservedHost, observation: Observation) -> Cause | None:
@@ -180,7 +181,7 @@ def failure_cause(host: ObservedHost) -> Cause | None:
     for error in [last_error(host), *reversed(ERROR.findall(_last_attempt(host)))]:
         for read in (_access_cause, _memory_cause, _disk_cause, _network_cause, _lock_cause):
             if cause := read(host, error):
-                return cause
+                return copy_with(cause, evidence=(error,) if error else ())
     return None
 
 

@@ -97,9 +97,9 @@ def test_a_refusal_has_the_evidence_and_nothing_repeats_it() -> None:
     assert status_table(status).count(CAUSE) == 1
 
 
-def test_a_known_cause_needs_no_evidence() -> None:
+def test_a_known_cause_has_only_the_line_that_proves_it() -> None:
     full = changed(HEALTHY, "m2", **SILENT, unit=CRASHES, journal=f"{CAUSE}\nfatal: no space left on device")
-    assert [issue.evidence for issue in health_issues(full, DESIRED)] == [()]
+    assert [issue.evidence for issue in health_issues(full, DESIRED)] == [("fatal: no space left on device",)]
 
 
 def test_the_evidence_is_the_same_at_every_moment_of_a_crash_loop() -> None:

@@ -59,7 +59,7 @@ class MemberStatus(Record):
     host: str
     unit: str = ""
     health: str  # HEALTHY, or the health issue
-    # Its latest warnings and errors, if the cause of the health issue is not known.
+    # Its latest warnings and errors, or the one that proves the cause of the health issue.
     evidence: tuple[str, ...] = Field(default=(), exclude_if=not_)
     fix: Fix = ()  # of the health issue, or of its first finding
     leader: bool = False
