@@ -1,10 +1,10 @@
-"""`help`: prints a page of the manual. It needs no stack, Pulumi or internet access."""
+"""`help`: prints or searches the manual. It needs no stack, Pulumi or internet access."""
 
 import difflib
 import re
 import sys
 from argparse import ArgumentParser
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -24,6 +24,9 @@ MANUAL_FOLDERS = (PACKAGE_FOLDER / "docs", PACKAGE_FOLDER.parent / "docs")  # in
 PAGE_LINK = re.compile(r"\]\((docs/|\.\./(?=CHANGELOG))?[\w-]+\.md[#)]")
 OPEN_LINKS = f"To open a link to NAME.md, run '{PROGRAM} help NAME'."
 SIMILAR = 0.4  # the minimum similarity (0 to 1) for a topic to be suggested
+# A heading and the text up to the next one. In a code block, '#' starts a comment.
+SECTION = re.compile(r"^#+ ([^\n]+)((?:```.*?```|.)*?)(?=^#+ |\Z)", re.MULTILINE | re.DOTALL)
+MAX_SECTIONS = 20  # the result of a search fits on one screen
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -35,21 +38,27 @@ class HelpOptions(CommandOptions):
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Add the topic argument."""
-        topic = "a page of the manual, or a command; if not set, the pages are listed"
+        topic = "a page, a command, or words to search for; if not set, the pages are listed"
         parser.add_argument("words", nargs="*", metavar="TOPIC", help=topic)
 
 
 def show_help(options: HelpOptions, _stdin: str) -> Answer:
-    """Return the requested manual page, else that command's --help. Without a topic, list all."""
+    """Return the requested page, a command's --help, or the sections that contain the words.
+
+    Without a topic, list all pages.
+    """
     pages = manual_pages()
-    topic = topic_name(" ".join(options.words))
+    typed = " ".join(options.words)
+    topic = topic_name(typed)
     if not topic:
         return Answer(_topic_list(pages))
     if topic in pages:
-        return Answer(_page_text(topic, pages[topic]))
+        return Answer(_printable(_page_text(topic, pages[topic])))
     if topic in MODULES:
         return Answer(command_parser(load_command(topic)).format_help().rstrip())
-    raise _unknown_topic_error(topic, pages)
+    if sections := _sections_containing(typed, pages):
+        return Answer(_printable(_section_list(typed, sections)))
+    raise _unknown_topic_error(typed, pages)
 
 
 def manual_pages() -> dict[str, Path]:
@@ -90,13 +99,43 @@ def _page_text(topic: str, path: Path) -> str:
         hints.append(f"For the options of the command, run '{PROGRAM} {topic} --help'.")
     if PAGE_LINK.search(page):
         hints.append(OPEN_LINKS)
-    text = "\n".join([page, "", *hints]).rstrip()
-    # A terminal that does not use UTF-8 cannot display some characters.
+    return "\n".join([page, "", *hints]).rstrip()
+
+
+def _sections_containing(words: str, pages: Mapping[str, Path]) -> list[tuple[str, str]]:
+    """Return the topic and heading of each section that contains `words`, best match first.
+
+    Case and line breaks are ignored. A match in the heading counts most, then the number of
+    matches. The changelog comes last, because it describes earlier releases.
+    """
+    phrase = re.compile(r"\s+".join(map(re.escape, words.split())), re.IGNORECASE)
+    ranked = []
+    for topic, path in pages.items():
+        for heading, text in SECTION.findall(path.read_text(encoding="utf-8")):
+            if matches := phrase.findall(f"{heading}\n{text}"):
+                rank = (topic == "changelog", not phrase.search(heading), -len(matches))
+                ranked.append((rank, topic, heading))
+    return [(topic, heading) for _, topic, heading in sorted(ranked)]
+
+
+def _section_list(words: str, sections: Sequence[tuple[str, str]]) -> str:
+    shown = sections[:MAX_SECTIONS]
+    width = max(len(topic) for topic, _ in shown)
+    lines = [f"  {topic:{width}}  {heading}" for topic, heading in shown]
+    title = f"Sections of the manual that contain '{words}' ({len(shown)} of {len(sections)}):"
+    topic = shown[0][0]
+    hint = f"To read a section, open its page. For the first one, run '{PROGRAM} help {topic}'."
+    return "\n".join([title, "", *lines, "", hint])
+
+
+def _printable(text: str) -> str:
+    """Replace the characters that a terminal without UTF-8 cannot display."""
     encoding = sys.stdout.encoding or "utf-8"
     return text.encode(encoding, errors="replace").decode(encoding)
 
 
-def _unknown_topic_error(topic: str, pages: Collection[str]) -> InvalidInputError:
+def _unknown_topic_error(typed: str, pages: Collection[str]) -> InvalidInputError:
+    topic = topic_name(typed)
     commands = [name for name in MODULES if load_command(name).group is not CommandGroup.PULUMI]
     names = [*pages, *commands]
     nearest = [name for name in names if name.startswith(topic)]
@@ -104,14 +143,15 @@ def _unknown_topic_error(topic: str, pages: Collection[str]) -> InvalidInputErro
         nearest = difflib.get_close_matches(topic, names, n=1, cutoff=SIMILAR)
     suggestion = f" Did you mean '{PROGRAM} help {nearest[0]}'?" if nearest else ""
     return InvalidInputError(
-        f"the manual has no topic '{topic}'.{suggestion}\nThe topics are: {', '.join(pages)}"
+        f"'{typed}' is not a topic, and no section of the manual contains it.{suggestion}\n"
+        f"The topics are: {', '.join(pages)}"
     )
 
 
 COMMAND = Subcommand(
     name="help",
     group=CommandGroup.MANUAL,
-    summary="print a page of the manual; without a topic, list the pages",
+    summary="print a page of the manual, search it for a word, or list the pages",
     example="recovery",
     options=HelpOptions,
     action=show_help,

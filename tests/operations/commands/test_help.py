@@ -3,21 +3,25 @@
 import os
 import re
 import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from etcd_cluster.operations.commands import help as help_command
-from etcd_cluster.operations.commands.help import OPEN_LINKS
+from etcd_cluster.operations.commands.help import MAX_SECTIONS, OPEN_LINKS
 from etcd_cluster.operations.commands.shared.catalog import MODULES, load_command
 from etcd_cluster.operations.commands.shared.declaration import CommandGroup
 from etcd_cluster.operations.errors import InvalidInputError, OperationError
+from tests import released
 from tests.operations.commands.calls import PROGRAM, PROJECT, answer_of, run_program
 
 PAGES = {path.stem: path.read_text() for path in (PROJECT / "docs").glob("*.md")}
 PAGES["changelog"] = (PROJECT / "CHANGELOG.md").read_text()
 REFERENCE = re.compile(r"""(?:etcd-cluster help |manual_page\(["'])([a-z][a-z-]*)(?:#([\w-]+))?""")
+
+LIST_COMMANDS = "from etcd_cluster.operations.commands.shared.catalog import MODULES; print(*MODULES)"  # of 0.7.0
 
 
 @pytest.fixture
@@ -38,6 +42,10 @@ def references() -> Iterator[tuple[Path, str, str]]:
             if path.is_file() and path.suffix != ".pyc":
                 for topic, anchor in REFERENCE.findall(path.read_text(errors="replace")):
                     yield path, topic, anchor
+
+
+def found_headings(*words: str) -> list[str]:
+    return re.findall(r"^  \S+ +(.+)$", answer_of("help", *words).text, re.MULTILINE)
 
 
 def anchors(page: str) -> set[str]:
@@ -72,28 +80,86 @@ def test_without_a_topic_all_topics_are_listed_with_their_titles() -> None:
     assert all(f"# {title}\n" in PAGES[topic] for topic, title in listed.items())
 
 
+def test_every_topic_of_release_0_7_0_still_leads_to_its_text(tmp_path: Path) -> None:
+    release = released.checkout(tmp_path, released.SEVENTH)
+    for topic in ["changelog", *(page.stem for page in release.glob("docs/*.md"))]:
+        assert topic in PAGES
+        assert answer_of("help", topic).text.startswith(PAGES[topic].rstrip())
+    commands = subprocess.check_output([sys.executable, "-c", LIST_COMMANDS], cwd=release, text=True).split()
+    assert "free-space" in commands
+    for command in commands:
+        assert f"etcd-cluster {command} " in answer_of("help", command).text
+
+
+def test_a_word_that_is_not_a_topic_lists_the_sections_that_contain_it(manual: Path) -> None:
+    (manual / "disk.md").write_text("# Disks\nNothing.\n## Size\nRaise the QUOTA.\n## Mounts\nNothing.\n")
+    (manual / "maintenance.md").write_text("# Maintenance\nEach member has a quota.")
+    assert answer_of("help", "Quota").text.splitlines() == [
+        "Sections of the manual that contain 'Quota' (2 of 2):",
+        "",
+        "  disk         Size",
+        "  maintenance  Maintenance",
+        "",
+        "To read a section, open its page. For the first one, run 'etcd-cluster help disk'.",
+    ]
+
+
+def test_matches_in_headings_come_first_then_frequent_ones_and_the_changelog_last(manual: Path) -> None:
+    (manual / "page.md").write_text("# Once\nquota\n## Twice\nquota, quota\n### The quota\n")
+    (manual.parent / "CHANGELOG.md").write_text("# New quota\nquota, quota, quota\n")
+    assert found_headings("quota") == ["The quota", "Twice", "Once", "New quota"]
+
+
+@pytest.mark.parametrize("typed", [["quota_bytes"], ["is", "full"], ["is  full"], ["(2*n)"], ["größe"]])
+def test_keys_phrases_and_special_characters_are_found_as_typed(manual: Path, typed: list[str]) -> None:
+    (manual / "page.md").write_text("# Page\n## Größe\nIf the disk is\n  full, set `quota_bytes` (2*n).\n")
+    assert found_headings(*typed) == ["Größe"]
+
+
+def test_a_comment_in_a_code_block_is_not_a_section(manual: Path) -> None:
+    (manual / "page.md").write_text("# Page\n```sh\n# a comment\nquota\n```\n## Next\n```\nquota\n```\n")
+    assert found_headings("quota") == ["Next", "Page"]
+
+
+def test_a_frequent_word_lists_one_screen_of_sections_and_counts_all(manual: Path) -> None:
+    (manual / "page.md").write_text(50 * "## Section\nquota\n")
+    assert len(found_headings("quota")) == MAX_SECTIONS
+    assert f"({MAX_SECTIONS} of 50)" in answer_of("help", "quota").text
+
+
+def test_a_search_exits_with_code_0_if_it_finds_a_section_and_otherwise_with_code_2() -> None:
+    found, missing = run_program("help", "quorum"), run_program("help", "xylophone")
+    assert (found.returncode, found.stderr) == (0, "")
+    assert (missing.returncode, missing.stdout) == (2, "")
+    assert "'xylophone' is not a topic, and no section of the manual contains it." in missing.stderr
+
+
 @pytest.mark.parametrize(
-    ("typed", "nearest"), [("recovry", "recovery"), ("cert", "certificates"), ("stauts", "status")]
+    ("typed", "nearest"), [("recovry", "recovery"), ("certifcates", "certificates"), ("stauts", "status")]
 )
 def test_an_unknown_topic_names_the_nearest_one(typed: str, nearest: str) -> None:
-    with pytest.raises(InvalidInputError, match=f"no topic '{typed}'. Did you mean 'etcd-cluster help {nearest}'"):
+    with pytest.raises(
+        InvalidInputError, match=f"'{typed}' is not a topic.* Did you mean 'etcd-cluster help {nearest}'"
+    ):
         answer_of("help", typed)
 
 
 @pytest.mark.parametrize("internal", [name for name in MODULES if load_command(name).group is CommandGroup.PULUMI])
+@pytest.mark.usefixtures("manual")
 def test_an_unknown_topic_suggests_no_internal_command(internal: str) -> None:
     for typed in (internal[:-1], f"{internal}x"):  # the start of the name, and a similar name
-        with pytest.raises(InvalidInputError, match=f"no topic '{typed}'") as error:
+        with pytest.raises(InvalidInputError, match=f"'{typed}' is not a topic") as error:
             answer_of("help", typed)
         assert f"help {internal}'" not in str(error.value)
 
 
+@pytest.mark.usefixtures("manual")
 def test_an_unknown_topic_suggests_a_command_for_users() -> None:
     with pytest.raises(InvalidInputError, match="Did you mean 'etcd-cluster help free-space'"):
         answer_of("help", "free-spac")
 
 
-@pytest.mark.parametrize("typed", ["???", "../README.md"])
+@pytest.mark.parametrize("typed", ["???", "../LICENSE.md"])
 def test_what_is_no_page_of_the_manual_gets_the_list_of_topics(typed: str) -> None:
     with pytest.raises(InvalidInputError, match=r"\nThe topics are: access, adoption, alerts, "):
         answer_of("help", typed)
