@@ -155,7 +155,7 @@ class Settings(Strict):
     )
     metrics: Literal["basic", "extensive"] = Field(
         default="basic",
-        description="`extensive` adds histograms of server-side latencies, which some alerts need.",
+        description="`extensive` adds histograms of gRPC latencies. No supplied alert needs them.",
     )
     metrics_listen: Literal["loopback", "member"] = Field(
         default="loopback",
