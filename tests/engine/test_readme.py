@@ -20,10 +20,14 @@ from tests.engine.newcomer import prepare_logins
 from tests.engine.project import copy_checkout
 from tests.engine.stack import SECONDS
 
-INSTALL, *IN_LAB, IN_CHECKOUT = re.findall(r"```sh\n(.*?)```", (PROJECT / "README.md").read_text(), re.DOTALL)
+README = (PROJECT / "README.md").read_text()
+IN_CHECKOUT, INSTALL, CREATE, USE, REMOVE = re.findall(r"```sh\n(.*?)```", README, re.DOTALL)
 INSTALLERS = re.findall(r"^(?:uv tool|pipx) install .*", (PROJECT / "docs/install.md").read_text(), re.MULTILINE)
 HOSTS = ("db1", "db2", "db3")
 UP = "pulumi up --skip-preview --suppress-outputs"
+# A prompt for a secret discards what was typed before it appeared, so the test cannot type the passphrase in advance.
+PASSPHRASE = "export PULUMI_CONFIG_PASSPHRASE='a passphrase'\n"
+IN_PROJECT = f"{PASSPHRASE}cd ~/etcd\n"
 
 
 @dataclass(frozen=True)
@@ -32,7 +36,7 @@ class Reader:
 
     home: Path
 
-    def run(self, commands: str, *, in_lab: bool = True, typed: str = "", code: int = 0) -> str:
+    def run(self, commands: str, *, in_lab: bool = True, code: int = 0) -> str:
         """Run the commands in a terminal, starting in the clone."""
         script = f"""
             export HOME={shlex.quote(str(self.home))} PULUMI_SKIP_CONFIRMATIONS=true NO_COLOR=1
@@ -43,7 +47,7 @@ class Reader:
             {commands}"""
         terminal = ["script", "--quiet", "--return", "--command", shlex.join(["bash", "-ec", script]), os.devnull]
         argv = [PROJECT / "lab/run", *terminal] if in_lab else terminal
-        done = subprocess.run(argv, input=typed, capture_output=True, text=True, timeout=SECONDS)
+        done = subprocess.run(argv, input="", capture_output=True, text=True, timeout=SECONDS)
         assert done.returncode == code, done.stdout + done.stderr
         return done.stdout
 
@@ -71,7 +75,7 @@ def test_the_commands_of_the_readme_work_in_their_order(reader: Reader) -> None:
     reader.run(INSTALL, in_lab=False)
     # CI runs `make test`, and tests/vm runs `make up`. Here, they must only be in the right directory.
     dry_run = IN_CHECKOUT.replace("sudo ", "").replace("make ", "make --dry-run ")
-    printed = reader.run("".join([*IN_LAB, dry_run]), typed="a passphrase\n")
+    printed = reader.run("".join([dry_run, PASSPHRASE, CREATE, USE]))
     assert "3 of 3 members healthy" in printed
     assert "OK\ngreeting\nhello\n" in printed
 
@@ -81,10 +85,15 @@ def test_the_commands_of_the_readme_work_in_their_order(reader: Reader) -> None:
     validate(yaml.safe_load(stack), yaml.safe_load(schema.read_text()))
 
     schema.write_text("{}")  # that of an earlier version
-    reader.run(f"{IN_LAB[0]}pulumi preview --expect-no-changes", typed="a passphrase\n")
+    reader.run(f"{IN_PROJECT}pulumi preview --expect-no-changes")
     assert schema.read_text() == "{}"
-    assert f"updated {SCHEMA_FILE}" in reader.run(f"{IN_LAB[0]}{UP}", typed="a passphrase\n")
+    assert f"updated {SCHEMA_FILE}" in reader.run(f"{IN_PROJECT}{UP}")
     assert schema.read_text() == schema_text()
+
+    # The tutorial starts in another directory, with the same hosts and the same stack name.
+    reader.run(f"{IN_PROJECT}{REMOVE}")
+    tutorial = "mkdir ~/tutorial && cd ~/tutorial && etcd-cluster init --release ~/etcd root@db1 root@db2 root@db3"
+    assert "etcd-cluster:adopt" not in reader.run(f"{PASSPHRASE}{tutorial}")
 
 
 @pytest.mark.soak
