@@ -35,7 +35,7 @@ from etcd_cluster.etcd.quantities import Gibibytes, Mebibytes
 
 MOVES_NO_VM = Caution(
     "changing `uri` does not move any VM. If it points to another machine, "
-    'first follow "If a hypervisor is lost" in the manual (members.md)'
+    'first follow "If a hypervisor is lost" in the manual (vms.md)'
 )
 OTHER_NETWORK = Caution(
     "the VMs keep their addresses, so the new network must reach the previous one"

@@ -50,7 +50,8 @@ def test_only_the_page_for_maintainers_names_the_command_that_stacks_have_record
 
 
 def test_the_examples_of_clusters_are_accepted_with_their_checksums_and_keys() -> None:
-    page = filled_in((PROJECT / "docs/create.md").read_text()).replace("sha256: ...", f"sha256: {SHA256}")
+    pages = "".join((PROJECT / "docs" / name).read_text() for name in ("create.md", "vms.md"))
+    page = filled_in(pages).replace("sha256: ...", f"sha256: {SHA256}")
     examples = re.findall(r"```yaml\n(config:.*?)```", page, re.DOTALL)
     assert len(examples) >= 2
     for example in examples:

@@ -162,7 +162,7 @@ def _connection_cause(uri: str, error: HypervisorError) -> str:
     if reason := next((words for words in NO_ANSWER if words in errors), timeout):
         return (
             f"is unreachable: {reason}.\nStart the hypervisor, or correct its `uri`. "
-            f'If it does not come back, see "If a hypervisor is lost" in {manual_page("members")}'
+            f'If it does not come back, see "If a hypervisor is lost" in {manual_page("vms")}'
         )
     if PROVIDER_PARAMETERS.intersection(parse_qs(place.query)):
         return ""

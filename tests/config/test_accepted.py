@@ -25,7 +25,7 @@ def test_a_stack_is_accepted(path: Path, tmp_path: Path) -> None:
 
 
 def test_the_documentation_of_members_links_to_every_example_of_a_change() -> None:
-    page = (ROOT / "docs" / "members.md").read_text()
+    page = "".join((ROOT / "docs" / name).read_text() for name in ("members.md", "vms.md"))
     examples = list((EXAMPLES / "members").iterdir())
     assert len(examples) >= 9
     assert not [path.name for path in examples if f"examples/members/{path.name}" not in page]

@@ -1,4 +1,4 @@
-"""VMs on hypervisors that are reached with qemu+ssh, as in the example of docs/create.md."""
+"""VMs on hypervisors that are reached with qemu+ssh, as in the example of docs/vms.md."""
 
 import os
 import re
@@ -142,7 +142,7 @@ def replace_a_lost_hypervisor(stack: Stack, home: Path) -> None:
     lab("hypervisors", "up", "3")
     (home / ".ssh/known_hosts").write_text(host_keys(1, 3))
     stack.set_key("hypervisors.rack2.uri", uri(3))
-    [refresh] = re.findall(r"^pulumi (refresh .*)", (PROJECT / "docs/members.md").read_text(), re.MULTILINE)
+    [refresh] = re.findall(r"^pulumi (refresh .*)", (PROJECT / "docs/vms.md").read_text(), re.MULTILINE)
     history = stack.output("healthy_since")
     stack.pulumi(*shlex.split(refresh), "--yes")
     assert stack.output("healthy_since") == history

@@ -15,7 +15,7 @@ from etcd_cluster.operations.stack.vms import VOLUME, hypervisor_of
 OTHER_WAY = (
     "To move a member, first set machine.protect_data to false and run "
     "'pulumi up'. Then replace it with a member that has another name, another address and "
-    f"another entry of `hypervisors` ({manual_page('members')})"
+    f"another entry of `hypervisors` ({manual_page('vms')})"
 )
 
 

@@ -42,7 +42,7 @@ async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
         else:
             messages.warn(
                 f"the hypervisor {name} was not checked, because virsh cannot read it "
-                f"({manual_page('create')}): {error}"
+                f"({manual_page('vms')}): {error}"
             )
     for line in _lines(report.findings, "warning"):
         messages.warn(line)

@@ -110,7 +110,7 @@ def check_reach(work: HypervisorWork) -> Iterator[Finding]:
     if network is None or not network.is_closed or work.is_established:
         return
     if remote_host(spec.uri) and not (spec.jump or spec.proxy_command):
-        fix = f"set {work.key}.jump to the hypervisor itself, as {manual_page('create')} shows"
+        fix = f"set {work.key}.jump to the hypervisor itself, as {manual_page('vms')} shows"
         found = f"this machine cannot reach VMs in {network.title}"
         yield error("nat", found, f"{fix}. {HAS_ROUTE}")
     if len(work.cluster.vm_members) < len(work.cluster.members):

@@ -140,7 +140,7 @@ class UpOnVms(Up):
     def _delete_domain(self, name: str) -> None:
         machine = self.world.machines[name]
         if machine.power == "lost":
-            # The provider prints no advice. docs/members.md has this one.
+            # The provider prints no advice. docs/vms.md has this one.
             raise OperationError(
                 f"libvirt does not find the domain of {name}.", fix_option(Pulumi(arguments=("refresh",)), AGAIN)
             )

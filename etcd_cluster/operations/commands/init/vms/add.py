@@ -87,7 +87,7 @@ def _require_usable(vm: Keys, place: NamedHypervisor, stack: ExistingStack) -> N
 def _advice(stack: ExistingStack, new: Keys, added: int) -> str:
     lines = stack.size_advice(added)
     if not stack.hypervisors:
-        lines.append(f"VMs also need {NAMESPACE}:image: see {manual_page('create')}.")
+        lines.append(f"VMs also need {NAMESPACE}:image: see {manual_page('vms')}.")
     if new:
         lines += [f"Add these lines to {NAMESPACE}:hypervisors in {stack.file}:", members_text(new)]
     return "\n".join([*lines, stack.members_advice])

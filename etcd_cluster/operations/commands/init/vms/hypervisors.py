@@ -123,7 +123,7 @@ def _choose_network(
     reason = (
         "" if is_alone else "VMs in the NAT networks of two hypervisors cannot reach each other."
     )
-    hint = f"{reason} See {manual_page('create')}.".strip()
+    hint = f"{reason} See {manual_page('vms')}.".strip()
     return choose_one(subject, "--vm-network", sorted(choices), request, hint)
 
 
