@@ -104,8 +104,7 @@ def check_nftables(work: HypervisorWork, image: ImageFacts) -> Iterator[Finding]
     own_addresses = work.network.addresses if work.network else ()
     value = f" to {own_addresses[0].interface.ip}" if own_addresses else ""
     fix = (
-        f"set {work.key}.{key}{value}, "
-        f"or use an image with nftables, as {manual_page('vms')} shows"
+        f"set {work.key}.{key}{value}, or use an image with nftables, as {manual_page('vms')} shows"
     )
     if image.is_from_debian and not work.spec.nameservers:
         yield error("image", f"{found}, and Debian's image does not have it", fix)
