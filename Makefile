@@ -47,8 +47,8 @@ down: ## destroy the cluster, and remove the lab with all its processes, mounts 
 	done
 	./lab/down
 
-clean: down ## like `down`, and also delete toolchain, images, releases, .venv and .clients
-	rm -rf .cache .venv .clients
+clean: down ## like `down`, and also delete toolchain, images, releases, the site, .venv and .clients
+	rm -rf .cache .venv .clients build/site
 
 format: venv ## format the sources
 	$(BIN)/ruff format .
@@ -57,6 +57,9 @@ format: venv ## format the sources
 generate: venv ## write docs/configuration.md and components/arguments.py from the schema
 	$(BIN)/python -m etcd_cluster.config.reference >docs/configuration.md
 	$(BIN)/python -m etcd_cluster.components.arguments_source >components/arguments.py
+
+docs: venv ## build the manual as a site with search, in build/site; fails on a broken link
+	$(BIN)/python -m website.build docs build
 
 lint: venv ## check format, types and shell scripts
 	$(BIN)/ruff format --check .
@@ -73,7 +76,7 @@ lint-shell:
 lint-go: ## check the Go sources of the lab and the tests (Go)
 	./toolchain/check
 
-test: lint ## run `lint` and all tests without machines; needs only Python
+test: lint docs ## run `lint`, `docs` and all tests without machines; needs only Python
 	$(PYTEST) -n 3 -m "not engine and not vm"
 
 test-unit: venv ## run the quick tests, in about a minute, without root, Go or network
@@ -125,4 +128,4 @@ lock: venv ## write requirements*.txt: the newest versions that pyproject.toml a
 	$(LOCK) --extra dev -o requirements-dev.txt
 	$(LOCK) --resolution lowest-direct -o tests/requirements-oldest.txt
 
-.PHONY: help venv up kubernetes preview status down clean format generate lint lint-types lint-shell lint-go test-unit test-slow engine-builds test-engine test-vm test test-machines soak soak-scenarios bench lock
+.PHONY: help venv up kubernetes preview status down clean format generate docs lint lint-types lint-shell lint-go test-unit test-slow engine-builds test-engine test-vm test test-machines soak soak-scenarios bench lock

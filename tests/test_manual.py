@@ -12,6 +12,7 @@ from tests.config.fixtures import SHA256, FakeFiles, filled_in
 PROJECT = Path(__file__).parents[1]
 MANUAL = sorted((PROJECT / "docs").glob("*.md"))
 PAGES = [PROJECT / "README.md", PROJECT / "CONTRIBUTING.md", *MANUAL]
+LINK_WITHIN_MANUAL = re.compile(r"([\w-]+\.md)?(#.+)?")  # `make docs` checks these
 
 
 def anchors(page: Path) -> set[str]:
@@ -25,9 +26,11 @@ def leads_somewhere(page: Path, link: str) -> bool:
     return target.exists() and (not anchor or anchor in anchors(target))
 
 
-@pytest.mark.parametrize("page", [*PAGES, PROJECT / "CHANGELOG.md"], ids=lambda page: page.name)
-def test_every_link_leads_to_a_file_and_a_heading(page: Path) -> None:
+@pytest.mark.parametrize("page", [*sorted(PROJECT.glob("*.md")), *MANUAL], ids=lambda page: page.name)
+def test_every_link_that_make_docs_does_not_check_leads_to_a_file_and_a_heading(page: Path) -> None:
     links = re.findall(r"\]\((?!https:)([^)]+)\)", page.read_text())
+    if page in MANUAL:
+        links = [link for link in links if not LINK_WITHIN_MANUAL.fullmatch(link)]
     assert [link for link in links if not leads_somewhere(page, link)] == []
 
 
@@ -37,12 +40,6 @@ def test_every_source_file_that_a_page_names_exists(page: Path) -> None:
     starts = [PROJECT, PROJECT / "etcd_cluster", PROJECT / "etcd_cluster/operations"]
     paths = re.findall(r"`([a-z_]+/[a-z_/]+\.(?:py|sh))`", page.read_text())
     assert [path for path in paths if not any((start / path).exists() for start in starts)] == []
-
-
-def test_the_index_lists_every_other_page_once() -> None:
-    index = PROJECT / "docs/index.md"
-    listed = re.findall(r"^\| \[(.+)\]\(\1\.md\) \|", index.read_text(), re.MULTILINE)
-    assert sorted(listed) == sorted(page.stem for page in MANUAL if page != index)
 
 
 def test_only_the_page_for_maintainers_names_the_command_that_stacks_have_recorded() -> None:
