@@ -8,6 +8,10 @@ permissions:
   contents: read
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        python: ["3.11", "3.14"] # the oldest that is supported, and the newest
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -16,9 +20,24 @@ jobs:
           fetch-depth: 0 # tests run earlier releases, from the history
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: ${{ matrix.python }}
       - name: Run the tests without machines, as root so that none is skipped
-        run: sudo env "PATH=$PATH" CI=true make test
+        run: sudo env "PATH=$PATH" CI=true make test PYTHON=python${{ matrix.python }}
+  docs:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.14"
+      - name: Build the manual as a site
+        run: make docs PYTHON=python3.14
+      - uses: actions/upload-artifact@v4
+        with:
+          name: manual
+          path: build/site
+          if-no-files-found: error
   machines:
     strategy:
       fail-fast: false
