@@ -14,6 +14,7 @@ from etcd_cluster.components.engine.tracebacks import short_stack_traces
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs, ClusterParts
 from etcd_cluster.components.prechecks import options_after_checks, prepare_run
 from etcd_cluster.components.stack.memory import Memory, read_memory
+from etcd_cluster.components.stack.neighbours import advice_for_configuration
 from etcd_cluster.components.stages import ClusterStages
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.stack.recorded import COMPONENT
@@ -79,18 +80,19 @@ class Cluster(Component, ClusterOutputs):
         self, resource_name: str, late: LateSpec, memory: Memory, opts: pulumi.ResourceOptions
     ) -> ClusterParts:
         """Register this component and all its resources, stage by stage."""
-        run = prepare_run(late, memory)
-        super().__init__(COMPONENT, resource_name, options_after_checks(run, opts))
-        self._stages = stages = ClusterStages(self, run)
+        with advice_for_configuration(late.spec):  # each `apply` inherits this context
+            run = prepare_run(late, memory)
+            super().__init__(COMPONENT, resource_name, options_after_checks(run, opts))
+            self._stages = stages = ClusterStages(self, run)
 
-        stages.create_sentinel(resource_name)
-        stages.create_hosts_and_vms()
-        stages.create_cas_and_certificates()
-        stages.install_files_and_systemd_units()
-        stages.bootstrap_and_roll_out()
-        stages.create_destroy_safeguards()
-        parts = stages.write_local_files()
-        self._remembered = stages.register_outputs(parts)
+            stages.create_sentinel(resource_name)
+            stages.create_hosts_and_vms()
+            stages.create_cas_and_certificates()
+            stages.install_files_and_systemd_units()
+            stages.bootstrap_and_roll_out()
+            stages.create_destroy_safeguards()
+            parts = stages.write_local_files()
+            self._remembered = stages.register_outputs(parts)
         return parts
 
 

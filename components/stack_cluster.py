@@ -157,7 +157,7 @@ def _warn_inside_apply() -> None:
 
 
 def _read_configuration() -> LateSpec:
-    return LateSpec(spec=load_spec(), title=f"Pulumi.{pulumi.get_stack()}.yaml")
+    return LateSpec(spec=load_spec(messages.warn), title=f"Pulumi.{pulumi.get_stack()}.yaml")
 
 
 def _read_plain_arguments(arguments: Mapping[str, Any]) -> LateSpec:

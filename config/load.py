@@ -1,6 +1,6 @@
 """Loads the stack configuration. No other module reads Pulumi's configuration."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 
 import pulumi
 from pulumi.runtime import config as source
@@ -17,11 +17,11 @@ from etcd_cluster.etcd.text_layout import wrap_for_pulumi
 READ_PLAIN = "read it with pulumi.Config().require(KEY), also if it is a secret"
 
 
-def load_spec() -> ClusterSpec:
+def load_spec(warn: Callable[[str], None] = pulumi.log.warn) -> ClusterSpec:
     """Parse the stack configuration into a ClusterSpec, or raise RunError with all errors."""
     raw, secrets = _read_stack_config()
     for warning in misplaced_key_warnings(_all_texts(), pulumi.get_project()):
-        pulumi.log.warn(wrap_for_pulumi(warning, "warning: "))
+        warn(warning)
     try:
         return parse(raw, stack=pulumi.get_stack(), secrets=secrets)
     except InvalidConfigError as error:

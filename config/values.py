@@ -12,7 +12,7 @@ from pydantic import BaseModel, SecretStr
 from pydantic.fields import FieldInfo
 
 from etcd_cluster.config.late import LateValue
-from etcd_cluster.config.schema_walk import Place, kind_of
+from etcd_cluster.config.schema_walk import Place, key_path, kind_of
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with
 
@@ -45,6 +45,12 @@ def configured_values(spec: ClusterSpec) -> dict[Place, ConfiguredValue]:
         if text:
             values[place] = ConfiguredValue(text=text)
     return values
+
+
+def configured_text(spec: ClusterSpec, key: str) -> str:
+    """Return the value of a key, such as `members.m1.rebuild`, or "" if it has none."""
+    values = configured_values(spec)
+    return next((values[place].text for place in values if key_path(place) == key), "")
 
 
 def _texts_from_files(spec: ClusterSpec) -> dict[Place, str | None]:

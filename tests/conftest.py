@@ -9,6 +9,7 @@ import pytest
 from xdist.remote import Producer
 from xdist.scheduler import LoadFileScheduling
 
+from etcd_cluster.operations.invocation import SUBJECT, Subject
 from tests.needs import require_programs, require_root
 
 SHARED_CLUSTER = "tests/engine/running/"
@@ -36,6 +37,14 @@ def _unbroken_messages() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("COLUMNS", "4000")
         yield
+
+
+@pytest.fixture(autouse=True)
+def _no_subject() -> Iterator[None]:
+    """A command that runs in this process must not leave its stack for the advice of later tests."""
+    previous = SUBJECT.set(Subject())
+    yield
+    SUBJECT.reset(previous)
 
 
 @pytest.hookimpl(tryfirst=True)

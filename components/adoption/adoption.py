@@ -16,9 +16,11 @@ from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.spec import ClusterSpec, SshMember
 from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.plan.adoption import phases as adoption_phases
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.stack.recorded import STASH
 from etcd_cluster.operations.state.adoption.former_etcd import Adopted
 from etcd_cluster.operations.state.authorities import Plane, Rotation, RotationPhases
+from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
 
 RECORD, PASSWORD = "-adopted", "-adopted-password"  # name suffixes of two Stash resources
 PAGE = adoption_phases.PAGE
@@ -153,11 +155,10 @@ class Adoption:
         wanted = self._late.spec.adopt
         recorded = self._recorded.cluster_id if self._recorded else None
         if recorded and not self._has_cluster and not wanted:
-            raise messages.run_error(
-                f"adopt: this stack has started to adopt the cluster {recorded}. "
-                f"To finish that, set adopt to \"{recorded}\" and run 'pulumi up'. "
-                f"To abandon it, follow {PAGE}"
-            )
+            problem = f"adopt: this stack has started to adopt the cluster {recorded}"
+            note = f"To abandon the adoption instead, follow {PAGE}."
+            finish = fix_option(SetKey(key="adopt", value=recorded), UP, note=note)
+            raise messages.run_error(problem_with_fix(problem, [finish]))
         if wanted and self._has_cluster and wanted != recorded:
             raise messages.run_error(
                 f"adopt: this stack has a cluster already, so it cannot adopt {wanted}. "

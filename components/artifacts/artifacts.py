@@ -73,7 +73,7 @@ def download_file(url: str, sha256: str, target: Path) -> Path:
                 copy_response(url, response, file, report)
         except DownloadError as error:
             problem = f"could not download {source} to this machine: {error.reason}"
-            raise ArtifactError(f"{problem}; nothing was changed") from None
+            raise ArtifactError(f"{problem}; no host was changed") from None
         _require_checksum(new, sha256, source)
 
     with _DOWNLOADING:
@@ -115,7 +115,7 @@ def unpack_for_hosts(checked: Upload, cache: Path) -> Upload:
     try:
         content = unpacked_content(checked.file)
     except ValueError as error:
-        problem = f"could not unpack {checked.file}: {error}; nothing was changed"
+        problem = f"could not unpack {checked.file}: {error}; no host was changed"
         raise ArtifactError(problem) from None
     if not content:
         return checked
@@ -128,7 +128,7 @@ def _require_checksum(path: Path, sha256: str, source: str) -> None:
     if actual != sha256:
         raise ArtifactError(
             f"{source} has the SHA-256 checksum {actual}, but {sha256} is expected; "
-            "nothing was changed"
+            "no host was changed"
         )
 
 

@@ -15,6 +15,7 @@ from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.observe.accounts import with_accounts
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.observe.findings import with_inspections
@@ -159,9 +160,8 @@ async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
         return [], str(error)
     if not observation.hosts:
         return [], observation.unreachable_text
-    fix = "repair this member, then run the command again"
-    issues = [f"{issue.headline}; {fix}" for issue in health_issues(observation, desired)]
-    return issues, ""
+    fix = f"'{command_line('status', stack)}' shows the fix"
+    return [f"{issue.headline}; {fix}" for issue in health_issues(observation, desired)], ""
 
 
 async def cluster_ids(stack: str, cluster: str) -> tuple[str, ...]:
@@ -263,9 +263,8 @@ def review_run(
     installation = []
     if installing and is_ours:
         installation.append(f"install the missing files on {', '.join(sorted(installing))}")
-    review = _with_plan(
-        Review(cluster=desired.cluster, state=expected.state), expected, installation
-    )
+    state = describe_cluster(observation, desired, besides=expected.issues)
+    review = _with_plan(Review(cluster=desired.cluster, state=state), expected, installation)
     evidence = describe_evidence(observation, desired, besides=expected.issues)
     review = replace(review, remarks=(*evidence, *review.remarks))
     if changes.edits and review.plan == NO_STEPS:
@@ -281,7 +280,7 @@ def _with_plan(review: Review, expected: Preview, installation: list[str]) -> Re
         steps = PlanText((*installation, "check the cluster again"))
         return replace(review, remarks=(refusal,), plan=steps, is_warning=True)
     if expected.refusal:
-        return replace(review, refusal=expected.refusal_with_note)
+        return replace(review, refusal=expected.refusal)
     if expected.blind:
         problem = f"these hosts are unreachable, and are skipped: {expected.blind}"
         if expected.plan is None:

@@ -35,11 +35,12 @@ from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.applied import read_changes
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.config.rules.risks import risk_warnings
 from etcd_cluster.operations.invocation import command_line as typed_line
 from etcd_cluster.operations.review.changes import Changes
 from etcd_cluster.operations.review.result import result_lines, result_text
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.stack.recorded import MEMBERSHIP, STASH, RolloutOutput
+from etcd_cluster.operations.state.fixes import CONTINUE_AFTER_PAUSE
 from etcd_cluster.remote.host import SshTarget
 
 
@@ -144,8 +145,7 @@ class BootstrapAndRollout(Component):
             status = f"status --cluster {spec.name}" if spec.by_name else "status"
             changes = await read_changes(self._late, self._memory) if is_applied else Changes()
             run = self._check.finish_run(rollout)
-            from_hosts = sum(files.warnings.has_warned for files in self._members.values())
-            run = replace(run, warnings=(run.warnings or 0) + len(risk_warnings(spec)) + from_hosts)
+            run = replace(run, warnings=run.warnings or int(messages.has_warned()))
             lines = result_lines(spec.name, changes, run, typed_line(status, pulumi.get_stack()))
             messages.inform(result_text(spec.name, lines))
             return lines
@@ -288,8 +288,6 @@ def _warn_unless_applied(cluster: str, is_applied: bool) -> bool:
 def _warn_of_pause(cluster: str, waiting: list[str]) -> list[str]:
     """Warn about the members that `pause_after` has kept from being updated, and return them."""
     if waiting:
-        messages.warn(
-            f"the change of {cluster} is paused: {', '.join(waiting)} wait. "
-            "To continue, increase or remove pause_after and run 'pulumi up'"
-        )
+        problem = f"the change of {cluster} is paused: {', '.join(waiting)} wait"
+        messages.warn(problem_with_fix(problem, [CONTINUE_AFTER_PAUSE]))
     return waiting

@@ -60,7 +60,7 @@ def blocked_text(cluster: str, replaced: list[str], unknown: list[str]) -> str:
     return (
         f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
         "Members are replaced one at a time, and a member cannot join while the address or the "
-        f"host key of another one is unknown ({', '.join(unknown)}). Nothing was changed.\n"
+        f"host key of another one is unknown ({', '.join(unknown)}). No host was changed.\n"
         "Change one machine in each run. To replace several in one run, give the machines fixed "
         "addresses and host keys, and the members a machine_id "
         f"({manual_page('component')}).\n{ONLY_UPDATED}"
@@ -72,6 +72,6 @@ def blocked_plugin_text(cluster: str, replaced: list[str]) -> str:
     return (
         f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
         "Members are replaced one at a time, but Pulumi replaces all machines before the plugin "
-        "can let a member join. Nothing was changed.\n"
+        "can let a member join. No host was changed.\n"
         f"Change one machine in each run.\n{ONLY_UPDATED}"
     )

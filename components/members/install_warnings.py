@@ -14,7 +14,6 @@ class InstallWarnings:
     def __init__(self, name: str, member: str) -> None:
         self._member = member
         self._has_run = False
-        self.has_warned = False
         self.hook = pulumi.ResourceHook(f"{name}-install-runs", self._note_run)  # before it runs
 
     def watch(self, stderr: pulumi.Output[str]) -> pulumi.Output[None]:
@@ -26,5 +25,4 @@ class InstallWarnings:
 
     def _print(self, stderr: str | None) -> None:
         if self._has_run and stderr and "warning: " in stderr:
-            self.has_warned = True
             messages.warn(f"the installation on the host of {self._member} reported:\n{stderr}")

@@ -144,5 +144,5 @@ def missing_space_text(space: str, size: int) -> str:
     free_mib = int(free) // MIB
     return (
         f"{place}: the file needs {needed_mib} MiB, but only {free_mib} MiB are free on {mount}. "
-        "Nothing was changed.\nFree some disk space there, then run 'pulumi up' again"
+        "No host was changed.\nFree some disk space there, then run 'pulumi up' again"
     )

@@ -36,5 +36,7 @@ def print_after_first_run(
     """Print the next steps once the cluster is healthy, unless an earlier run has finished."""
     if memory.last.cluster_id or pulumi.runtime.is_dry_run():
         return
-    text = "\n".join(next_steps(spec))
+    # The result of the run reports the members, and a warning reports the lack of backups.
+    _, *steps, backups = next_steps(spec)
+    text = "\n".join([*steps, backups] if spec.backup else steps)
     cluster_id.apply(lambda _: messages.inform(text))

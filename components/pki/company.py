@@ -19,8 +19,11 @@ from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.members import LOOPBACK
 from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation
+from etcd_cluster.operations.state.fixes import UP, RemoveKey, SetKey, fix_option, revoke_option
 
+LOCK_OUT = "clients may be locked out until they have their new files"
 KEY = "certificates.authority.company_folder"
 PAGE = manual_page("certificates")
 
@@ -89,7 +92,7 @@ def _chain(
             )
         except company_answer.AnswerError as error:
             write_request(str(folder), plane, generation, str(request))
-            raise messages.run_error(f"{path} {error}. Nothing was changed") from None
+            raise messages.run_error(f"{path} {error}. No host was changed") from None
     elif not (is_in_use and recorded):
         return UNSIGNED if folder else None
     elif generation == now.generation:
@@ -200,12 +203,11 @@ def _warnings(spec: ClusterSpec, chains: Chains, now: Rotation) -> Iterator[str]
         return
     chain = chains["client", now.generation]
     if chain is None and configured.generation == now.generation:
-        first = "" if now.phase == "done" else "finish the current CA rotation, then "
-        yield (
-            f"{KEY} has no effect, because the CAs of {spec.name} are self-signed. "
-            f"To let your company sign new ones, {first}set certificates.authority.generation to "
-            f"{now.generation + 1} and run 'pulumi up'. Otherwise, remove company_folder"
-        )
+        after = "" if now.phase == "done" else ", and the current CA rotation has finished"
+        rotate = SetKey(key="certificates.authority.generation", value=str(now.generation + 1))
+        fix = fix_option(rotate, UP, when=f"your company should sign new ones{after}")
+        problem = f"{KEY} has no effect, because the CAs of {spec.name} are self-signed"
+        yield problem_with_fix(problem, [fix, fix_option(RemoveKey(key=KEY))])
     elif chain and chain != UNSIGNED and not chain.issuers:
         path = authority_file(configured.company_folder, "client", now.generation, "crt")
         yield (
@@ -218,10 +220,8 @@ def _warnings(spec: ClusterSpec, chains: Chains, now: Rotation) -> Iterator[str]
 def _reencoded_error(generation: int) -> str:
     return (
         f"clients with the previous ca.crt could not verify client-g{generation}.crt, because "
-        f"{REENCODED}. Nothing was changed.\n"
-        "Have the request signed again with its subject unchanged.\nOr set "
-        'certificates.authority.revoke_former to "now", and give all clients their new files at '
-        "once"
+        f"{REENCODED}. No host was changed.\n"
+        f"Have the request signed again with its subject unchanged.\n{revoke_option(LOCK_OUT)}"
     )
 
 
@@ -229,10 +229,9 @@ def _no_bridge_error(generation: int) -> str:
     return (
         f"clients with files of generation {generation - 1} cannot verify generation {generation}: "
         f"a path length (pathlen) in client-g{generation - 1}.crt forbids a cross-certificate, and "
-        "the two have no common root. Nothing was changed.\n"
+        "the two have no common root. No host was changed.\n"
         f"Use {KEY}, and have generation {generation} signed under "
-        "the same root.\nOr set certificates.authority.revoke_former to now: clients are then "
-        "refused until they have their new files"
+        f"the same root.\n{revoke_option(LOCK_OUT)}"
     )
 
 
@@ -241,7 +240,7 @@ def _lost_files_error(generation: int) -> str:
     return (
         f"{KEY}: needs to be the folder with {files}, "
         f"because your company has signed the CAs of generation {generation}. "
-        "Nothing was changed.\nRestore these files, or have their requests signed again"
+        "No host was changed.\nRestore these files, or have their requests signed again"
     )
 
 

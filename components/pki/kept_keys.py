@@ -17,6 +17,7 @@ from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.recorded import Resources, of_type
 from etcd_cluster.operations.state.authorities import Rotation
+from etcd_cluster.operations.state.fixes import SetKey, fix_option, revoke_option
 
 # An output of the component Pki: the keys themselves may be replaced or renamed in this run.
 OUTPUT = "kept_keys"
@@ -93,19 +94,14 @@ def kept_keys_warning(owners: Sequence[str], generation: int, rotation: Rotation
     Every run prints it until the members stop trusting the CAs of `generation`.
     """
     finish = "Run 'pulumi up' until this rotation is done"
-    next_generation = (
-        f"certificates.authority.generation to {generation + 1}, "
-        "with revoke_former: now, and run 'pulumi up'"
-    )
+    rotate = SetKey(key="certificates.authority.generation", value=str(generation + 1))
+    when = "" if rotation.phase == "done" else "the current rotation is done"
+    fix = str(fix_option(rotate, *revoke_option(when).actions, when=when))
     if rotation.generation > generation:
-        fix = f"{finish}. With revoke_former: now, the next run ends this"
-    elif rotation.phase == "done":
-        fix = f"Set {next_generation}"
-    else:
-        fix = f"{finish}. Then set {next_generation}"
+        fix = f"{finish}. With revoke_former: now, the next run ends this."
     return (
         "an earlier version of this program gave these keys certificates of generation "
         f"{generation}, instead of replacing them: {', '.join(owners)}. "
         f"If one of them was stolen, it still gives access to etcd.\n"
-        f"{fix} ({outputs.ROTATION_PAGE})"
+        f"{fix}\nFor details, see {outputs.ROTATION_PAGE}."
     )

@@ -29,8 +29,10 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import PKI
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation, RotationPhases
 from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
+from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
 
 
 class Pki(Component):
@@ -296,8 +298,6 @@ def expiry_warning(plane: Plane, end: str, successor: int, *, outlived: bool) ->
             "Certificates that it signs from now on also stop working on this date, "
             "regardless of their own expiry date. "
         )
-    return (
-        f"{warning}Before this date, replace both CAs while the cluster runs: "
-        f"set certificates.authority.generation to {successor}, "
-        f"then run 'pulumi up' ({outputs.ROTATION_PAGE})"
-    )
+    rotate = SetKey(key="certificates.authority.generation", value=str(successor))
+    note = f"This replaces both CAs while the cluster runs ({outputs.ROTATION_PAGE})."
+    return problem_with_fix(warning.rstrip(), [fix_option(rotate, UP, note=note)])

@@ -23,9 +23,11 @@ from etcd_cluster.operations.plan.rotation.phases import (
     last_valid_phase,
     next_phase,
 )
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.stack.recorded import LastRun, of_type
 from etcd_cluster.operations.state.authorities import PLANES, Rotation, RotationPhases
 from etcd_cluster.operations.state.client_hosts.hosts import client_host_name
+from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
 
 KEY = "certificates.authority.generation"
 REMOVE_REVOKE_FORMER = (
@@ -77,11 +79,13 @@ def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
     names = [authority.name for authority in of_type(memory.resources, AUTHORITY)]
     recorded = [int(name.removeprefix(prefix)) for name in names if name.startswith(prefix)]
     if recorded and generation != min(recorded):
-        raise messages.run_error(
+        problem = (
             f"{KEY}: {generation} would delete the certificate authorities of the running cluster, "
-            "because no run has recorded their generation yet. Nothing was changed.\n"
-            f"Set it to {min(recorded)} and run 'pulumi up'. After that, you can increment it"
+            "because no run has recorded their generation yet"
         )
+        set_back = SetKey(key=KEY, value=str(min(recorded)))
+        fix = fix_option(set_back, UP, note="After that, you can start a rotation.")
+        raise messages.RefusedRunError(problem_with_fix(problem, [fix]))
 
 
 def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, has_guests: bool) -> None:

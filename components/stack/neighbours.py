@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
+from functools import partial
 from weakref import WeakKeyDictionary
 
 import pulumi
@@ -13,9 +14,11 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.config.values import configured_text
+from etcd_cluster.operations.invocation import SUBJECT, Subject
 from etcd_cluster.operations.stack.recorded import RecordedInput
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.subject import advice_for
+from etcd_cluster.operations.state.subject import advice_for, cluster_to_name
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -48,7 +51,17 @@ def add_cluster(late: LateSpec) -> list[LateSpec]:
 
 def advice_for_cluster(desired: Desired) -> AbstractContextManager[None]:
     """Return a context in which suggested command lines refer to this cluster."""
-    return advice_for(desired, has_neighbours=len(_clusters_of_program()) > 1)
+    name = cluster_to_name(desired, has_neighbours=len(_clusters_of_program()) > 1)
+    return advice_for(SUBJECT.get()._replace(cluster_option=name))
+
+
+def advice_for_configuration(spec: ClusterSpec) -> AbstractContextManager[None]:
+    """Return a context in which suggested edits refer to this configuration."""
+    read_value = partial(configured_text, spec)
+    stack = pulumi.get_stack()
+    return advice_for(
+        Subject(stack=stack, is_in_program=spec.from_arguments, read_value=read_value)
+    )
 
 
 def _clusters_of_program() -> list[LateSpec]:

@@ -17,6 +17,7 @@ LIST_MARKER = re.compile(r" *(\d+\.|-) ")
 QUOTED = re.compile(r"(?<!\w)'(?:[^']{1,80}|(?=[^']*/)[^']+)'(?!\w)")  # a path can be longer
 CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")  # all except tab and newline
 NO_CHANGE = "Nothing was changed."
+NO_HOST_CHANGED = "No host was changed."  # in a run of Pulumi, which may have created resources
 KEPT_BLANK = "\0"
 
 

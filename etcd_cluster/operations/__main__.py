@@ -17,18 +17,17 @@ from etcd_cluster.operations.commands.shared.declaration import Answer, CommandO
 from etcd_cluster.operations.commands.shared.ending import (
     CommandRun,
     end_with_verdict,
+    failure_screen,
     tracked_run,
 )
 from etcd_cluster.operations.commands.shared.failures import separate_progress_from_errors
 from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
 from etcd_cluster.operations.commands.shared.selected_stack import is_terminal, read_selected_stack
 from etcd_cluster.operations.detach import detach
-from etcd_cluster.operations.errors import OperationError, RefusalError, StoppedError
+from etcd_cluster.operations.errors import OperationError, StoppedError
 from etcd_cluster.operations.invocation import PROGRAM, TYPED_COMMAND, typed_command
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.stack.pulumi_run import current_run
-
-ENDINGS = {RefusalError.exit_code: "refused", StoppedError.exit_code: "ended"}
 
 
 def main() -> int:
@@ -43,7 +42,7 @@ def main() -> int:
             detach(lambda: _run_and_print(command, options))
         return _run_and_print(command, options)
     except KeyboardInterrupt:
-        name = arguments[0] if arguments else PROGRAM
+        name = current_run().command or (arguments[0] if arguments else PROGRAM)
         _print_ending(f"{name} was interrupted. Run {typed_command()} again to continue")
         return StoppedError.exit_code
     finally:
@@ -63,14 +62,12 @@ def _run_and_print(command: Subcommand[Any], options: CommandOptions) -> int:
         try:
             answer = _run_command(command, options, run)
         except OperationError as error:
-            if isinstance(error, RefusalError) and run.is_typed and not run.steps:
-                error.note_no_change()
-            is_cause_last = bool(current_run().engine)  # people read Pulumi's output from its end
-            if not is_cause_last:
-                _print_error(error, options)
-            end_with_verdict(command, run, error)
-            if is_cause_last:
-                _print_error(error, options)
+            _print_ending(failure_screen(command, run, error))
+            if options.json:
+                # The planner is slow to import.
+                from etcd_cluster.operations.plan.steps import error_json  # noqa: PLC0415
+
+                _print_result(error_json(error))
             return error.exit_code
     _print_result(answer.text)
     verdict_code = end_with_verdict(command, run)
@@ -105,16 +102,6 @@ def _run_on_stack(command: Subcommand[Any], options: CommandOptions) -> Answer:
 
     with read_stack_once(options.stack), without_garbage_collection():
         return command.action(options, "")
-
-
-def _print_error(error: OperationError, options: CommandOptions) -> None:
-    ending = ENDINGS.get(error.exit_code, "failed")
-    _print_ending(f"{options.command} {ending}: {error}")
-    if options.json:
-        # The planner is slow to import.
-        from etcd_cluster.operations.plan.steps import error_json  # noqa: PLC0415
-
-        _print_result(error_json(error))
 
 
 def _print_ending(text: str) -> None:

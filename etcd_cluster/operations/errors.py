@@ -4,7 +4,6 @@ from collections.abc import Iterable
 from itertools import groupby
 from typing import TYPE_CHECKING, TypeAlias
 
-from etcd_cluster.etcd.text_layout import NO_CHANGE, paragraphs, with_period
 from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.names import group_by_text
@@ -31,7 +30,7 @@ Parts: TypeAlias = "tuple[str | HealthIssue, ...]"
 def _problem_text(parts: Parts) -> str:
     """Join the parts of an error, one per line, merging adjacent issues that have the same text."""
     texts: list[str] = []
-    for _, group in groupby(filter(None, parts), lambda part: isinstance(part, str)):
+    for _, group in groupby(dict.fromkeys(filter(None, parts)), lambda part: isinstance(part, str)):
         run = list(group)
         texts += [part for part in run if isinstance(part, str)]
         texts += group_by_text(
@@ -41,12 +40,14 @@ def _problem_text(parts: Parts) -> str:
 
 
 class OperationError(Exception):
-    """An error that aborts an operation. Its message is the problem followed by the fix.
+    """An error that aborts an operation. Its message is the outcome, the problem and the fix.
 
     `issues` are the health issues of the members that the fix says to repair.
     """
 
     exit_code = 1
+    outcome = ""  # sentences about what was changed, and what was not
+    state = ""  # of the cluster, if the operation has just observed it
 
     def __init__(
         self, problem: "str | Parts", *fix: "FixOption", issues: Iterable["HealthIssue"] = ()
@@ -60,11 +61,11 @@ class OperationError(Exception):
         self.parts: Parts = (problem,) if isinstance(problem, str) else problem
         self.problem = _problem_text(self.parts)
         self.fix = fix
-        self.args = (problem_with_fix(self.problem, fix),)
+        self.explanation = problem_with_fix(self.problem, fix)
 
-    def note_no_change(self) -> None:
-        """Add a note that nothing was changed to the error message, between problem and fix."""
-        self.reword(paragraphs([with_period(self.problem), NO_CHANGE]), *self.fix)
+    def __str__(self) -> str:
+        """Return the whole message."""
+        return f"{self.outcome}\n{self.explanation}" if self.outcome else self.explanation
 
 
 class RefusalError(OperationError):

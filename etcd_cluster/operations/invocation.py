@@ -3,16 +3,28 @@
 import shlex
 from collections.abc import Callable, Sequence
 from contextvars import ContextVar
+from typing import NamedTuple
 
 from etcd_cluster.config.stack_names import typed_name
 from etcd_cluster.config.urls import hide_secrets_in_text
 
 PROGRAM = "etcd-cluster"
 CLUSTER_OPTION = "--cluster"
+PULUMI_UP = "'pulumi up'"
 
-# The value of --cluster in suggested commands, kept here so that it need not be passed around.
-# A command sets it after reading its input. A Pulumi program sets it for each cluster check.
-SUBJECT = ContextVar("subject", default="")
+
+class Subject(NamedTuple):
+    """The cluster that suggested commands and configuration edits refer to."""
+
+    cluster_option: str = ""  # the value of --cluster, if commands need it
+    stack: str = ""
+    is_in_program: bool = False  # its configuration keys are arguments in a Pulumi program
+    read_value: Callable[[str], str] = lambda _: ""  # of a configuration key; "" if it is unknown
+
+
+# Kept here so that it need not be passed around. A command sets it after reading its input, and a
+# Pulumi program sets it for each cluster.
+SUBJECT: ContextVar[Subject] = ContextVar("subject", default=Subject())  # noqa: B039  immutable
 # The command that the user typed, since a command that Pulumi starts cannot be rerun by hand.
 # It is a function because finding out is slow, and most runs print no advice.
 TYPED_COMMAND: ContextVar[Callable[[], str]] = ContextVar("typed", default=lambda: "the command")
@@ -25,7 +37,7 @@ def typed_command() -> str:
 
 def with_cluster_option(arguments: Sequence[str]) -> tuple[str, ...]:
     """Append `--cluster NAME` if a current cluster is set and the arguments lack that option."""
-    cluster = SUBJECT.get()
+    cluster = SUBJECT.get().cluster_option
     if not cluster or CLUSTER_OPTION in arguments:
         return tuple(arguments)
     return (*arguments, CLUSTER_OPTION, cluster)

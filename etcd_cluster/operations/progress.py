@@ -7,8 +7,8 @@ cannot start a process with a variable of 128 KiB.
 
 import sys
 import time
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 
 from etcd_cluster.config.urls import hide_secrets_in_text
 from etcd_cluster.etcd.text_layout import PULUMI_MARGIN, output_width, wrap_text
@@ -20,16 +20,17 @@ TOTAL = 80_000  # bytes of all progress lines of a process
 _printed = 0
 # Each gets a line and whether it is a last message, and returns True if it has printed the line.
 LINE_DISPLAYS: set[Callable[[str, bool], bool]] = set()
-STEP_DISPLAYS: set[Callable[[str], None]] = set()  # other places that show each step
+# Other places that show each step. The step runs in their context.
+STEP_DISPLAYS: set[Callable[[str], AbstractContextManager[None]]] = set()
 
 
 def print_progress(message: str, *, last: bool = False) -> None:
     """Print a progress line to stderr, prefixed with the seconds since the process started.
 
-    After TOTAL bytes, only `last` messages are printed, because they explain a failure.
+    A `last` message has no prefix. It is printed even after TOTAL bytes, because it is the result.
     """
     global _printed  # noqa: PLW0603
-    line = _progress_line(message)
+    line = _progress_line(message, "" if last else f"{time.monotonic() - STARTED:5.1f}s  ")
     if not last:
         if _printed > TOTAL:
             return
@@ -43,18 +44,20 @@ def print_progress(message: str, *, last: bool = False) -> None:
         sys.stderr.flush()
 
 
-def _progress_line(message: str) -> str:
-    seconds = f"{time.monotonic() - STARTED:5.1f}s  "
+def _progress_line(message: str, seconds: str) -> str:
     width = output_width() - PULUMI_MARGIN
     text = wrap_text(bounded_text(message), width, prefix=len(seconds), hanging="")
     return f"{seconds}{text}\n"
 
 
-def print_step(text: str, action: str) -> None:
-    """Print `text` when a step starts, and pass its short form `action` to STEP_DISPLAYS."""
+@contextmanager
+def shown_step(text: str, action: str) -> Iterator[None]:
+    """Print `text` when a step starts, and show its short form `action` in STEP_DISPLAYS."""
     print_progress(text)
-    for show in STEP_DISPLAYS:
-        show(action)
+    with ExitStack() as displays:
+        for show in STEP_DISPLAYS:
+            displays.enter_context(show(action))
+        yield
 
 
 def bounded_text(text: str) -> str:

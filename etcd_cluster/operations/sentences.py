@@ -1,13 +1,15 @@
 """Text helpers for messages: pluralization, and joining a problem with its fix."""
 
-from collections.abc import Iterable
+from collections.abc import Collection
 from typing import TYPE_CHECKING
 
 from etcd_cluster.config.urls import hide_secrets_in_text
-from etcd_cluster.etcd.text_layout import paragraphs, with_period
+from etcd_cluster.etcd.text_layout import NO_HOST_CHANGED, paragraphs, with_period
 
 if TYPE_CHECKING:  # slow to import
     from etcd_cluster.operations.state.fixes import FixOption
+
+REFUSED = f"the change was refused. {NO_HOST_CHANGED}"  # the outcome in a Pulumi program
 
 
 def count_text(count: int, singular: str, plural: str = "") -> str:
@@ -17,9 +19,15 @@ def count_text(count: int, singular: str, plural: str = "") -> str:
     return f"{count} {plural or singular + 's'}"
 
 
-def problem_with_fix(problem: str, fix: Iterable["FixOption"]) -> str:
-    """Return the problem and, below it, each way to fix it. Secrets in URLs become `[secret]`."""
-    options = [option.text(is_first=not number) for number, option in enumerate(fix)]
-    return hide_secrets_in_text(
-        paragraphs([with_period(problem) if options else problem, *options])
-    )
+def problem_with_fix(problem: str, fix: Collection["FixOption"]) -> str:
+    """Return the problem and, below it, its fix. Secrets in URLs become `[secret]`."""
+    if not fix:
+        return hide_secrets_in_text(problem.rstrip())
+    from etcd_cluster.operations.state.fixes import fix_text  # noqa: PLC0415  slow to import
+
+    return hide_secrets_in_text(paragraphs([with_period(problem), fix_text(fix)]))
+
+
+def failure_text(outcome: str, state: str, cause: str) -> str:
+    """Lay out a failure: its outcome, the state of the cluster, and the cause with its fix."""
+    return paragraphs([outcome, state, f"Cause: {cause}"])

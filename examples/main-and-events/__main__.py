@@ -9,23 +9,24 @@ The stack's configuration has `release`, and the members of each cluster in `mai
 
 import pulumi
 
-from etcd_cluster import Cluster
+from etcd_cluster import Cluster, exit_on_error
 
 config = pulumi.Config()
 release = config.require_object("release")
 
-main = Cluster(
-    "main",
-    release=release,
-    members=config.require_object("main"),
-    opts=pulumi.ResourceOptions(protect=True),
-)
-events = Cluster(
-    "events",
-    release=release,
-    members=config.require_object("events"),
-    certificates={"clients": []},
-)
+with exit_on_error():
+    main = Cluster(
+        "main",
+        release=release,
+        members=config.require_object("main"),
+        opts=pulumi.ResourceOptions(protect=True),
+    )
+    events = Cluster(
+        "events",
+        release=release,
+        members=config.require_object("events"),
+        certificates={"clients": []},
+    )
 
 servers = main.endpoints.apply(",".join)
 overrides = events.endpoints.apply(";".join)

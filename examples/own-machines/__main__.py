@@ -13,7 +13,7 @@ import pulumi
 import pulumi_command as command
 import pulumi_tls as tls
 
-from etcd_cluster import Cluster, SshMemberArgs
+from etcd_cluster import Cluster, SshMemberArgs, exit_on_error
 
 config = pulumi.Config()
 login = tls.PrivateKey("login", algorithm="ED25519")
@@ -51,11 +51,12 @@ def create_machine(name: str, image: str) -> SshMemberArgs:
 
 
 machines = config.require_object("machines")
-cluster = Cluster(
-    "main",
-    release=config.require_object("release"),
-    members={name: create_machine(name, image) for name, image in machines.items()},
-    ssh={"private_key": login.private_key_openssh},
-)
+with exit_on_error():
+    cluster = Cluster(
+        "main",
+        release=config.require_object("release"),
+        members={name: create_machine(name, image) for name, image in machines.items()},
+        ssh={"private_key": login.private_key_openssh},
+    )
 pulumi.export("endpoints", cluster.endpoints)
 pulumi.export("etcdctl", cluster.etcdctl)

@@ -5,7 +5,7 @@ MIB = 1024**2
 
 def test_a_full_disk_is_reported_with_its_path_and_the_free_and_required_space() -> None:
     assert missing_space_text(f"room upload /root {7 * MIB + 1} /\n", 25 * MIB + 1) == (
-        "/root: the file needs 26 MiB, but only 7 MiB are free on /. Nothing was changed.\n"
+        "/root: the file needs 26 MiB, but only 7 MiB are free on /. No host was changed.\n"
         "Free some disk space there, then run 'pulumi up' again"
     )
 

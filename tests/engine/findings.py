@@ -12,6 +12,7 @@ ENTRY = re.compile(
     r"(?P<text>(?:(?P=margin)  .*\n)+)",
     re.MULTILINE,
 )
+OF_HOSTS = re.compile(r"^ *(?P<hosts>m\d(?:, m\d)*): (?P<problem>(?s:.*?)\.\n)", re.MULTILINE)
 
 
 def rows(text: str) -> list[list[str]]:
@@ -21,12 +22,17 @@ def rows(text: str) -> list[list[str]]:
     """
     found: list[list[str]] = []
     for entry in ENTRY.finditer(f"{text}\n"):
-        problem, _, fix = entry["text"].partition(".\n")
         for host in entry["hosts"].split(", "):
+            problem, _, fix = _text_for(host, entry["text"]).partition(".\n")
             row = [host, entry["check"], entry["level"], " ".join(problem.split()), " ".join(fix.split())]
             if row not in found:
                 found.append(row)
     return sorted(found, key=lambda row: row[0])
+
+
+def _text_for(host: str, text: str) -> str:
+    """The text of an entry without the problems of other hosts, which share only its fix."""
+    return OF_HOSTS.sub(lambda own: own["problem"] if host in own["hosts"].split(", ") else "", text)
 
 
 def has_finding(text: str, host: str, check: str, level: str, problem: str) -> bool:

@@ -101,12 +101,21 @@ class Stack:
         assert done.code == 0, done.text
         return done.text
 
-    def in_terminal(self, command: str) -> str:
-        """All that a pulumi command writes to a terminal of 100 columns."""
-        typed = f"stty cols 100 rows 30; lab/run pulumi {command} --color never"
+    def in_terminal(self, command: str, *, ctrl_c_at: str = "") -> str:
+        """All that a pulumi command writes to a terminal of 100 columns. The command may fail."""
+        typed = f"stty cols 100 rows 30; exec lab/run pulumi {command} --color never"
         environment = self.environment() | {"TERM": "xterm", "PULUMI_DISABLE_CI_DETECTION": "true"}
-        argv = ["script", "--quiet", "--return", "--command", typed, "/dev/null"]
-        return subprocess.check_output(argv, cwd=PROJECT, env=environment, input="", text=True, timeout=SECONDS)
+        argv = ["timeout", str(SECONDS), "script", "--quiet", "--return", "--command", typed, "/dev/null"]
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+        process, screens = subprocess.Popen(argv, cwd=PROJECT, env=environment, text=True, **pipes), ""
+        for line in process.stdout:
+            screens += line
+            if ctrl_c_at and ctrl_c_at in line:
+                process.stdin.write("\x03")
+                process.stdin.flush()
+                ctrl_c_at = ""
+        wait_for_end(process)
+        return screens
 
     def set_key(self, path: str, value: str) -> None:
         """Sets one value in the configuration, with `pulumi config set`."""

@@ -108,7 +108,7 @@ def test_maintenance_timers_a_rotation_and_destroy_work_with_it(tmp_path: Path) 
 def test_a_lockout_by_hand_a_killed_run_and_broken_tools_all_end_with_the_configured_rights(tmp_path: Path) -> None:
     with cluster("byhand", tmp_path) as (stack, machines):
         machines.run("m1", ENABLE_BY_HAND)
-        assert 'Set authentication to "false"' in " ".join(stack.attempt_operation("status").stdout.split())
+        assert "etcd-cluster:authentication false" in " ".join(stack.attempt_operation("status").stdout.split())
         stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
         # The gateway restarts the members, so leadership moves before the leader has its new certificate.
         stack.configure({"authentication": False, "clients": CLIENTS})

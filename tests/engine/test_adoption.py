@@ -60,7 +60,7 @@ def test_a_cluster_by_hand_is_adopted_from_init_to_its_own_certificates_and_the_
     with former.writing_as_before(machines) as writer:
         stack.configure(written | {"adopt": cluster_id, "adopt_without": [], "settings": {}})
         refused = stack.failed_up()
-        assert 'Set settings.quota to "3GiB"' in refused
+        assert "etcd-cluster:settings.quota 3GiB" in refused
         assert former.printed_losses(refused) == ["gateway", "election-timeout", "initial-election-tick-advance"]
         stack.configure(written | {"adopt_without": ["gateway"]})
         assert "after a snapshot (this cannot be undone)" in plan(stack.pulumi("preview"))

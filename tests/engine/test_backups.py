@@ -276,7 +276,7 @@ def refuse_a_destroy_without_the_required_last_backup(stack: Stack, machines: Ma
         machines.run(member, "systemctl start --no-block etcd")
     assert refused.code != 0
     assert "test has no last backup: no member answers." in refused.text
-    assert "1. Fix the cause. 2. Run 'pulumi destroy' again." in " ".join(refused.text.split())
+    assert "Fix the cause, then run 'pulumi destroy' again." in " ".join(refused.text.split())
     assert "test-rollout deleting" not in refused.text
     machines.run("m1", "timeout 60 sh -c 'until etcdctl endpoint health; do sleep 1; done' 2>&1")
 

@@ -133,7 +133,7 @@ def test_after_a_lost_state_a_new_stack_adopts_the_cluster_as_its_preview_says(
     with writing(cluster):
         new = Stack(cluster.name, tmp_path, machines.config("test", settings={"heartbeat_interval": "150ms"}))
         new.secret("ssh.private_key", machines.key)
-        [cluster_id] = set(re.findall(r'Set adopt to "(\w+)"', new.run("preview").text))
+        [cluster_id] = set(re.findall(r"etcd-cluster:adopt (\w+)", new.run("preview").text))
         new.configure({"adopt": cluster_id})
         assert f"They are now in .recovery/{new.name}/clients-" in new.up()
     assert listed(machines) == members

@@ -1,6 +1,7 @@
 """Edits of a running cluster: those that hurt, and the keys that no other test changes on machines."""
 
 import json
+import re
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
@@ -101,7 +102,10 @@ def test_other_ports_are_refused_also_without_a_preview(cluster: Stack) -> None:
     edit(cluster, ports={"client": 2479, "peer": 2480})
     output = cluster.failed_up()
     edit(cluster, ports=None)
-    assert '1. Set ports.client to "2379". 2. Set ports.peer to "2380".' in " ".join(output.split())
+    assert re.findall(r"pulumi config set --path etcd-cluster:(\S+ \d+)", output) == [
+        "ports.client 2379",
+        "ports.peer 2380",
+    ]
     cluster.pulumi("preview", "--expect-no-changes")
 
 

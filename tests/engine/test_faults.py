@@ -49,11 +49,9 @@ def expect_rollback(cluster: Breakable, bad: DesiredState, *, restarted: bool = 
     code, output = cluster.converge(bad)
     assert code == 1, output
     [name] = re.findall(r"\ds  (?:restart|update) (m\d)", output)
-    previous = file_sets[name].removeprefix("revisions/")
-    assert f"{name} was not healthy with its new file set:\n" in output, output
-    assert f"{name} was rolled back to file set {previous} and is healthy again." in output, output
-    advice = "To fix this:\n  1. Remove the cause in the configuration"
-    assert f"The remaining members were not changed.\n{advice}" in output, output
+    assert f"converge failed. {name} was rolled back, and is healthy again. Not changed: " in output, output
+    assert "\nCause: with the change, " in output, output
+    assert "\nRemove the cause in the configuration" in output, output
     assert "Traceback" not in output
     assert cluster.current() == file_sets
     restarted_members = {one for one, start in cluster.starts().items() if start != before[one]}

@@ -94,7 +94,7 @@ def assert_complete(machines: Machines, version: str) -> None:
 
 def refuse_to_skip_a_minor_version(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, LAST)
-    assert "1. Change to the latest release of 3.6. 2. In the project directory, run: pulumi up" in refusal(cluster)
+    assert "Change to the latest release of 3.6, then run 'pulumi up'." in refusal(cluster)
     assert versions(machines) == [FIRST] * 3
 
 
@@ -127,7 +127,7 @@ def upgrade_to_3_6_after_a_snapshot(machines: Machines, cluster: Stack) -> None:
 
 def refuse_to_undo_the_finished_upgrade(cluster: Stack) -> None:
     set_release(cluster, FIRST)
-    assert 'Set release.downgrade to "3.5"' in refusal(cluster)
+    assert "etcd-cluster:release.downgrade 3.5" in refusal(cluster)
 
 
 def upgrade_to_3_7_without_reading_log_entries_of_3_5(machines: Machines, cluster: Stack) -> None:
@@ -139,7 +139,7 @@ def upgrade_to_3_7_without_reading_log_entries_of_3_5(machines: Machines, cluste
 
 def cancel_a_killed_downgrade(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, VERSION)
-    assert 'Set release.downgrade to "3.6"' in refusal(cluster)
+    assert "etcd-cluster:release.downgrade 3.6" in refusal(cluster)
     set_release(cluster, VERSION, downgrade="3.6")
     kill_up_at(cluster, "s  restart m")  # the downgrade of etcd is active at this time
     set_release(cluster, LAST)

@@ -354,9 +354,9 @@ def test_init_fits_the_root_disk_to_the_image_and_keeps_a_network_with_settings(
     with user.edited() as config:
         make_small(config)
         config["machine"]["root_disk"] = "20GiB"
-    assert "Set machine.root_disk to 21GiB or more" in user.fail("pulumi preview")
+    assert "etcd-cluster:machine.root_disk 21GiB" in user.fail("pulumi preview")
     user.succeed("rm -r .cache/downloads")
-    assert "Set machine.root_disk to 21GiB or more" in user.fail(UP)
+    assert "etcd-cluster:machine.root_disk 21GiB" in user.fail(UP)
     with user.edited() as config:
         config["machine"]["root_disk"] = "21GiB"
     assert "-m1-vm is running" in user.fail(UP)

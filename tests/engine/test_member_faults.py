@@ -61,7 +61,7 @@ def join_a_member_that_cannot_reach_its_peers_at_first(cluster: Stack, machines:
         assert "m4 cannot be promoted to a voter" in failed.text
         below_heading = failed.text.partition("Diagnostics:")[2].partition("-rollout):\n")[2]
         assert "m4 cannot be promoted to a voter" in below_heading.partition("error: exit status")[2]
-        assert "1. Repair m4. 2. Run 'pulumi up' again." in " ".join(failed.text.split())
+        assert "On m4, " in failed.text.partition("Cause: m4 cannot be promoted")[2]
         assert "Traceback" not in failed.text
         assert ids(machines) == added
         assert {one["name"] for one in listed(machines) if not one.get("isLearner")} == {"m1", "m2", "m3"}
@@ -85,7 +85,7 @@ def reject_the_data_of_a_removed_member_and_join_it_again(cluster: Stack, machin
     status = cluster.attempt_operation("status")
     assert status.returncode == 4
     assert "archive the data of m3 (this member was removed)" in " ".join(status.stdout.split())
-    assert "m3: In the project directory, run: pulumi up" in " ".join(status.stdout.split())
+    assert "In the project directory, run: pulumi up" in " ".join(status.stdout.split())
     with writing(cluster):
         cluster.operation("converge")
     assert voters(machines) == ["m1", "m2", "m3", "m4"]

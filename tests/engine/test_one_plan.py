@@ -1,5 +1,6 @@
 """No host is given up before a plan has seen all of them, and a host that is off stops only what needs it."""
 
+import shlex
 from collections.abc import Iterator
 
 import pytest
@@ -61,7 +62,7 @@ def edit_the_members_after_a_first_run_that_fails_at_a_client(stack: Stack, mach
 def paste_a_wrong_host_key(stack: Stack, machines: Machines) -> None:
     before, right = processes(machines, *NAMES), machines.machines[1]["host_key"]
     stack.set_key("members.m2.host_key", machines.machines[3]["host_key"])
-    assert_refused(stack, f'Set members.m2.host_key to "{right}"')
+    assert_refused(stack, f"etcd-cluster:members.m2.host_key {shlex.quote(right)}")
     assert processes(machines, *NAMES) == before
     stack.set_key("members.m2.host_key", right)
     stack.pulumi("preview", "--expect-no-changes")

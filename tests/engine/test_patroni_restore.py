@@ -24,7 +24,7 @@ nft 'add chain inet lag out { type filter hook output priority 0; }'
 nft add rule inet lag out oifname != lo tcp dport 5432 reject with tcp reset
 """
 LEASED = "etcdctl put {key} holder --lease $(etcdctl lease grant {seconds} | cut -d' ' -f2)"
-COMMAND = re.compile(r"^ {7}(\S.*)", re.MULTILINE)  # below a numbered step
+COMMAND = re.compile(r"^ +(?!\d\. )(\S.*)", re.MULTILINE)
 
 
 @pytest.fixture(scope="module")
@@ -79,8 +79,8 @@ def one_line(text: str) -> str:
 
 
 def commands_below(heading: str, printed: str) -> list[str]:
-    """Return the commands of the first numbered list whose heading starts with these words."""
-    return COMMAND.findall(re.search(rf"^{heading}.*\n((?: .*\n)+)", printed, re.MULTILINE)[1])
+    """Return the commands below the first line that starts with one of these headings."""
+    return COMMAND.findall(re.search(rf"^(?:{heading}).*\n((?: .*\n)+)", printed, re.MULTILINE)[1])
 
 
 def stop_as_printed(stack: Stack, database: Database, *arguments: str) -> None:
@@ -88,7 +88,7 @@ def stop_as_printed(stack: Stack, database: Database, *arguments: str) -> None:
     refused = stack.attempt_operation("restore", *arguments, "--yes")
     assert refused.returncode == 3, refused.stderr
     assert "Patroni runs on db1, db2." in refused.stderr
-    *pause, stop = commands_below("To fix this:", refused.stderr)
+    *pause, stop = commands_below("To fix this:|On ", refused.stderr)
     if pause:
         database.run("db1", *pause)
         database.wait_for_pause()

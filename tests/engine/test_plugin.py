@@ -121,7 +121,7 @@ def test_the_plugin_creates_a_cluster_reports_a_refusal_of_the_preview_and_destr
 
         # No resource and no output waits for this refusal.
         machines.run("m1", "systemctl stop etcd; rm -r /opt/etcd/data/member /opt/etcd/identity.json")
-        assert "refused: " in refusal(project)
+        assert "was refused" in refusal(project)
 
         project.succeed("pulumi destroy --yes --skip-preview")
         assert machines.attempt("m1", "systemctl cat etcd").returncode != 0

@@ -16,32 +16,25 @@ LOST = "small packets arrive, but large ones are lost from m2 to m1: the network
 ROWS = (
     ("m1", "leftovers", "error", "another etcd runs: process"),
     ("m1", "leftovers", "error", "/etc/systemd/system/etcd.service"),
-    ("m1", "leftovers", "warning", "the package etcd-server"),
-    ("m1", "leftovers", "warning", "data in /var/lib/etcd/default"),
     ("m1", "data", "error", "that no member of this cluster created: member"),
     ("m1", "reach", "error", "m2 cannot connect to port 2379"),
     ("m1", "reach", "error", "its packets to the other members leave from"),
     ("m1", "reach", "error", LOST),
     ("m1", "system", "error", "/etc/hosts is mounted read-only"),
     ("m1", "sandbox", "error", "etcd.service does not start: systemd cannot set up the mounts"),
-    ("m1", "sandbox", "warning", "copies of the data does not start: systemd cannot set up the mounts"),
     ("m2", "architecture", "error", "riscv64"),
     ("m2", "ports", "error", "peer port 2380 is used by python3"),
     ("m2", "disk", "error", "MiB free on /opt/etcd/data"),
     ("m2", "disk", "error", "8 MiB free for /opt/etcd/releases"),
     ("m2", "data", "error", "a tmpfs"),
-    ("m2", "fdatasync", "warning", "21.30 ms"),
     ("m2", "clock", "error", "ahead of the clock of m1"),
     ("m2", "release", "error", "the login shell prints 'Welcome to prod'"),
     ("m3", "release", "error", "offers no SFTP"),
     ("m3", "leftovers", "error", "etcd.service is masked"),
     ("m3", "clock", "error", "behind the clock of m2"),
-    ("m3", "clock", "warning", "not synchronised"),
     ("m3", "system", "error", "with systemd 238"),
     ("m3", "programs", "error", "nft, ss are not installed"),
-    ("m3", "name", "warning", "other"),
     ("m3", "address", "error", "is not an address of this host"),
-    ("m3", "memory", "warning", "1024 MiB of memory"),
     ("m4", "ssh", "error", "the user plain cannot use sudo without a password"),
     ("m5", "ssh", "error", "the host is unreachable"),
 )
@@ -109,7 +102,7 @@ def test_up_reports_all_problems_at_once_and_works_on_the_repaired_hosts(machine
         "m2 cannot connect to port 2379: no answer within 10 s",
         LOST,
     }
-    assert [row[0] for row in rows(failed.text) if row[1] == "fdatasync" and "p99" in row[3]][:3] == ["m1", "m2", "m3"]
+    assert {row[2] for row in rows(failed.text)} == {"error"}
     assert {row[0] for row in rows(failed.text) if row[1] == "sandbox"} == {"m1"}
     # Nothing was installed on the hosts.
     assert "remote:C" not in failed.text

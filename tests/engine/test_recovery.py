@@ -13,7 +13,7 @@ from tests.engine.members import named, set_members, voters
 from tests.engine.stack import PROJECT, Stack
 
 COMMANDS = re.compile(r"^( *)```\n(.*?)^\1```$", re.MULTILINE | re.DOTALL)
-LINE = re.compile(r'Set restored_cluster to "(.+?)"')
+LINE = re.compile(r"etcd-cluster:restored_cluster (\w+)")
 
 
 @pytest.fixture(scope="module")

@@ -32,7 +32,7 @@ def test_a_new_stack_adopts_a_cluster_with_its_backups_and_the_former_stack_cann
 
     with writing(lost) as writer:
         running = processes(machines, *NAMES)
-        assert f'Set adopt to "{outputs["cluster_id"]}"' in new.failed_up()
+        assert f"etcd-cluster:adopt {outputs['cluster_id']}" in new.failed_up()
         new.pulumi("config", "rm", "etcd-cluster:restored_cluster")
         new.configure({"adopt": outputs["cluster_id"]})
         assert "the hosts make backups into /srv/shared/etcd" in new.failed_up()

@@ -70,7 +70,7 @@ def test_a_larger_quota_repairs_a_full_database(cluster: Stack, machines: Machin
     cluster.set_key("settings.heartbeat_interval", "180ms")
     failed = cluster.run("preview")
     assert failed.code != 0
-    assert "Increase `settings.quota`" in failed.text
+    assert "pulumi config set --path etcd-cluster:settings.quota" in failed.text
     cluster.set_key("settings.quota", "200MiB")
     planned = plan(cluster.pulumi("preview"))
     assert planned.count("restart m") == 3
@@ -108,7 +108,7 @@ def refuse_to_bootstrap_a_lost_cluster_again(cluster: Stack, machines: Machines)
         machines.run(machine["name"], "systemctl stop etcd; rm -rf /opt/etcd/data/member /opt/etcd/identity.json")
     failed = cluster.run("preview")
     assert failed.code != 0
-    assert "refused: " in failed.text
+    assert "was refused" in failed.text
     assert cluster.output("cluster_id") in failed.text
 
 

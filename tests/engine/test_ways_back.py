@@ -123,7 +123,7 @@ def test_the_advice_leads_from_an_empty_journal_to_the_rebuild_of_a_truncated_da
     machines.run("m2", f"{storage.format('auto')} && systemctl stop etcd && systemctl start --no-block etcd")
     wait_for_end_of_etcd(machines, "m2")
     machines.run("m2", f"rm -r {PAUSE} && systemctl daemon-reload && journalctl --sync")
-    assert "Increment `members.m2.rebuild`" in status(stack)
+    assert "etcd-cluster:members.m2.rebuild 1" in status(stack)
     stack.set_key("members.m2.rebuild", "1")
     stack.up()
     stack.operation("status")

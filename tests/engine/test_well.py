@@ -138,7 +138,7 @@ def replace_a_lost_host_by_a_copy(cluster: Stack, machines: Machines) -> None:
     (shared / "m2.tar").unlink()
     set_members(cluster, machines, {name: {} for name in ("m1", "m2", "m4")})
     failed = cluster.failed_up()
-    assert "refused: m4's disk is a clone of m2's" in failed
+    assert "Cause: m4's disk is a clone of m2's" in failed
     for command in re.findall(r"as root:\n +(.*)", failed.partition("\nDiagnostics:")[2]):
         machines.run("m4", command)
     cluster.up()

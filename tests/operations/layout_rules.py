@@ -6,10 +6,15 @@ from etcd_cluster.etcd.text_layout import PULUMI_MARGIN, QUOTED, WIDTH, wrap_tex
 
 ITEM = re.compile(r" +(?:(\d+)\.|-) ")
 COMMAND = re.compile(r" +(etcd-cluster|pulumi|virsh|systemctl|etcdctl|kubectl|patronictl|ssh|aside=)\b(?!:)")
+# Steps that are no actions, a list with one step, and the digest of a file set.
+POOR_ADVICE = re.compile(
+    r"\b[Rr]epair (m\d|these errors|that|this on)|[Ii]ncrement `|file set [0-9a-f]{16}|(?s:\n  1\. (?!.*\n  2\. ))"
+)
 
 
 def check_layout(text: str) -> None:
     """Assert that the prose fits into Pulumi's indentation, that commands can be pasted, and that lists count up."""
+    assert not POOR_ADVICE.search(text), text
     width = WIDTH - PULUMI_MARGIN
     number = 0
     for line in wrap_text(text, width, hanging="").splitlines():

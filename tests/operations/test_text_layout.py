@@ -10,7 +10,7 @@ import pytest
 from etcd_cluster.etcd.text_layout import wrap_for_pulumi, wrap_text
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.state import fixes
-from etcd_cluster.operations.state.fixes import AGAIN, UP, MoveAway, OnHost, fix_option
+from etcd_cluster.operations.state.fixes import AGAIN, REFRESH, UP, MoveAway, OnHost, fix_option
 from tests.operations.layout_rules import check_layout
 from tests.sources import PROJECT, parse_file, source_files
 
@@ -36,19 +36,25 @@ def test_each_action_fits_alone_in_a_list_and_as_an_alternative(kind) -> None:
     check_layout(str(RefusalError(LONG, *options)))
 
 
-def test_a_refusal_has_the_problem_what_was_not_changed_and_a_list_for_each_option() -> None:
+def test_a_refusal_has_the_problem_and_the_steps_of_each_option() -> None:
     stop = OnHost(members=("m2",), command="systemctl stop etcd")
     error = RefusalError(
-        "m2 is a clone", fix_option(stop, AGAIN), fix_option(UP, when="it is not", note="That is safe.")
+        "m2 is a clone",
+        fix_option(stop, REFRESH, AGAIN),
+        fix_option(stop, AGAIN),
+        fix_option(UP, when="it is not", note="That is safe."),
     )
-    error.note_no_change()
     assert str(error).splitlines() == [
         "m2 is a clone.",
-        "Nothing was changed.",
         "To fix this:",
         "  1. On m2, run as root:",
         "       systemctl stop etcd",
-        "  2. Run the command again.",
+        "  2. In the project directory, run:",
+        "       pulumi refresh",
+        "  3. Run the command again.",
+        "Alternatively, on m2, run as root:",
+        "  systemctl stop etcd",
+        "Then run the command again.",
         "If it is not, in the project directory, run:",
         "  pulumi up",
         "That is safe.",

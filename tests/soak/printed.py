@@ -1,4 +1,4 @@
-"""Reads the advice of `pulumi up`, which has no JSON: the reverse of the texts in operations/state/fixes.py. Pure.
+"""Reads the advice of `pulumi up`, which has no JSON: the reverse of the texts in state/fix_text.py. Pure.
 
 A sentence or a numbered list is a way only if all of it is understood.
 So a way with another task than `TASKS` is left out.
@@ -17,29 +17,28 @@ NAMES = r"m\d(?:, m\d)*"
 MEMBERS = rf"(?P<members>{NAMES})"
 PATH = r"/[\w./-]*\w"
 TASKS = {  # those that the administrator of a walk can do
-    "stop the API servers": "stop_clients",
+    "stop all clients of the cluster": "stop_clients",
     "keep what a client needs, write the other names into `adopt_without`": "keep_or_give_up",
     "set backup.password to the password on the recovery page of that stack": "set_backup_password",
 }
 ADD_AGAIN = "add_former_members"  # also this one, whose words have names and values
+CONFIG = "(?:in the project directory, )?run «pulumi config"
 TEXTS = {
     "again": r"run (?:the command|'pulumi up') again",
-    "pulumi": r"(?:in the project directory, )?run ['«]pulumi (?P<arguments>[^'»]+)['»]",
+    "pulumi": r"(?:in the project directory, )?run ['«]pulumi (?!config)(?P<arguments>[^'»]+)['»]",
     "command": r"in the project directory, run «etcd-cluster (?P<arguments>[^»]+) --stack (?P<stack>[^ »]+)»",
     "on_host": rf"on {MEMBERS}, run as root «(?P<command>[^»]+)»",
     "move_away": rf"on {MEMBERS}, move these files aside as root «[^»]+ \(for f in (?P<paths>[^;]+); [^»]+»",
     "bring_back": rf"make the hosts? of {MEMBERS} reachable",
     "switch_off": rf"keep the hosts? of {MEMBERS} switched off until a reinstallation",
-    "repair": rf"repair {MEMBERS}",
-    "set_key": r'set `?(?P<key>[\w.]+)`? to "(?P<value>[^"]*)"',
-    "raise_key": r"(?:increment|increase) `(?P<key>[\w.]+)`",
-    "remove_key": r"remove `(?P<key>[\w.]+)`",
+    "free_space": rf"on (?P<member>m\d), free up space in the file system of (?P<path>{PATH})",
+    "set_key": rf"{CONFIG} set --path etcd-cluster:(?P<key>[\w.]+) '?(?P<value>[^'»]*)'?»",
+    "remove_key": rf"{CONFIG} rm --path etcd-cluster:(?P<key>[\w.]+)»",
     "revert_keys": (
         r"restore the previous (?:(?P<keys>`[\w.]+`(?: and `[\w.]+`)*) in the )?configuration"
         r"(?: \((?P<values>[^)]+)\))?"
     ),
     "change_release": r"change `release` to etcd (?P<version>(?P<minor>\d+\.\d+)\.\d+)",
-    "remove_members": rf"remove {MEMBERS} from the configuration",
     "replace_hosts": rf"write `address` and `host_key` of another host for (?:each of )?{MEMBERS}",
     "write_host_key": r"write the new host key into members\.(?P<member>m\d)\.host_key",
     "copy_file": r"copy (?P<path>\S+) from (?P<member>m\d) to (?P<to>\S+) on this machine",
@@ -47,31 +46,29 @@ TEXTS = {
     "wait": r"wait until (?P<until>[^,]+)",
 }
 LISTS = {"members": r"m\d", "paths": PATH, "arguments": r"\S+", "keys": r"`([\w.]+)`"}
-COMMAND_LINE = re.compile(r"(run|as root):\n +(.+?) *$", re.MULTILINE)
+PULUMI_STACK = re.compile(r"^( +pulumi .*) --stack \S+", re.MULTILINE)
+NEXT_COMMAND = re.compile(r"» &&\n +(.+?)(?= &&$|$)", re.MULTILINE)
+THEN = re.compile(r"»\n *Then (?=run (?:'pulumi up'|the command))")
+PREVIOUS_VALUE = re.compile(r'(?P<key>[\w.]+) was "(?P<value>[^"]*)"')
+COMMAND_LINE = re.compile(r"(run|as root):\n +(.+?)(?= &&$|$)", re.MULTILINE)
 STEP = re.compile(r"\n +\d+\. ")
-OF_MEMBER = re.compile(rf"{NAMES}: ")
 HEADING = re.compile(r"(?:To fix this|Alternatively|If .+):")
 CONDITION = re.compile(rf"(?:Alternatively|If (?:{NAMES}|[^,])+), ")
 SENTENCE_END = re.compile(r"\. (?![^«]*»)")
 
 
 def ways_in(output: str) -> Fix:
-    """The ways that Pulumi prints at the end of a run, in their order. Those for single members come last."""
-    groups: list[tuple[bool, list[Actions]]] = [(False, [])]  # each fix, and whether it follows the line of a member
-    for line in _lines(output):
-        if OF_MEMBER.match(line):
-            groups.append((True, []))
-        elif groups[-1][1] and not line.startswith(("If ", "Alternatively")) and any(_ways(line)):
-            groups.append((False, []))
-        groups[-1][1].extend(filter(None, _ways(line)))
-    groups[-1] = (False, groups[-1][1])  # the fix of the error is the last one, also after a member without a fix
-    fix_options = [{"actions": actions} for _, fix in sorted(groups, key=lambda group: group[0]) for actions in fix]
+    """The ways that Pulumi prints at the end of a run, in their order."""
+    fix_options = [{"actions": actions} for line in _lines(output) for actions in _ways(line) if actions]
     return tuple(dict.fromkeys(TypeAdapter(Fix).validate_python(fix_options)))
 
 
 def _lines(output: str) -> list[str]:
     """The lines under Diagnostics. A command joins its sentence as «COMMAND», and a step its heading after a tab."""
-    text = COMMAND_LINE.sub(r"\1 «\2»", output.rpartition("Diagnostics:")[2])
+    text = COMMAND_LINE.sub(r"\1 «\2»", PULUMI_STACK.sub(r"\1", output.rpartition("Diagnostics:")[2]))
+    while NEXT_COMMAND.search(text):
+        text = NEXT_COMMAND.sub(r"», then run «\1»", text)
+    text = THEN.sub("», then ", text)
     return [line.strip() for line in STEP.sub("\t", text).splitlines()]
 
 
@@ -103,5 +100,5 @@ def _actions(sentence: str) -> Actions:
 
 def _value(key: str, text: str) -> str | list[Any]:
     if key == "values":
-        return [found.groupdict() for found in re.finditer(TEXTS["set_key"], text)]
+        return [found.groupdict() for found in PREVIOUS_VALUE.finditer(text)]
     return re.findall(LISTS[key], text) if key in LISTS else text

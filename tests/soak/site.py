@@ -49,7 +49,7 @@ class Outcome:
         if self.command[0] != "pulumi":
             return self.code == REFUSED and "plan: " not in self.errors
         began = CHANGED_RESOURCES.search(self.text) or "plan: " in self.text
-        return bool(self.code) and ("another stack" in self.text or ("refused: " in self.text and not began))
+        return bool(self.code) and ("another stack" in self.text or (" was refused" in self.text and not began))
 
     @property
     def claims_health(self) -> bool:

@@ -5,11 +5,11 @@ from textwrap import indent
 import pytest
 
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.errors import RefusalError
+from etcd_cluster.operations.invocation import SUBJECT, Subject
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state import fixes
 from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, Again, FixOption, fix_option
-from etcd_cluster.operations.state.health import HealthIssue
+from etcd_cluster.operations.state.health import HealthIssue, repair_action
 from tests.operations.world import world
 from tests.soak.administrator import with_options
 from tests.soak.printed import TEXTS, ways_in
@@ -24,25 +24,25 @@ ACTIONS = (
     fixes.MoveAway(members=BOTH, paths=("/opt/etcd/identity.json", "/opt/etcd/initial.yml", "/opt/etcd/data/member")),
     fixes.BringBack(members=BOTH),
     fixes.SwitchOff(members=("m1",)),
-    fixes.Repair(members=BOTH),
+    fixes.FreeSpace(member="m1", path="/opt/etcd/data"),
     fixes.SetKey(key="restored_cluster", value="cdf818194e3a8c32"),
-    fixes.rebuild_action("m1"),
+    fixes.SetKey(key="members.m1.host_key", value="ssh-ed25519 AAAA"),
     fixes.RemoveKey(key="pause_after"),
     fixes.RevertKeys(),
     fixes.RevertKeys(keys=("release", "ports.peer")),
     fixes.set_back_action(DESIRED.members[0]),
     fixes.add_again_action(BOTH, copy_with(DESIRED, departed=DESIRED.members)),
     fixes.ChangeRelease(minor="3.6", version="3.6.16"),
-    fixes.RemoveMembers(members=BOTH),
     fixes.ReplaceHosts(members=BOTH),
     fixes.WriteHostKey(member="m1"),
     fixes.CopyFile(member="m1", path="/root/etcd.db", to="./etcd.db"),
-    fixes.ByHand(task="stop_clients", words="stop the API servers"),
+    fixes.ByHand(task="stop_clients", words="stop all clients of the cluster"),
     fixes.Wait(until="that run ends"),
 )
 
 
 def read(*fix_options: FixOption) -> list[tuple[Action, ...]]:
+    SUBJECT.set(Subject(stack="prod"))
     refusal = problem_with_fix("refused: m1 is down", fix_options)
     output = f"Diagnostics:\n{indent(refusal, '    ')}\n\n    error: update failed\n"
     return [found.actions for found in ways_in(output)]
@@ -58,14 +58,10 @@ def test_an_action_is_read_from_its_text_at_each_place_of_a_way(action: Action) 
     assert read(*fix_options) == [one.actions for one in fix_options]
 
 
-def test_the_fix_of_one_member_is_not_taken_for_the_fix_of_the_refusal() -> None:
-    down = HealthIssue(member="m1", words="it is down", fix=(fix_option(UP), fix_option(AGAIN, UP, when="it is slow")))
-    waiting = HealthIssue(member="m2", words="it has no leader")
-    repair = fixes.Repair(members=BOTH)
-    for issues in ((down, waiting), (waiting, down)):
-        error = RefusalError(("no quorum.", *issues), fix_option(repair, AGAIN))
-        output = f"Diagnostics:\n{indent(str(error), '    ')}"
-        assert [found.actions for found in ways_in(output)] == [(repair, AGAIN), (UP,), (AGAIN, UP)]
+def test_the_steps_of_a_repair_are_read_in_its_place() -> None:
+    start = fixes.OnHost(members=("m1",), command="systemctl start etcd")
+    down = HealthIssue(member="m1", words="it is down", fix=(fix_option(start), fix_option(UP, when="it is slow")))
+    assert read(fix_option(repair_action([down]), AGAIN)) == [(start, AGAIN), (UP, AGAIN)]
 
 
 def test_every_text_has_an_example() -> None:

@@ -33,6 +33,6 @@ def test_a_changed_key_is_seen_but_not_what_etcd_writes(tmp_path: Path) -> None:
 
 def test_up_may_have_changed_resources_before_a_refusal_but_not_on_hosts_of_another_stack() -> None:
     summary = "\nResources:\n    ~ 3 updated\n    97 unchanged\n"
-    assert Outcome(UP, 1, "converge refused: no quorum", "").changed_nothing
-    assert not Outcome(UP, 1, f"converge refused: no quorum{summary}", "").changed_nothing
-    assert Outcome(UP, 1, f"refused: a cluster that another stack bootstrapped{summary}", "").changed_nothing
+    assert Outcome(UP, 1, "pulumi up was refused: no quorum", "").changed_nothing
+    assert not Outcome(UP, 1, f"pulumi up was refused: no quorum{summary}", "").changed_nothing
+    assert Outcome(UP, 1, f"Cause: a cluster that another stack bootstrapped{summary}", "").changed_nothing

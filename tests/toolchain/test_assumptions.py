@@ -63,7 +63,9 @@ from etcd_cluster.operations.stack.pulumi_run import current_run, resource_urn
 run = current_run()
 run.report(f"typed: {run.typed_command} {'--skip-preview' in run.words} {run.started_at > 0}", "WARNING")
 run.report("own section", "WARNING", resource_urn("organization/test/test", "command:local:Command::reports"))
-run.add_row("etcd:cluster:Step", "restart m1", "begun")
+show_status = run.add_row("etcd:cluster:Step", "restart m1")
+show_status("begun")
+show_status("done")
 """
 FILES = ["\ufeffa\r\nb\r\n".encode(), "aä\r\n".encode("utf-16")]
 
@@ -137,7 +139,7 @@ def test_a_message_for_the_built_urn_is_in_the_section_of_its_resource(runs: Run
 
 
 def test_an_invented_urn_gets_a_row_and_is_not_recorded(runs: Runs) -> None:
-    assert re.search(r"etcd:cluster:Step restart m1 +begun", runs.first)
+    assert re.search(r"etcd:cluster:Step restart m1 +done", runs.first)
     assert "restart m1" not in runs.resources
 
 

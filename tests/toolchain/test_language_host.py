@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import subprocess
 import time
@@ -64,6 +65,30 @@ def test_a_run_error_is_shown_without_a_traceback(stack: Stack, place: str) -> N
     assert "error: the quota is too large: choose 8 GiB or less" in said
     assert "program exited with non-zero exit code: 1" in said
     assert "Traceback" not in said
+
+
+@pytest.mark.parametrize("place", ["fail()", "pulumi.export('a', pulumi.Output.from_input(1).apply(lambda _: fail()))"])
+def test_with_exit_on_error_a_refusal_is_the_only_error_and_keeps_the_outputs(stack: Stack, place: str) -> None:
+    stack.program("import pulumi; pulumi.export('a', 'kept')")
+    stack.up()
+    stack.program(f"""
+        import pulumi
+        from etcd_cluster import exit_on_error
+        def fail():
+            raise pulumi.RunError("the quota is too large")
+        with exit_on_error():
+            {place}
+    """)
+    said = stack.up(succeeds=False)
+    assert re.findall("error: (?!update failed).*", said.partition("Diagnostics:")[2]) == [
+        "error: the quota is too large"
+    ]
+    assert stack.output("a") == "kept"
+
+
+def test_another_exit_code_is_reported(stack: Stack) -> None:
+    stack.program("import sys; sys.exit(7)")
+    assert "rogram exited with non-zero exit code: 7" in stack.up(succeeds=False)
 
 
 def test_configuration_reaches_the_program(stack: Stack) -> None:

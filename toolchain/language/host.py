@@ -16,7 +16,7 @@ import sys
 import threading
 import time
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from importlib import metadata
 from pathlib import Path
@@ -25,17 +25,21 @@ from typing import NoReturn
 
 import grpc
 from pulumi import RunError
+from pulumi.automation import _server
 from pulumi.automation._server import LanguageServer
+from pulumi.runtime import run_in_stack
 from pulumi.runtime.proto import language_pb2 as messages
 from pulumi.runtime.proto import language_pb2_grpc, plugin_pb2
 
 UNLIMITED = [("grpc.max_receive_message_length", -1), ("grpc.max_send_message_length", -1)]
 PARENT_POLL_SECONDS = 0.5
-FAILED = "program exited with non-zero exit code: 1"
+FAILED = "program exited with non-zero exit code: {}"
+ERROR_WAS_SHOWN = 32  # with this exit code, the engine adds no message
 MISTAKEN = "Program failed with an unhandled exception:"
 THREADS = 16  # each running plugin holds one
 
 plugins: list[subprocess.Popen[bytes]] = []
+exit_codes: list[object] = []  # with which the current program has called sys.exit
 
 
 class LanguageHost(LanguageServer):
@@ -100,6 +104,7 @@ class LanguageHost(LanguageServer):
         message of its own to a RunError, but not to other exceptions.
         """
         with self._running:
+            exit_codes.clear()
             entry = entry_point(request)
             self.program = lambda: run_program(entry, Path(request.pwd))
             # The SDK looks for the engine here. Without one, `pulumi.log` prints to standard error.
@@ -108,10 +113,16 @@ class LanguageHost(LanguageServer):
                 response = super().Run(request, context)  # type: ignore[no-untyped-call]
             except asyncio.InvalidStateError:
                 # After an error, the SDK cancels what is left. The official host just ends.
-                return messages.RunResponse(error=FAILED)
-        if response.error and not response.error.startswith(MISTAKEN):
-            return messages.RunResponse(error=FAILED)
-        return messages.RunResponse(bail=bool(response.error))
+                response = messages.RunResponse(error="cancelled")
+            code: object = (
+                ERROR_WAS_SHOWN
+                if response.error.startswith(MISTAKEN)
+                else int(bool(response.error))
+            )
+            code = exit_codes[0] if exit_codes else code
+        if code in {0, None, ERROR_WAS_SHOWN}:
+            return messages.RunResponse(bail=code == ERROR_WAS_SHOWN)
+        return messages.RunResponse(error=FAILED.format(code))
 
     def RunPlugin(
         self, request: messages.RunPluginRequest, context: grpc.ServicerContext
@@ -203,11 +214,16 @@ def run_program(entry: Path, directory: Path) -> None:
         runpy.run_path(str(entry), run_name="__main__")
     except RunError:
         raise
-    except SystemExit as stop:
-        if stop.code not in {None, 0}:
-            raise RunError(f"the program called sys.exit: {stop}") from None
     except Exception as mistake:
         raise RunError(program_traceback(mistake, entry)) from None
+
+
+async def run_until_exit(program: Callable[[], None]) -> None:
+    """Run the program as the SDK does, but record a call of `sys.exit` instead of reporting it."""
+    try:
+        await run_in_stack(program)
+    except SystemExit as stop:
+        exit_codes.append(stop.code)
 
 
 def program_traceback(mistake: Exception, entry: Path) -> str:
@@ -248,6 +264,7 @@ def main() -> None:
     """Serve the engine on a loopback port. The first line of the output is its number."""
     # Collections take a tenth of the CPU time of a run, and this process ends with the run.
     gc.disable()
+    vars(_server)["run_in_stack"] = run_until_exit
     # The engine stops plugins with SIGINT, and waits 5 s.
     for farewell in (signal.SIGINT, signal.SIGTERM):
         signal.signal(farewell, lambda *_: leave(0))

@@ -52,8 +52,8 @@ async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
     if busy and not any(results):
         results += _refuse_deleted_uploads(readings, memory)
     if refusals := [refusal for refusal in results if refusal]:
-        refusals[0].note_no_change()  # once, before the first fix
-        raise messages.RefusedRunError(*refusals)
+        is_alone = len(spec.members) == 1
+        raise messages.RefusedRunError(*map(drift.without_rebuild if is_alone else str, refusals))
     cautions = []
     for name, vm in vms.items():
         if not isinstance(vm, LiveVm):

@@ -6,13 +6,16 @@ behind. With a new pool, it would delete all VMs of the hypervisor at once, with
 
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.text_layout import NO_CHANGE, paragraphs
+from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.stack.recorded import HYPERVISOR
 from etcd_cluster.operations.stack.vms import VOLUME, hypervisor_of
+from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
 
-OTHER_WAY = (
+HOW_TO_MOVE = (
     "To move a member, first set machine.protect_data to false and run "
     "'pulumi up'. Then replace it with a member that has another name, another address and "
     f"another entry of `hypervisors` ({manual_page('vms')})"
@@ -21,13 +24,12 @@ OTHER_WAY = (
 
 def refuse_moved_volumes(spec: ClusterSpec, memory: Memory) -> None:
     """Raise RunError if the configuration moves an existing VM to another hypervisor or pool."""
-    found = sorted(set(filter(None, (_problem(name, spec, memory) for name in spec.vm_members))))
-    if found:
-        problems, fixes = zip(*found, strict=True)
-        raise messages.RefusedRunError(paragraphs([*problems, NO_CHANGE, *fixes, OTHER_WAY]))
+    if edits := dict(filter(None, (_problem(name, spec, memory) for name in spec.vm_members))):
+        fix = fix_option(*edits.values(), UP, note=HOW_TO_MOVE)
+        raise messages.RefusedRunError(problem_with_fix(paragraphs(edits), [fix]))
 
 
-def _problem(member: str, spec: ClusterSpec, memory: Memory) -> tuple[str, str] | None:
+def _problem(member: str, spec: ClusterSpec, memory: Memory) -> tuple[str, SetKey] | None:
     """Return (problem, fix) if the configuration moves this member's volumes, or else None."""
     pool = memory.recorded(VOLUME, f"-{member}-data").outputs.get("pool")
     if not pool:
@@ -39,11 +41,11 @@ def _problem(member: str, spec: ClusterSpec, memory: Memory) -> tuple[str, str] 
     if previous != name and uri != wanted.uri:
         return (
             f"{member} cannot move to {name}, because its data volume stays on {previous}.",
-            f'Set members.{member}.hypervisor to "{previous}".',
+            SetKey(key=key_path(("members", member, "hypervisor")), value=previous),
         )
     if previous == name and pool != wanted.pool and memory.is_bootstrapped:
         return (
             f"another pool deletes all VMs on {name} at once, with their data.",
-            f'Set hypervisors.{name}.pool to "{pool}".',
+            SetKey(key=key_path(("hypervisors", name, "pool")), value=pool),
         )
     return None

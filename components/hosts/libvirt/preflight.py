@@ -14,15 +14,20 @@ from etcd_cluster.components.hosts.libvirt.moves import refuse_moved_volumes
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm, recorded_prefix
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.text_layout import NO_CHANGE, paragraphs, with_commands
+from etcd_cluster.etcd.text_layout import paragraphs, with_commands
 from etcd_cluster.operations.hypervisors.preflight import HypervisorReport, check_hypervisors
 from etcd_cluster.operations.hypervisors.programs import check_programs
 from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.preflight.finding import Finding, Level
-from etcd_cluster.operations.state.names import group_by_text
+from etcd_cluster.operations.preflight.finding import (
+    Finding,
+    Level,
+    finding_text,
+    group_by_fix,
+    problem_lines,
+)
 from etcd_cluster.operations.virsh import connection_error, connection_problem, is_over_ssh
 
-WAY_BACK = with_commands(
+IF_FIRST_RUN_FAILS = with_commands(
     "If this first run fails, 'pulumi up' continues it. To abandon it, run 'pulumi destroy'. "
     "For each data volume that it reports, run this in the project directory",
     "pulumi state unprotect URN",
@@ -51,7 +56,7 @@ async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
     for line in report.reservations:
         messages.inform(line)
     if spec.machine.protect_data and not (memory.is_bootstrapped or pulumi.runtime.is_dry_run()):
-        messages.inform(WAY_BACK)
+        messages.inform(IF_FIRST_RUN_FAILS)
 
 
 async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
@@ -70,10 +75,14 @@ async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
 
 
 def _failed_check(*problems: str) -> pulumi.RunError:
-    heading = f"the preflight for the VMs failed. {NO_CHANGE}"
-    return messages.run_error(paragraphs([heading, *problems, "Then run the command again."]))
+    heading = "the preflight for the VMs found these errors:"
+    return messages.RefusedRunError(paragraphs([heading, *problems, "Then run the command again."]))
 
 
 def _lines(findings: Iterable[Finding], level: Level) -> list[str]:
-    texts = [(one.host, one.text) for one in findings if one.level == level]
-    return [f"hypervisor {line}" for line in group_by_text(texts)]
+    return [
+        finding_text(
+            paragraphs(f"hypervisor {line}" for line in problem_lines(group)), group[0].fix
+        )
+        for group in group_by_fix(finding for finding in findings if finding.level == level)
+    ]

@@ -27,7 +27,7 @@ class Interrupts:
     def between_steps(self) -> None:
         """Raise StoppedError if a signal arrived, or NotHealthyError if the run is out of time."""
         if self.requested:
-            raise StoppedError("the run was interrupted and stopped between two steps.", CONTINUE)
+            raise StoppedError("the run stopped between two steps.", CONTINUE)
         if self._hosts.clock() - self._began > self._limit:
             raise NotHealthyError(
                 f"the run took longer than limits.whole, {self._limit:.0f} s, "
@@ -53,7 +53,7 @@ class Interrupts:
             yield
         except asyncio.CancelledError:
             when = "while it waited" if self._is_idle else "in the middle of a step"
-            raise StoppedError(f"the run was interrupted {when}.", CONTINUE) from None
+            raise StoppedError(f"the run stopped {when}.", CONTINUE) from None
         finally:
             for number, handler in previous_handlers.items():
                 # Without the previous handler, SIGTERM would kill the process without cleanup.

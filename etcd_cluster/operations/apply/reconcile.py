@@ -41,6 +41,7 @@ from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview.summary import (
     describe_cluster,
     describe_steps,
+    health_summary,
     pause_message,
 )
 from etcd_cluster.operations.plan.repetition import repeated_step_error
@@ -48,7 +49,7 @@ from etcd_cluster.operations.plan.restore.endpoints import endpoint_reminders
 from etcd_cluster.operations.plan.rollout.rollout import refuse_damaged
 from etcd_cluster.operations.plan.steps import Pause, Plan, Refusal, Start, Step
 from etcd_cluster.operations.plan.unreachable import left_out_warning, with_quorum_repair
-from etcd_cluster.operations.progress import print_progress, print_step
+from etcd_cluster.operations.progress import print_progress, shown_step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import CHANGED
 from etcd_cluster.operations.stack.recorded import RolloutOutput
@@ -92,7 +93,8 @@ async def converge(
         if not all(started.values()):  # only a ready API server shows kubeadm's ConfigMap
             observation = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
     except NotHealthyError as error:
-        raise await _with_fix_of_next_run(error, desired, hosts) from None
+        await _add_fix_of_next_run(error, desired, hosts)
+        raise
     not_ready = [
         f"{name} was started, but is not ready: {why}" for name, why in started.items() if why
     ]
@@ -144,17 +146,15 @@ def rollout_result(
     )
 
 
-async def _with_fix_of_next_run(
-    error: NotHealthyError, desired: Desired, hosts: Hosts
-) -> NotHealthyError:
-    """Return `error` extended with the fixes that concern the whole cluster, such as a restore.
+async def _add_fix_of_next_run(error: NotHealthyError, desired: Desired, hosts: Hosts) -> None:
+    """Extend `error` with the fixes that concern the whole cluster, such as a restore.
 
     Repairing single members may not bring quorum back. If no member has a fix, use that of the
     refusal that the next run would get. Damaged data counts too: the next run would only retry the
     new file set.
     """
     if not error.issues:
-        return error
+        return
     observation = await with_links(await observe(desired, hosts), desired, hosts)
     if not any(issue.fix for issue in error.issues):
         observation = await with_inspections(observation, desired, hosts, rejected=False)
@@ -164,12 +164,11 @@ async def _with_fix_of_next_run(
         )
         if obstacle:
             refusal = with_quorum_repair(obstacle, observation, desired).error()
-            problem = (*error.parts, *refusal.parts)
-            return NotHealthyError(problem, *refusal.fix, issues=refusal.issues)
-    restore = restore_options(observation, desired) if observation.identities else ()
-    if not restore:
-        return error
-    return NotHealthyError(error.parts, *error.fix, *restore, issues=error.issues)
+            error.reword((*error.parts, *refusal.parts), *refusal.fix)
+            error.issues = refusal.issues
+            return
+    if observation.identities:
+        error.reword(error.parts, *error.fix, *restore_options(observation, desired))
 
 
 async def follow_plan(
@@ -307,8 +306,8 @@ async def _apply_steps(
     after = None
     for step in steps:
         interrupts.between_steps()
-        print_step(str(step), step.action)
-        after = await apply_step(step, observation, desired, hosts)
+        with shown_step(str(step), step.action):
+            after = await apply_step(step, observation, desired, hosts)
         done.append(step)
     return after
 
@@ -318,7 +317,9 @@ def _steps_or_error(
 ) -> Plan | OperationError:
     """Return the plan, or an error if it is a Refusal or repeats a one-time step in `done`."""
     if isinstance(planned, Refusal):
-        return planned.error()
+        error = planned.error()
+        error.state = f"{desired.cluster}: {health_summary(observation, desired)}"
+        return error
     if planned and (problem := repeated_step_error(planned[0], done)):
         if isinstance(planned[0], Start):
             return not_healthy_error(problem, health_issues(observation, desired))

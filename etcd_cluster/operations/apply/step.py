@@ -125,7 +125,9 @@ async def _raise_if_packets_are_lost(
     losses = await find_packet_losses(desired, hosts)
     if losses:
         problem = f"{with_period(error.heading)}\nBetween the hosts, {describe_losses(losses)}."
-        raise NotHealthyError(problem, fix_option(lower_mtu_action(losses), AGAIN)) from None
+        lost = NotHealthyError(problem, fix_option(lower_mtu_action(losses), AGAIN))
+        lost.outcome = error.outcome
+        raise lost from None
 
 
 async def _apply_converge_step(  # noqa: C901, PLR0912

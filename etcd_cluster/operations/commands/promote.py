@@ -44,7 +44,7 @@ from etcd_cluster.operations.environments.history import (
 )
 from etcd_cluster.operations.environments.values import DEFAULT, PROFILE, PROFILE_KEYS
 from etcd_cluster.operations.errors import InvalidInputError, OperationError, RefusalError
-from etcd_cluster.operations.invocation import CLUSTER_OPTION
+from etcd_cluster.operations.invocation import CLUSTER_OPTION, SUBJECT, Subject
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.stack import text_file
 from etcd_cluster.operations.stack.clusters import RecordedCluster
@@ -178,6 +178,7 @@ def _advise_on_arguments(
     if not actions:
         return Answer("{}" if options.json else f"nothing to promote: {own.name} runs these values")
     preview = Pulumi(arguments=("preview", "--stack", stack))
+    SUBJECT.set(Subject(stack=stack, is_in_program=True))
     raise RefusalError(
         f"no file was changed, because the keys of {own.name} are arguments in the program.",
         fix_option(*actions, preview, note="Skip the keys in promotion.except."),

@@ -219,7 +219,7 @@ def refusal_text(stack: str, source: str, reasons: Iterable[str], override: str)
     `override` is a `promotion.override` reason that an earlier change has used up, or "".
     """
     other = describe_source(source)
-    lines = [f"nothing was changed, because this change of {stack} has to wait for {other}:"]
+    lines = [f"no host was changed, because this change of {stack} has to wait for {other}:"]
     lines += [f"  - {reason}" for reason in reasons]
     if override:
         lines.append(

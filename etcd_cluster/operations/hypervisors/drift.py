@@ -18,6 +18,7 @@ from etcd_cluster.operations.hypervisors.causes import (
     vm_state,
 )
 from etcd_cluster.operations.hypervisors.live import Disk, LiveVm
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.stack.vms import TARGETS, RecordedVolume
 from etcd_cluster.operations.state.fixes import (
     AGAIN,
@@ -27,6 +28,7 @@ from etcd_cluster.operations.state.fixes import (
     FixOption,
     Local,
     OnHost,
+    RaiseKey,
     RevertKeys,
     fix_option,
     rebuild_action,
@@ -92,6 +94,12 @@ def refuse_loss(vm: LiveVm) -> RefusalError | None:
         *_options_to_merge(vm, foreign),
         rebuild,
     )
+
+
+def without_rebuild(refusal: RefusalError) -> str:
+    """Return the refusal for the only member, which has no other member to get its data from."""
+    fix = [option for option in refusal.fix if not isinstance(option.actions[0], RaiseKey)]
+    return problem_with_fix(refusal.problem, fix)
 
 
 def _substitute_disk(vm: LiveVm, volume: RecordedVolume) -> Disk | None:

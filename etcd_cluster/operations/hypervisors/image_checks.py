@@ -11,6 +11,7 @@ from typing import NamedTuple
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.text_layout import paragraphs, with_commands, with_period
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.state.fixes import SetKey, fix_option
 from etcd_cluster.operations.state.units import GIB
 
 HEADER_SIZE = 0x8006  # up to the signature of an ISO file
@@ -80,7 +81,8 @@ def check_image(spec: ClusterSpec, image: ImageFacts) -> Iterator[Finding]:
         yield error("image", f"the image is {image.kind.words}", fix)
     if image.root_disk > spec.machine.root_disk:
         found = f"the image needs a disk of {image.root_disk} GiB, not {spec.machine.root_disk} GiB"
-        yield error("image", found, f"set machine.root_disk to {image.root_disk}GiB or more")
+        larger = SetKey(key="machine.root_disk", value=f"{image.root_disk}GiB")
+        yield error("image", found, str(fix_option(larger)))
     name = spec.vm_image.source.partition("?")[0].rpartition("/")[2]
     for pattern, problem in NAMES.items():
         if re.search(pattern, name, re.IGNORECASE):

@@ -8,6 +8,7 @@ from etcd_cluster.operations.hypervisors.image_checks import ImageFacts
 from etcd_cluster.operations.hypervisors.work import HypervisorWork
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.state.fixes import SetKey, fix_option
 from etcd_cluster.operations.state.units import MIB, size_text
 from etcd_cluster.operations.virsh import virsh_line
 
@@ -26,10 +27,9 @@ def check_accelerator(work: HypervisorWork) -> Iterator[Finding]:
     elif not facts.accelerators:
         yield error("programs", "it has no QEMU", "install qemu-system-x86 or qemu-kvm there")
     elif work.spec.accelerator == "kvm":
-        fix = (
-            "turn on virtualisation in its firmware, or nested virtualisation if it is a VM. "
-            f"For a trial, set {work.key}.accelerator to qemu, which is many times slower"
-        )
+        emulate = SetKey(key=f"{work.key}.accelerator", value="qemu")
+        trial = fix_option(emulate, when="this is a trial, which may be many times slower")
+        fix = f"turn on virtualisation in its firmware, or nested virtualisation in a VM.\n{trial}"
         yield error("kvm", "it has no KVM", fix)
 
 

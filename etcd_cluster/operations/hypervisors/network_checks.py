@@ -12,6 +12,7 @@ from etcd_cluster.operations.hypervisors.facts import VirtualNetwork
 from etcd_cluster.operations.hypervisors.work import HypervisorWork, VmWork
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
+from etcd_cluster.operations.state.fixes import SetKey, fix_option
 from etcd_cluster.operations.virsh import remote_host, virsh_line
 
 SHARE_NETWORK = "put all VMs into one network of one hypervisor, or on bridges to a common network"
@@ -84,7 +85,8 @@ def _check_subnet(work: HypervisorWork, network: VirtualNetwork) -> Iterator[Fin
         yield error("network", found, fix)
     elif network.mode and spec.gateway not in (None, own.ip):
         found = f"{network.title} has the gateway {own.ip}, not {spec.gateway}"
-        yield warning("network", found, f"set {work.key}.gateway to {own.ip}")
+        correct = SetKey(key=f"{work.key}.gateway", value=str(own.ip))
+        yield warning("network", found, str(fix_option(correct)))
 
 
 def _check_address(work: HypervisorWork, network: VirtualNetwork, name: str) -> Iterator[Finding]:

@@ -30,7 +30,6 @@ STABLE_SECONDS = 1.0  # seconds between the two checks that have to pass
 POLL = 0.2
 CRASHES = 3  # restarts during the wait that count as a crash loop
 STUCK_SECONDS = 10.0  # how long a member may make no progress
-CONTINUES = "The run continues from the current state."
 QUIET = 3.0  # seconds until the first progress line
 EVERY = 10.0  # seconds between two progress lines
 SAME = 60.0  # seconds between two progress lines while nothing changes
@@ -160,8 +159,8 @@ def _raise_if_hopeless(
 
 
 def not_healthy_error(problem: str, issues: tuple[HealthIssue, ...]) -> NotHealthyError:
-    """Return the error that lists these health issues below `problem`, and says to repair them."""
-    fix = fix_option(repair_action(issues), AGAIN, note=CONTINUES)
+    """Return the error that lists these health issues below `problem`, with their fix."""
+    fix = fix_option(repair_action(issues), AGAIN)
     unhealthy = [issue.member for issue in issues]
     return NotHealthyError(
         (f"{problem}:", *issues), fix, issues=issues, unhealthy=unhealthy, heading=problem

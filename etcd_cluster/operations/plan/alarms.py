@@ -4,6 +4,7 @@ from collections.abc import Collection
 
 from etcd_cluster.operations.plan import refusals
 from etcd_cluster.operations.plan.questions import outdated_members
+from etcd_cluster.operations.plan.refusals import raise_quota_action
 from etcd_cluster.operations.plan.steps import DisarmAlarms, Plan, Refusal
 from etcd_cluster.operations.state.alarms import (
     cluster_alarms,
@@ -12,7 +13,7 @@ from etcd_cluster.operations.state.alarms import (
     lasting_alarms,
 )
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, Command, RaiseKey, RemoveKey, fix_option
+from etcd_cluster.operations.state.fixes import UP, Command, RemoveKey, fix_option
 from etcd_cluster.operations.state.health import health_issues
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.space import database_sizes
@@ -27,8 +28,9 @@ def refuse_alarms(observation: Observation, desired: Desired) -> Refusal | None:
     alarms = lasting_alarms(observation, desired)
     if not alarms:
         return None
+    size = max([desired.preflight.quota, *database_sizes(observation).values()])
     is_corrupt = any("CORRUPT" in alarm for alarm in cluster_alarms(observation))  # etcd's own text
-    refusal = refusals.lasting_alarms(alarms, desired.stack, is_corrupt=is_corrupt)
+    refusal = refusals.lasting_alarms(alarms, desired.stack, size, is_corrupt=is_corrupt)
     alarmed = [name for name, one in observation.statuses.items() if all(map(is_alarm, one.errors))]
     issues = health_issues(observation, desired)
     stated = tuple(issue for issue in issues if issue.member in alarmed and issue.alarms)
@@ -52,7 +54,7 @@ def refuse_small_quota(observation: Observation, desired: Desired) -> Refusal | 
     return refusals.refusal(
         f"the database has {size_text(size)}, but settings.quota is {size_text(quota)}. "
         "With this quota, etcd accepts no writes.",
-        fix_option(RaiseKey(key="settings.quota"), UP),
+        fix_option(raise_quota_action(size), UP),
         fix_option(
             Command(arguments=("free-space",), stack=desired.stack),
             UP,

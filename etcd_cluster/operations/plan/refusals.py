@@ -34,6 +34,7 @@ from etcd_cluster.operations.state.fixes import (
 from etcd_cluster.operations.state.health import HealthIssue, repair_action
 from etcd_cluster.operations.state.mixups import mixup_fix
 from etcd_cluster.operations.state.observed import Observation, ObservedHost, Unreachable
+from etcd_cluster.operations.state.space import roomy_size_text
 
 DATA = f"{paths.DATA}/member"
 IDENTITY = str(paths.IDENTITY)
@@ -104,7 +105,7 @@ def _correct_addresses_option() -> FixOption:
 
 
 def nothing_to_plan_from(unchecked: Iterable[str]) -> Refusal:
-    """Return the refusal for the `unchecked` hosts or, if there are none, for no members."""
+    """Return the refusal to plan without any host: none was checked, or none is configured."""
     if names := comma_list(unchecked):
         return refusal(
             f"no plan, because the hosts of these members were not checked: {names}.",
@@ -182,7 +183,7 @@ def foreign_cluster(
 
 
 def _options_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
-    """Return the `take_over` options for a user who has no copy of another stack's lost state.
+    """Return how to take over the cluster of another stack whose state is lost without a copy.
 
     `left_out` lists that cluster's unconfigured members. Adding them is offered first.
     """
@@ -198,7 +199,7 @@ def _options_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
     )
     switch_off = SwitchOff(members=left_out)
     without_them = tuple(
-        copy_with(way_out, actions=(switch_off, *way_out.actions)) for way_out in take_over
+        copy_with(option, actions=(switch_off, *option.actions)) for option in take_over
     )
     return (
         fix_option(add, UP, when="you have no copy", note=note),
@@ -208,9 +209,9 @@ def _options_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
 
 def _with_condition(condition: str, fix: Fix) -> Fix:
     fix_options = []
-    for way_out in fix:
-        when = f"{condition} and {way_out.when}" if way_out.when else condition
-        fix_options.append(copy_with(way_out, when=when))
+    for option in fix:
+        when = f"{condition} and {option.when}" if option.when else condition
+        fix_options.append(copy_with(option, when=when))
     return tuple(fix_options)
 
 
@@ -247,7 +248,7 @@ def _save_and_restore(
         copy, restore = from_database(source.name, stack)
         return (OnHost(members=(source.name,), command="systemctl stop etcd"), copy), (restore,)
     save = (
-        ByHand(task="stop_clients", words="stop the API servers"),
+        ByHand(task="stop_clients", words="stop all clients of the cluster"),
         OnHost(members=(source.name,), command=f"{paths.CHECK}/snapshot {HOST_SNAPSHOT}"),
         CopyFile(member=source.name, path=HOST_SNAPSHOT, to=LOCAL_SNAPSHOT),
     )
@@ -436,15 +437,23 @@ def unreachable_host(observation: Observation, fix: Fix, issues: Iterable[Health
     )
 
 
-def lasting_alarms(alarms: Iterable[str], stack: str, *, is_corrupt: bool) -> Refusal:
-    """Return the refusal for an etcd alarm: CORRUPT if `is_corrupt`, otherwise NOSPACE."""
+def raise_quota_action(size: int) -> RaiseKey:
+    """Return the configuration edit that raises the quota well above this size in bytes."""
+    return RaiseKey(key="settings.quota", value=roomy_size_text(size))
+
+
+def lasting_alarms(alarms: Iterable[str], stack: str, size: int, *, is_corrupt: bool) -> Refusal:
+    """Return the refusal for an etcd alarm: CORRUPT if `is_corrupt`, otherwise NOSPACE.
+
+    `size` is that of the database, or the quota if that is larger.
+    """
     reported = "; ".join(alarms)
     if is_corrupt:
         words = (
             with_commands("on a member, compare the hashes", "etcdctl endpoint hashkv --cluster")
             + with_commands("On the member whose hash differs, run as root", "systemctl stop etcd")
             + with_commands("On another member, run", "etcdctl alarm disarm")
-            + "Then increment `rebuild` of the member that you stopped"
+            + "Then add 1 to `rebuild` of the member that you stopped"
         )
         replace = ByHand(task="rebuild_corrupt_member", words=words)
         return refusal(
@@ -454,7 +463,7 @@ def lasting_alarms(alarms: Iterable[str], stack: str, *, is_corrupt: bool) -> Re
     return refusal(
         f"etcd reports an alarm: {reported}. "
         "The database has reached its quota, and accepts no writes.",
-        fix_option(RaiseKey(key="settings.quota"), UP),
+        fix_option(raise_quota_action(size), UP),
         fix_option(
             Command(arguments=("free-space",), stack=stack),
             when="the database must become smaller instead",

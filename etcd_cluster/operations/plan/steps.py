@@ -232,14 +232,7 @@ class Refusal(Record):
     @property
     def words(self) -> str:
         """The full message: the problem, the health issues and the fix."""
-        return self.text()
-
-    def text(self, *, unchanged: bool = False) -> str:
-        """Return the full message. With `unchanged`, say before the fix that nothing changed."""
-        error = self.error()
-        if unchanged:
-            error.note_no_change()
-        return str(error)
+        return str(self.error())
 
     def error(self) -> RefusalError:
         """Return the exception that makes a command fail with this refusal."""

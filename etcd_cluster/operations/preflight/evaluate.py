@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.etcd.text_layout import NO_HOST_CHANGED
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight import (
@@ -20,13 +21,6 @@ from etcd_cluster.operations.state.desired import Desired, DesiredMember
 from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, fix_option
 
 REPAIR_HOST = f"fix the cause on the host. {manual_page('systems')} lists what a host needs"
-
-
-class PreflightRefusalError(RefusalError):
-    """The preflight found errors."""
-
-    def note_no_change(self) -> None:
-        """Do nothing, because the error message already says that nothing was changed."""
 
 
 def all_findings(desired: Desired, visit: HostVisit) -> tuple[Finding, ...]:
@@ -161,18 +155,14 @@ def preflight_refusal(
 
     The list is printed only once: by the member that gathered the facts, if its run stops too.
     """
-    hosts = tuple(sorted({finding.host for finding in findings if finding.level == "error"}))
-    fix = _options_to_pass(hosts, desired, visit)
+    errors = [finding for finding in findings if finding.level == "error"]
     gatherer = visit.gathered_by
     if gatherer not in ("", member) and blocking_errors(findings, desired, visit, {gatherer}):
-        problem = (
-            f"the errors that the preflight of {gatherer} lists stop the run. Nothing was changed."
-        )
-        return PreflightRefusalError(problem, *fix)
-    table = findings_table(findings)
-    return PreflightRefusalError(
-        f"these errors stop the run. Nothing was changed.\n{table}\n", *fix
-    )
+        return RefusalError(f"see the errors of the preflight of {gatherer}.")
+    fix = _options_to_pass(tuple(sorted({finding.host for finding in errors})), desired, visit)
+    refusal = RefusalError(f"the preflight found these errors:\n{findings_table(errors)}\n", *fix)
+    refusal.outcome = NO_HOST_CHANGED
+    return refusal
 
 
 def _options_to_pass(names: tuple[str, ...], desired: Desired, visit: HostVisit) -> Fix:
@@ -180,9 +170,8 @@ def _options_to_pass(names: tuple[str, ...], desired: Desired, visit: HostVisit)
     # Slow to import, and only a refusal needs them.
     from etcd_cluster.operations.state import observed, unreachable  # noqa: PLC0415
 
-    repair = fix_option(
-        ByHand(task="repair_findings", words="repair these errors", members=names), AGAIN
-    )
+    follow = ByHand(task="repair_findings", words="follow each fix", members=names, is_stated=True)
+    repair = fix_option(follow, AGAIN)
     silent = [name for name, host in visit.unreachable.items() if not host.refuses]
     away = sorted(set(names).intersection(silent, desired.preflight.existing))
     if not away:

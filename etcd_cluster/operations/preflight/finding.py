@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from textwrap import indent
 from typing import Annotated, Literal
 
-from pydantic import AfterValidator, Field
+from pydantic import AfterValidator, AliasChoices, Field
 
 from etcd_cluster.config.preflight import Check
 from etcd_cluster.config.urls import hide_secrets_in_text
@@ -17,6 +17,7 @@ from etcd_cluster.etcd.text_layout import (
     with_period,
     wrap_text,
 )
+from etcd_cluster.operations.state.names import group_by_text
 
 Level = Literal["ok", "warning", "error"]
 LEVELS = ("error", "warning", "ok")  # in the order of the list
@@ -31,7 +32,9 @@ class Finding(Strict):
     check: Check
     level: Level
     found: Annotated[str, AfterValidator(hide_secrets_in_text)]
-    fix: str = Field(default="", serialization_alias="way_out")
+    fix: str = Field(
+        default="", serialization_alias="way_out", validation_alias=AliasChoices("fix", "way_out")
+    )
 
     @property
     def text(self) -> str:
@@ -59,14 +62,27 @@ def warning(check: Check, found: str, fix: str) -> Finding:
     return Finding(check=check, level="warning", found=found, fix=fix)
 
 
-def findings_table(findings: Iterable[Finding]) -> str:
-    """List each distinct finding once, with its hosts, its check and its fix. Errors come first."""
-    hosts: dict[tuple[str, str, str], list[str]] = {}
+def group_by_fix(findings: Iterable[Finding]) -> list[list[Finding]]:
+    """Group the findings that have the same level, check and fix. Errors come first."""
+    groups: dict[tuple[str, str, str], list[Finding]] = {}
     for finding in sorted(findings, key=lambda one: LEVELS.index(one.level)):
-        hosts.setdefault((finding.level, finding.check, finding.text), []).append(finding.host)
-    width = WIDTH - PULUMI_MARGIN - len(MARGIN)
-    return paragraphs(
-        f"{level} on {', '.join(dict.fromkeys(names))} (check: {check}):\n"
-        + indent(wrap_text(text, width, hanging=""), MARGIN)
-        for (level, check, text), names in hosts.items()
-    )
+        groups.setdefault((finding.level, finding.check, finding.fix), []).append(finding)
+    return list(groups.values())
+
+
+def problem_lines(findings: Iterable[Finding]) -> list[str]:
+    """Return each distinct problem once, after the hosts that have it."""
+    return group_by_text((finding.host, with_period(finding.found)) for finding in findings)
+
+
+def findings_table(findings: Iterable[Finding]) -> str:
+    """List the findings with their hosts and their check, and each fix once."""
+    return paragraphs(map(_table_entry, group_by_fix(findings)))
+
+
+def _table_entry(group: list[Finding]) -> str:
+    first, lines = group[0], problem_lines(group)
+    text = first.text if len(lines) == 1 else finding_text(paragraphs(lines), first.fix)
+    names = ", ".join(dict.fromkeys(finding.host for finding in group))
+    wrapped = wrap_text(text, WIDTH - PULUMI_MARGIN - len(MARGIN), hanging="")
+    return f"{first.level} on {names} (check: {first.check}):\n{indent(wrapped, MARGIN)}"

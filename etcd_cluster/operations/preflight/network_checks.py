@@ -16,6 +16,7 @@ from etcd_cluster.operations.preflight.finding import Finding, error, warning
 from etcd_cluster.operations.preflight.firewall_checks import is_explained
 from etcd_cluster.operations.state import packets
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
 from etcd_cluster.operations.state.units import duration_text
 
 SKEW = 1.0  # seconds
@@ -95,10 +96,8 @@ def check_round_trip(host: str, visit: HostVisit, heartbeat: int) -> Iterator[Fi
     longest, pair = max((time, pair) for pair, time in times.items())
     interval = HEARTBEAT_STEP * math.ceil(1.1 * longest / HEARTBEAT_STEP)
     election = HEARTBEATS_PER_ELECTION * interval
-    fix = (
-        f"set settings.heartbeat_interval to {interval}ms and settings.election_timeout to "
-        f"{election}ms, then run 'pulumi up'"
-    )
+    timeouts = {"settings.heartbeat_interval": interval, "settings.election_timeout": election}
+    fix = str(fix_option(*(SetKey(key=key, value=f"{ms}ms") for key, ms in timeouts.items()), UP))
     if election > milliseconds(LONGEST_ELECTION):
         fix = "use a faster network: etcd does not accept timeouts that are long enough"
     yield warning(

@@ -22,7 +22,7 @@ from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.connections import Connections
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack import local_notes
-from etcd_cluster.operations.stack.cache import STARTED_AT, WAIT_SECONDS, WAITING, SharedResult
+from etcd_cluster.operations.stack.cache import STARTED_AT, WAIT_SECONDS, SharedResult
 from etcd_cluster.operations.stack.lock import lock_name, stack_lock
 from etcd_cluster.operations.stack.no_cluster import forget_no_cluster, note_no_cluster
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
@@ -120,7 +120,7 @@ def is_visit_outdated(visit: HostVisit, began: float, answered_at: dict[str, flo
 def _shared_visit(desired: Desired, gathered_by: str, answered_at: dict[str, float]) -> HostVisit:
     """Return the facts of all hosts, gathered once for the concurrent commands of all members."""
     topic = _note_topic(desired)
-    with stack_lock(f"{lock_name(desired)} preflight", "preflight", WAIT_SECONDS, WAITING):
+    with stack_lock(f"{lock_name(desired)} preflight", "preflight", WAIT_SECONDS, is_quiet=True):
         visit = _read_visit(topic)
         if visit is not None and not is_visit_outdated(visit, STARTED_AT, answered_at):
             return visit

@@ -10,7 +10,7 @@ from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.config.values import UNSET, ConfiguredValue, Values
 from etcd_cluster.etcd.quantities import parse_size
 from etcd_cluster.operations.environments.edits import Edit, outer_edits
-from etcd_cluster.operations.invocation import PROGRAM
+from etcd_cluster.operations.invocation import PROGRAM, manual_page
 from etcd_cluster.version import VERSION
 
 UNKNOWN = "(not known yet)"
@@ -102,7 +102,7 @@ def removal_note(changes: Changes) -> str:
         return ""
     return (
         f"The private keys of {', '.join(sorted(removed - remaining))} work until the next "
-        "rotation. To rotate, increment certificates.authority.generation, then run 'pulumi up'."
+        f"rotation. {manual_page('certificates')} shows how to start one."
     )
 
 

@@ -22,7 +22,7 @@ def fixed_keys_refusal(changes: Changes) -> str:
     keys = " and ".join(edit.key for edit in edits)
     problem = (
         f"{keys} cannot change in a running cluster, because members and clients use the "
-        "previous value. Nothing was changed."
+        "previous value."
     )
     set_back = [SetKey(key=edit.key, value=shown_text(edit.place, edit.before)) for edit in edits]
     note = (

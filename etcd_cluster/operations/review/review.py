@@ -16,6 +16,7 @@ from etcd_cluster.operations.review.changes import (
     removal_note,
 )
 from etcd_cluster.operations.review.unused import unused_notes
+from etcd_cluster.operations.sentences import REFUSED, failure_text
 
 # `etcd-cluster preview` sets it. Each cluster then writes its review there, and prints none.
 FOLDER_VARIABLE = "ETCD_CLUSTER_REVIEWS"
@@ -50,10 +51,8 @@ class Review:
         """The review as text: cluster state, changes, remarks, then the plan or the refusal."""
         lines = [self.state, *_change_lines(self.changes), *map(wrap_for_pulumi, self.remarks)]
         if self.refusal:
-            lines.append(wrap_for_pulumi(f"refused: {self.refusal}"))
-        elif self.plan:
-            lines += self.plan.lines
-        return paragraphs(lines)
+            return wrap_for_pulumi(failure_text(REFUSED, paragraphs(lines), self.refusal))
+        return paragraphs([*lines, *(self.plan.lines if self.plan else ())])
 
     @property
     def caution_text(self) -> str:

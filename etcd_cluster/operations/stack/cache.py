@@ -20,7 +20,6 @@ STARTED_AT = time.time()
 VALID_SECONDS = 3.0
 # How long to wait for another command. It has its own limits, and its lock ends when it dies.
 WAIT_SECONDS = 3600.0
-WAITING = "waiting: another preflight checks the hosts"
 
 
 class SharedResult(NamedTuple):
@@ -47,7 +46,7 @@ def shared_result(
         return None  # the command itself reports what is not valid
     key = hashlib.sha256(f"{question}\n{desired_json}".encode()).hexdigest()
     topic = f"{cluster} shared {question}"  # a separate lock, because `find` may take others
-    with stack_lock(topic, question, WAIT_SECONDS, WAITING):
+    with stack_lock(topic, question, WAIT_SECONDS, is_quiet=True):
         results = _read_results(topic, key)
         if results is None:
             results = find()

@@ -94,17 +94,17 @@ def change_under_lock(stack: str, verb: str, seconds: float, change: Callable[[]
 
 
 @contextmanager
-def stack_lock(stack: str, verb: str, seconds: float, waiting: str = "") -> Iterator[None]:
+def stack_lock(stack: str, verb: str, seconds: float, *, is_quiet: bool = False) -> Iterator[None]:
     """Hold the stack's lock. Raise RefusalError if another run keeps it for `seconds`.
 
-    While waiting, print `waiting`, or else the signature of the other run.
+    While waiting, print the signature of the other run, unless `is_quiet`.
     """
     path = lock_path(stack)
     with _explain_errors(path, stack):
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         opened = path.open("ab", buffering=0)
     with opened as file:
-        _wait_for_lock(file.fileno(), path, stack, seconds, waiting)
+        _wait_for_lock(file.fileno(), path, stack, seconds, is_quiet=is_quiet)
         with _explain_errors(path, stack):
             file.truncate(0)
             file.write(run_signature(verb, stack).encode())
@@ -123,7 +123,9 @@ def _explain_errors(path: Path, stack: str) -> Iterator[None]:
         ) from None
 
 
-def _wait_for_lock(descriptor: int, path: Path, stack: str, seconds: float, waiting: str) -> None:
+def _wait_for_lock(
+    descriptor: int, path: Path, stack: str, seconds: float, *, is_quiet: bool
+) -> None:
     """Acquire the lock. The timeout restarts whenever the holder changes."""
     deadline = time.monotonic() + seconds
     reported_holder = ""
@@ -135,7 +137,8 @@ def _wait_for_lock(descriptor: int, path: Path, stack: str, seconds: float, wait
 
             raise RefusalError(f"{stack} is locked by {holder}.", AFTER_THAT_RUN)
         if holder != reported_holder:
-            print_progress(waiting or f"waiting: {stack} is locked by {holder}")
+            if not is_quiet:
+                print_progress(f"waiting: {stack} is locked by {holder}")
             deadline = time.monotonic() + seconds
             reported_holder = holder
         time.sleep(PAUSE)

@@ -7,6 +7,7 @@ tests/toolchain/test_assumptions.py checks each assumption.
 
 import os
 import re
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cache
@@ -37,11 +38,16 @@ class PulumiRun:
         return self.has_terminal and not self.words & WITHOUT_TABLE
 
     @property
-    def typed_command(self) -> str:
-        """The command to name in advice: 'pulumi up', 'pulumi destroy', or else "the command"."""
+    def command(self) -> str:
+        """The user's command, "pulumi up" or "pulumi destroy", or "" if there is no run."""
         if not self.engine:
-            return "the command"
-        return "'pulumi destroy'" if self.words & DESTROY else "'pulumi up'"
+            return ""
+        return "pulumi destroy" if self.words & DESTROY else "pulumi up"
+
+    @property
+    def typed_command(self) -> str:
+        """The command to name in advice of the form "run ... again"."""
+        return f"'{self.command}'" if self.command else "the command"
 
     def report(
         self, message: str, severity: str, urn: str = "", *, ephemeral: bool = False
@@ -64,11 +70,11 @@ class PulumiRun:
             return False
         return True
 
-    def add_row(self, kind: str, name: str, status: str) -> None:
-        """Show a row with `status` in Pulumi's progress table, without creating a resource."""
+    def add_row(self, kind: str, name: str) -> Callable[[str], object]:
+        """Return a function that shows a status in a new row of Pulumi's progress table."""
         parent = f"etcd:process{os.getpid()}:Step{next(_rows)}"  # unique, as names can repeat
-        urn = f"urn:pulumi:stack::project::{parent}${kind}::{name}"
-        self.report(status, "INFO", urn, ephemeral=True)
+        urn = f"urn:pulumi:stack::project::{parent}${kind}::{name}"  # of no real resource
+        return lambda status: self.report(status, "INFO", urn, ephemeral=True)
 
 
 def resource_urn(stack: str, types_and_name: str) -> str:

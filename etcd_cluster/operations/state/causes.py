@@ -245,7 +245,7 @@ def _lock_cause(host: ObservedHost, error: str) -> Cause | None:
 
 
 def _changed_files_cause(host: ObservedHost, inspection: Inspection | None) -> Cause | None:
-    """Return the changed files as a likely cause. Only the evidence shows whether they are."""
+    """Return the cause for a failing etcd whose files were modified by hand, or else None."""
     if not inspection or not inspection.changed or not host.is_failing:
         return None
     files = ", ".join(inspection.changed)
@@ -421,7 +421,7 @@ def _last_damage_error(host: ObservedHost) -> str:
 
 
 def _last_attempt(host: ObservedHost) -> str:
-    """Return the journal that can prove a cause. The errors of a running etcd prove none."""
+    """Return the journal of the last start, or "" while etcd runs: those errors prove no cause."""
     return "" if host.unit.is_running else last_attempt(host)
 
 

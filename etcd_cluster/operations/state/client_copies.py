@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from datetime import datetime
 
 from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.config.spec import KUBERNETES_CLIENT
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.authorities import Trust
 from etcd_cluster.operations.state.desired import Desired, Record
@@ -74,7 +75,8 @@ def old_copies_warning(
         words=f"replace all copies of client.crt and client.key from {clients_folder}/{client}",
     )
     confirm = SetKey(key=key_path((*CONFIRMATION_KEY.split("."), client)), value=iso_date(current))
-    fix = (fix_option(replace, confirm, UP, note=ON_API_SERVERS),)
+    note = ON_API_SERVERS if client == KUBERNETES_CLIENT else ""
+    fix = (fix_option(replace, confirm, UP, note=note),)
     return ExpiryWarning(client=client, words=problem, fix=fix)
 
 

@@ -1,4 +1,4 @@
-"""Describes the fix for a problem as typed actions, from which all advice is rendered. Pure.
+"""Describes the fix for a problem as typed actions, from which all advice is rendered.
 
 A fix is a list of options (`FixOption`), the best one first. A person takes the first option that
 is possible, and performs all its actions in order.
@@ -9,12 +9,15 @@ An action that a program could perform gets its own type instead of `ByHand`.
 """
 
 import shlex
-from collections.abc import Iterable
-from itertools import groupby
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain
 from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field
 
+from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.config.stack_names import typed_name
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.text_layout import (
     numbered_steps,
@@ -22,8 +25,11 @@ from etcd_cluster.etcd.text_layout import (
     sentence,
     with_commands,
     with_lines,
+    with_period,
 )
 from etcd_cluster.operations.invocation import (
+    PULUMI_UP,
+    SUBJECT,
     command_line,
     quote_arguments,
     typed_command,
@@ -107,10 +113,6 @@ class Local(Record):
     action: Literal["local"] = "local"
     command: str
 
-    def __str__(self) -> str:
-        """Format this step of a fix as an instruction for the user."""
-        return with_commands(ON_THIS_MACHINE, self.command)
-
 
 class MoveAway(Record):
     """Move these files and directories out of their place on the hosts, if they exist."""
@@ -168,14 +170,18 @@ class SwitchOff(Record):
 
 
 class Repair(Record):
-    """Follow the fix of the health issue of each of these members."""
+    """Follow the fix that each of these unhealthy members has for its own problem.
+
+    A message shows the steps of those fixes in its place.
+    """
 
     action: Literal["repair"] = "repair"
     members: tuple[str, ...]
+    issue_fixes: "tuple[tuple[str, Fix], ...]" = Field(default=(), exclude=True)  # by member
 
     def __str__(self) -> str:
-        """Format this step of a fix as an instruction for the user."""
-        return f"repair {_names_text(self.members)}"
+        """Format this step of a fix whose `issue_fixes` are unknown."""
+        return f"follow the fix for {_names_text(self.members)}"
 
 
 class RepairClient(Record):
@@ -206,8 +212,8 @@ class Mount(Record):
     def __str__(self) -> str:
         """Format this step of a fix as an instruction for the user."""
         if self.empty:
-            return f"mount an empty file system at {self.path}"
-        return f"attach the disk and mount {self.path}"
+            return f"on {self.member}, mount an empty file system at {self.path}"
+        return f"on {self.member}, attach the disk and mount {self.path}"
 
 
 class FreeSpace(Record):
@@ -219,7 +225,7 @@ class FreeSpace(Record):
 
     def __str__(self) -> str:
         """Format this step of a fix as an instruction for the user."""
-        return f"free up space in the file system of {self.path}"
+        return f"on {self.member}, free up space in the file system of {self.path}"
 
 
 class SetKey(Record):
@@ -230,8 +236,8 @@ class SetKey(Record):
     value: str
 
     def __str__(self) -> str:
-        """Format this step of a fix as an instruction for the user."""
-        return f'set {self.key} to "{self.value}"'
+        """Format this step of a fix for a cluster whose keys are arguments in a program."""
+        return f"in the program, set the argument `{self.key}` to {self.value}"
 
 
 class RaiseKey(Record):
@@ -239,10 +245,11 @@ class RaiseKey(Record):
 
     action: Literal["raise_key"] = "raise_key"
     key: str
+    value: str = Field(default="", exclude=True)  # empty for a counter, which is incremented
 
     def __str__(self) -> str:
-        """Format this step of a fix as an instruction for the user."""
-        return f"{'increment' if self.key.endswith('.rebuild') else 'increase'} `{self.key}`"
+        """Format this step of a fix for a counter whose current value is unknown."""
+        return f"add 1 to `{self.key}`"
 
 
 class RemoveKey(Record):
@@ -252,8 +259,8 @@ class RemoveKey(Record):
     key: str
 
     def __str__(self) -> str:
-        """Format this step of a fix as an instruction for the user."""
-        return f"remove `{self.key}`"
+        """Format this step of a fix for a cluster whose keys are arguments in a program."""
+        return f"in the program, remove the argument `{self.key}`"
 
 
 class RevertKeys(Record):
@@ -271,7 +278,8 @@ class RevertKeys(Record):
             return "restore the previous configuration"
         keys = " and ".join(f"`{key}`" for key in self.keys)
         text = f"restore the previous {keys} in the configuration"
-        return f"{text} ({' and '.join(map(str, self.values))})" if self.values else text
+        values = " and ".join(f'{one.key} was "{one.value}"' for one in self.values)
+        return f"{text} ({values})" if values else text
 
 
 class RemoveMembers(Record):
@@ -279,10 +287,6 @@ class RemoveMembers(Record):
 
     action: Literal["remove_members"] = "remove_members"
     members: tuple[str, ...]
-
-    def __str__(self) -> str:
-        """Format this step of a fix as an instruction for the user."""
-        return f"remove {_names_text(self.members)} from the configuration"
 
 
 class ReplaceHosts(Record):
@@ -342,6 +346,8 @@ class ByHand(Record):
     task: str  # a fixed name for programs
     words: str  # an imperative
     members: tuple[str, ...] = ()
+    is_stated: bool = Field(default=False, exclude=True)  # the problem's text says what to do
+    edit: SetKey | None = Field(default=None, exclude=True)  # printed in place of `words`
 
     def __str__(self) -> str:
         """Format this step of a fix as an instruction for the user."""
@@ -389,29 +395,9 @@ class FixOption(Record):
     note: str = ""  # sentences about what the actions do, or what must not be done
     loses_data: bool = False  # acknowledged writes may be lost
 
-    def text(self, *, is_first: bool = True) -> str:
-        """Return the condition, the steps and the note. Several steps are a numbered list."""
-        steps = _steps(self.actions)
-        lead = f"If {self.when}" if self.when else "" if is_first else "Alternatively"
-        if len(steps) > 1:
-            return paragraphs([numbered_steps(lead or "To fix this", steps), self.note])
-        return paragraphs([sentence(", ".join(filter(None, [lead, *steps]))), self.note])
-
     def __str__(self) -> str:
-        """Format this option as if it were the only way to fix the problem."""
-        return self.text()
-
-
-def _steps(actions: Iterable[Action]) -> list[str]:
-    """Return the text of each step. Consecutive commands for this machine share a step."""
-    steps = []
-    for is_local, group in groupby(actions, lambda action: isinstance(action, Local)):
-        if is_local:
-            commands = [action.command for action in group if isinstance(action, Local)]
-            steps.append(with_commands(ON_THIS_MACHINE, *commands))
-        else:
-            steps += map(str, group)
-    return steps
+        """Format this option as if it were the only one."""
+        return fix_text([self])
 
 
 Fix = tuple[FixOption, ...]
@@ -419,7 +405,7 @@ Fix = tuple[FixOption, ...]
 
 def rebuild_action(member: str) -> RaiseKey:
     """Return the configuration edit that makes a member leave, and rejoin without its data."""
-    return RaiseKey(key=f"members.{member}.rebuild")
+    return RaiseKey(key=key_path(("members", member, "rebuild")))
 
 
 def add_again_action(members: Iterable[str], desired: Desired) -> ByHand:
@@ -441,7 +427,7 @@ def _values_text(member: DesiredMember) -> str:
 
 def set_back_action(member: DesiredMember) -> RevertKeys:
     """Return the configuration edit that reverts a member to the machine described in `member`."""
-    key = f"members.{member.name}"
+    key = key_path(("members", member.name))
     if member.data_volume:
         return RevertKeys(keys=(key, "image", "machine"))
     address = SetKey(key=f"{key}.address", value=member.address)
@@ -452,8 +438,14 @@ def set_back_action(member: DesiredMember) -> RevertKeys:
 def fix_option(
     *actions: Action, when: str = "", note: str = "", loses_data: bool = False
 ) -> FixOption:
-    """Return one way to fix a problem, made of these actions in order."""
+    """Return one option of a fix, made of these actions in order."""
     return FixOption(when=when, actions=actions, note=note, loses_data=loses_data)
+
+
+def revoke_option(when: str) -> FixOption:
+    """Return the option that ends a CA rotation without waiting for clients."""
+    revoke = SetKey(key="certificates.authority.revoke_former", value="now")
+    return fix_option(revoke, UP, when=when)
 
 
 def mount_fix(member: str, path: str, then: Action) -> Fix:
@@ -465,6 +457,10 @@ def mount_fix(member: str, path: str, then: Action) -> Fix:
 
 
 AFTER_THAT_RUN = fix_option(Wait(until="that run ends"), AGAIN)
+CONTINUE_AFTER_PAUSE = fix_option(RemoveKey(key="pause_after"), UP, when="you want to continue")
+SKIP_CLIENT_CHECK = revoke_option(
+    "these clients may be locked out, or you have checked their files"
+)
 AFTER_FAILED_CHANGE = (
     fix_option(
         ByHand(task="correct_change", words="remove the cause in the configuration or on the host"),
@@ -481,3 +477,117 @@ def with_other_action(fix: Fix, previous: Action, other: Action) -> Fix:
         actions = tuple(other if action == previous else action for action in advice.actions)
         fix_options.append(copy_with(advice, actions=actions))
     return tuple(fix_options)
+
+
+def fix_text(fix: Iterable[FixOption]) -> str:
+    """Return each option of the fix with its condition, its steps and its note."""
+    options = dict.fromkeys(one for option in fix for one in _with_repair_steps(option))
+    return paragraphs(_option_text(one, is_first=not number) for number, one in enumerate(options))
+
+
+def _with_repair_steps(option: FixOption) -> Iterator[FixOption]:
+    """Yield the option with its members' steps in place of `Repair`, then their alternatives."""
+    repair = next(iter(option.actions), None)
+    if not isinstance(repair, Repair) or not repair.issue_fixes:
+        yield option
+        return
+    is_one_member = len(repair.members) == 1
+    fixes = [
+        fix if is_one_member else [_naming_member(name, one) for one in fix]
+        for name, fix in repair.issue_fixes
+    ]
+    afterwards = copy_with(option, actions=option.actions[1:])
+    yield _combined([fix[0] for fix in fixes], afterwards)
+    yield from (_combined([other], afterwards) for fix in fixes for other in fix[1:])
+
+
+def _naming_member(name: str, option: FixOption) -> FixOption:
+    """Return the option with the member's name in the steps that only say "the host"."""
+    actions = [
+        copy_with(action, words=f"for {name}: {action}") if isinstance(action, ByHand) else action
+        for action in option.actions
+    ]
+    return copy_with(option, actions=tuple(actions))
+
+
+def _combined(repairs: Sequence[FixOption], afterwards: FixOption) -> FixOption:
+    """Return one option with the steps of all. One run of `pulumi up` finishes all repairs."""
+    options = [afterwards, *repairs]
+    steps = [action for repair in repairs for action in repair.actions]
+    steps.sort(key=lambda action: (action == AGAIN, action == UP))
+    actions = dict.fromkeys([*steps, *afterwards.actions])
+    if UP in actions and typed_command() == PULUMI_UP:
+        actions.pop(AGAIN, None)
+    return FixOption(
+        when=" and ".join(dict.fromkeys(option.when for option in options if option.when)),
+        actions=tuple(actions),
+        note=paragraphs(dict.fromkeys(option.note for option in options)),
+    )
+
+
+def _option_text(option: FixOption, *, is_first: bool) -> str:
+    """Return the condition, the steps and the note.
+
+    Several steps are a numbered list. Running the command again is too short to count as a step.
+    """
+    actions = [one for one in option.actions if not (isinstance(one, ByHand) and one.is_stated)]
+    steps = _steps(actions)
+    lead = f"If {option.when}" if option.when else "" if is_first else "Alternatively"
+    reruns = {str(UP): f"run {PULUMI_UP}", str(AGAIN): str(AGAIN)}
+    match steps:
+        case [step, last] if last in reruns:
+            first = f"{with_period(step.rstrip())}\nThen" if "\n" in step else f"{step}, then"
+            steps = [f"{first} {reruns[last]}"]
+        case [step] if len(actions) < len(option.actions):
+            steps = [f"then {step}"]
+    if len(steps) > 1:
+        return paragraphs([numbered_steps(lead or "To fix this", steps), option.note])
+    return paragraphs([sentence(", ".join(filter(None, [lead, *steps]))), option.note])
+
+
+def _steps(actions: Iterable[Action]) -> list[str]:
+    """Return the text of each step. Consecutive commands for one place share a block."""
+    steps: list[tuple[str, list[str]]] = []  # each text, and the commands below it
+    for action in chain.from_iterable(map(_as_key_edits, actions)):
+        previous = steps[-1][0] if steps else ""
+        if isinstance(action, Local):
+            text, commands = ON_THIS_MACHINE, [action.command]
+        elif isinstance(action, SetKey | RemoveKey) and not SUBJECT.get().is_in_program:
+            text, commands = IN_PROJECT, [_config_command(action)]
+        elif isinstance(action, Pulumi) and previous == IN_PROJECT:
+            text, commands = IN_PROJECT, [_pulumi_command(*action.arguments)]
+        else:
+            text, commands = str(action), []
+        if commands and text == previous:
+            steps[-1][1].extend(commands)
+        else:
+            steps.append((text, commands))
+    return [with_commands(text, *commands) if commands else text for text, commands in steps]
+
+
+def _as_key_edits(action: Action) -> list[Action]:
+    """Return `action` as SetKey or RemoveKey actions if that is possible, and else unchanged."""
+    if isinstance(action, RemoveMembers):
+        return [RemoveKey(key=key_path(("members", name))) for name in action.members]
+    if isinstance(action, ByHand) and action.edit:
+        return [action.edit]
+    if not isinstance(action, RaiseKey):
+        return [action]
+    if action.value:
+        return [SetKey(key=action.key, value=action.value)]
+    current = SUBJECT.get().read_value(action.key)
+    return [SetKey(key=action.key, value=str(int(current) + 1)) if current.isdecimal() else action]
+
+
+def _config_command(edit: SetKey | RemoveKey) -> str:
+    key = f"{NAMESPACE}:{edit.key}"
+    if isinstance(edit, RemoveKey):
+        return _pulumi_command("config", "rm", "--path", key)
+    return _pulumi_command("config", "set", "--path", key, edit.value)
+
+
+def _pulumi_command(*arguments: str) -> str:
+    """Return a command line for the stack of the advice, which need not be the selected stack."""
+    if stack := SUBJECT.get().stack:
+        arguments += ("--stack", typed_name(stack))
+    return f"pulumi {shlex.join(arguments)}"

@@ -61,13 +61,13 @@ class HealthIssue(Record):
         return f"{self.member}: {self.words}"
 
     def __str__(self) -> str:
-        """Return the member and the detail."""
-        return f"{self.member}: {self.detail}"
+        """Return the member, the reason, the evidence and the fix."""
+        return problem_with_fix(f"{self.member}: {self.detail}", self.fix)
 
     @property
     def detail(self) -> str:
-        """The reason, the evidence and the fix."""
-        return problem_with_fix(with_evidence(self.words, self.evidence), self.fix)
+        """The reason and the evidence."""
+        return with_period(with_evidence(self.words, self.evidence))
 
 
 def with_evidence(words: str, lines: Collection[str]) -> str:
@@ -171,9 +171,8 @@ def disagreements(
 def repair_action(issues: Iterable[HealthIssue]) -> Repair | ByHand:
     """Return the action to repair the members whose issues have a fix, or else to read journals."""
     issues = tuple(issues)
-    repairable = {issue.member for issue in issues if issue.fix}
-    if repairable:
-        return Repair(members=tuple(sorted(repairable)))
+    if fixes := tuple((issue.member, issue.fix) for issue in issues if issue.fix):
+        return Repair(members=tuple(sorted(dict(fixes))), issue_fixes=fixes)
     members = sorted({issue.member for issue in issues})
     return ByHand(
         task="read_journal",

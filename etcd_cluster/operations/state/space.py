@@ -1,7 +1,9 @@
 """Warnings about the size of the database, and the free space on its disk. Pure."""
 
+import math
 from collections.abc import Iterator
 
+from etcd_cluster.etcd.quantities import format_size
 from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.invocation import command_line
 from etcd_cluster.operations.sentences import problem_with_fix
@@ -10,7 +12,7 @@ from etcd_cluster.operations.state.desired import Desired
 from etcd_cluster.operations.state.fixes import fix_option
 from etcd_cluster.operations.state.names import group_by_text
 from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.units import size_text
+from etcd_cluster.operations.state.units import GIB, size_text
 
 NEAR_QUOTA = 0.8  # of the quota
 NEARLY_FULL = 0.1  # of the disk is free
@@ -75,3 +77,9 @@ def _disk_warnings(observation: Observation, desired: Desired) -> Iterator[str]:
                 "are free on the disk of /opt/etcd/data. "
                 "etcd exits when the disk is full: free up space there"
             )
+
+
+def roomy_size_text(size: int) -> str:
+    """Return a round limit (a power of two, or whole GiB) of which `size` leaves enough free."""
+    least = int(size / NEAR_QUOTA) + 1
+    return format_size(min(1 << least.bit_length(), math.ceil(least / GIB) * GIB))

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from etcd_cluster.operations.invocation import SUBJECT
+from etcd_cluster.operations.invocation import PULUMI_UP, SUBJECT, TYPED_COMMAND, Subject
 from etcd_cluster.operations.state.desired import Desired
 
 
@@ -13,13 +13,14 @@ def cluster_to_name(desired: Desired, *, has_neighbours: bool) -> str:
 
 
 @contextmanager
-def advice_for(desired: Desired, *, has_neighbours: bool) -> Iterator[None]:
-    """Make all commands that are suggested within the context refer to this cluster."""
-    previous = SUBJECT.set(cluster_to_name(desired, has_neighbours=has_neighbours))
+def advice_for(subject: Subject) -> Iterator[None]:
+    """Make the advice of a Pulumi program refer to this cluster, and to `pulumi up`."""
+    previous_subject, previous_command = SUBJECT.set(subject), TYPED_COMMAND.set(lambda: PULUMI_UP)
     try:
         yield
     finally:
-        SUBJECT.reset(previous)
+        SUBJECT.reset(previous_subject)
+        TYPED_COMMAND.reset(previous_command)
 
 
 def is_in_program(desired: Desired) -> bool:

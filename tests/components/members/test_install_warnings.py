@@ -21,12 +21,11 @@ def test_only_a_warning_of_this_run_is_printed(
     monkeypatch.setattr(pulumi.log, "warn", printed.append)
     monkeypatch.setattr(pulumi, "ResourceHook", lambda _, function: function)  # only an engine runs hooks
 
-    async def watch() -> bool:
+    async def watch() -> None:
         warnings = InstallWarnings("c-m3", "m3")
         if has_run:
             warnings.hook(None)
         await warnings.watch(pulumi.Output.from_input(stderr)).future()
-        return warnings.has_warned
 
-    assert asyncio.run(watch()) == is_printed
+    asyncio.run(watch())
     assert printed == [f"the installation on the host of m3 reported:\n{WARNING}"] * is_printed

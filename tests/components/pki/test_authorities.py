@@ -160,6 +160,6 @@ def test_a_bundle_does_not_need_a_certificate_that_a_run_with_other_targets_has_
 def test_the_warning_before_an_authority_expires_names_the_next_generation() -> None:
     soon = expiry_warning("peer", "2036-01-01T00:00:00Z", 2, outlived=True)
     assert "the peer CA expires on 2036-01-01" in soon
-    assert "set certificates.authority.generation to 2, then run 'pulumi up'" in soon
+    assert "certificates.authority.generation 2 &&\n  pulumi up" in soon
     assert "also stop working on this date" in soon
     assert "also stop working" not in expiry_warning("peer", "2036-01-01T00:00:00Z", 2, outlived=False)

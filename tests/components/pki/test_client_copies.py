@@ -39,7 +39,7 @@ def test_every_run_warns_until_the_copies_are_confirmed(capsys: pytest.CaptureFi
     for _ in range(2):
         last = up(last, SECOND)
         assert last[COPIES_OUTPUT] == {"admin": {"1": SECOND}, "apiserver": {"1": FIRST}}
-        assert 'Set certificates.copied.apiserver to "2027-01-01"' in capsys.readouterr().err
+        assert "etcd-cluster:certificates.copied.apiserver 2027-01-01" in capsys.readouterr().err
     last = up(last, SECOND, copied={"apiserver": "2027-01-01"})
     assert up(last, SECOND)[COPIES_OUTPUT]["apiserver"] == {"1": SECOND}
     assert not capsys.readouterr().err

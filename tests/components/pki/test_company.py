@@ -86,7 +86,7 @@ def test_a_running_cluster_that_has_ignored_the_folder_is_warned_and_keeps_its_a
     site.sign(1)
     assert site.trusted() == {None}
     [warning] = site.read().warnings
-    assert "set certificates.authority.generation to 2" in warning
+    assert "certificates.authority.generation 2 &&" in warning
     assert site.read(company_folder=None).warnings == ()
 
 
@@ -125,7 +125,7 @@ def test_after_pathlen_0_a_rotation_needs_the_same_root_or_a_revocation(site: Si
     own = site.sign(1, LAST_CA)
     site.start(own.certificate, own.above)
     site.sign(2, issuer=root_ca(site.folder, "other"))
-    with pytest.raises(pulumi.RunError, match=r"under the same root\.\nOr set .*revoke_former"):
+    with pytest.raises(pulumi.RunError, match=r"under the same root\.\nIf clients .*\n.*revoke_former now"):
         site.read(TRUST)
     site.read(Rotation(generation=2, phase="trust", revoked=True))
     site.sign(2, LAST_CA)

@@ -66,8 +66,8 @@ def test_only_keys_that_are_older_than_the_authority_of_their_certificate_are_na
 @pytest.mark.parametrize(
     ("rotation", "fix"),
     [
-        (Rotation(generation=2, phase="sign", revoked=True), "rotation is done. Then set certificates.authority"),
-        (DONE, "Set certificates.authority.generation to 3, with revoke_former: now"),
+        (Rotation(generation=2, phase="sign", revoked=True), "If the current rotation is done, in the project"),
+        (DONE, "generation 3 &&\n  pulumi config set --path etcd-cluster:certificates.authority.revoke_former now"),
         (Rotation(generation=3, phase="check"), "Run 'pulumi up' until this rotation is done"),
         (Rotation(generation=3, phase="trust", revoked=True), ""),
         (Rotation(generation=3), ""),

@@ -26,7 +26,7 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
     assert "plan: bootstrap a new cluster on m1, m2, m3" in first
     assert "      then wait until m1, m2 and m3 are healthy\n\nResources:" in first
     messages, _, outputs = stack.up().rpartition("\nResources:")[0].partition("\nOutputs:")
-    assert "The cluster running has the members m1, m2, m3\n" in messages.partition("\nDiagnostics:")[2]
+    assert "Check it: etcd-cluster status --stack running\n" in messages.partition("\nDiagnostics:")[2]
     assert "Check it: etcd-cluster status --stack running" in "".join(outputs.splitlines()[-11:])
     assert "Now: 3 of 3 members healthy" in "".join(outputs.splitlines()[-3:])
     yield stack

@@ -45,8 +45,8 @@ def test_up_rolls_back_a_setting_that_etcd_rejects_and_the_next_up_tries_again(c
         cluster.drop_in(name, REFUSES)
     failed = cluster.stack.run("up", "--yes")
     assert failed.code != 0
-    assert "was rolled back to file set" in failed.text
-    assert "and is healthy again" in failed.text
+    assert "was rolled back, and is healthy again" in failed.text
+    assert "running is serving: 3 of 3 members healthy" in failed.text
     assert "result exit-code" in failed.text
     assert "Traceback" not in failed.text
     assert len([name for name, start in cluster.starts().items() if start != before[name]]) == 1

@@ -103,7 +103,7 @@ def test_a_terminal_of_100_columns_shows_each_step(cluster: Stack, machines: Mac
     machines.run("m2", "systemctl stop etcd")
     screens = cluster.in_terminal("up --yes --skip-preview")
     assert '"Done: start m2' in screens.rpartition("what_was_done")[2]
-    assert re.search(r"etcd:cluster:Step +start m2 ", screens), screens
+    assert re.search(r"etcd:cluster:Step +start m2 +done", screens), screens
 
 
 def test_preview_without_a_probe_prints_no_state_of_the_cluster(cluster: Stack) -> None:

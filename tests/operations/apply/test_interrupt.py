@@ -63,7 +63,7 @@ def test_a_run_that_waits_for_another_run_stops_at_once(monkeypatch: pytest.Monk
 
     monkeypatch.setattr(World, "lock", waiting)
     before = len(place.done)
-    with pytest.raises(StoppedError, match="interrupted while it waited"):
+    with pytest.raises(StoppedError, match="stopped while it waited"):
         asyncio.run(converge(place.wanted, place))
     assert len(place.done) == before
 
@@ -79,7 +79,7 @@ def test_the_second_signal_interrupts_the_step(monkeypatch: pytest.MonkeyPatch) 
 
     monkeypatch.setattr(World, "sleep", signalled)
     before = len(place.done)
-    with pytest.raises(StoppedError, match="interrupted in the middle of a step"):
+    with pytest.raises(StoppedError, match="stopped in the middle of a step"):
         asyncio.run(converge(place.wanted, place))
     assert place.done[before:] == [("switch_file_set", "m2")]
 

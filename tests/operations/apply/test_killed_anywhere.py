@@ -152,8 +152,9 @@ def test_a_rollback_uses_the_last_good_file_set_and_not_the_previous_one() -> No
     with pytest.raises(KilledError):
         run(place, 1)
     place.wanted = desired(3, file_set("odder"))
-    with pytest.raises(NotHealthyError, match=f"rolled back to file set {file_set().id}"):
+    with pytest.raises(NotHealthyError, match="was rolled back, and is healthy again"):
         run(place)
+    assert {machine.current for machine in place.machines.values()} == {file_set().id}
 
 
 def test_the_leader_is_rolled_last_and_leadership_moves_before() -> None:

@@ -100,7 +100,9 @@ def test_the_alarm_stays_if_the_current_values_fill_the_quota():
     answer = place.command("free-space")
     assert (answer.code, place.alarm) == (3, "NOSPACE")
     assert ["/a/", "1", "92", "MiB"] in [line.split() for line in answer.text.splitlines()]
-    assert "no writes. Without previous values, its database needs 92 % of settings.quota.\nIncrease" in answer.text
+    assert (
+        "no writes. Without previous values, its database needs 92 % of settings.quota.\nIn the project" in answer.text
+    )
 
 
 def test_a_rollout_ends_with_the_warning_about_a_large_database():
@@ -117,9 +119,7 @@ def test_the_only_unhealthy_member_is_rebooted_first():
 
 def test_a_host_that_does_not_return_stops_the_reboots_and_the_error_names_the_remaining_hosts():
     place = maintained(boot_seconds={"m3": 1000})
-    with pytest.raises(
-        NotHealthyError, match=r"(?s)m3: its host is not back.*of m2 is done.* reboot m1 m3 --stack s\n"
-    ):
+    with pytest.raises(NotHealthyError, match=r"(?s)m3: its host is not back.*of m2 is done.* reboot m1 m3 --stack s$"):
         place.command("reboot")
     assert place.ran("reboot") == ["m2", "m3"]
 

@@ -100,7 +100,11 @@ def test_promote_prints_the_arguments_to_change_and_edits_no_file(
     stacks["staging"] = stack(running("events", "3.6.8", metrics="extensive"))
     with pytest.raises(RefusalError, match="the keys of events are arguments in the program") as refused:
         answer_of("promote", "--from", "staging", "--to", "production", "--cluster", "events")
-    for advice in ('release.version to "3.6.8"', 'settings.metrics to "extensive"', "Remove `settings.quota`"):
+    for advice in (
+        "`release.version` to 3.6.8",
+        "`settings.metrics` to extensive",
+        "remove the argument `settings.quota`",
+    ):
         assert advice in str(refused.value)
     assert Path("Pulumi.production.yaml").read_text() == FILE
 

@@ -142,7 +142,7 @@ def test_an_unknown_member_is_named() -> None:
 def test_a_refusal_has_its_own_exit_code_and_no_standard_output() -> None:
     done = run_program("converge", stdin='{"cluster": "c", "stack": "s", "members": []}')
     assert (done.returncode, done.stdout) == (3, "")
-    assert "converge refused" in done.stderr
+    assert "converge was refused" in done.stderr
 
 
 def test_a_command_without_a_stack_and_without_input_asks_for_the_stack() -> None:

@@ -34,7 +34,7 @@ def test_the_larger_quota_does_not_pause_while_the_database_is_full() -> None:
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
     wanted = copy_with(desired(3, file_set("larger")), preflight=DesiredPreflight(quota=4 * GIB), pause_after=1)
     assert [str(fix_option) for fix_option in plan(full, wanted).fix] == [
-        "To fix this:\n  1. Remove `pause_after`.\n  2. In the project directory, run:\n       pulumi up"
+        "In the project directory, run:\n  pulumi config rm --path etcd-cluster:pause_after &&\n  pulumi up"
     ]
 
 
@@ -43,14 +43,14 @@ def test_other_changes_are_refused_while_the_database_is_full(quota: int) -> Non
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
     refused = plan(full, copy_with(desired(3, file_set("other")), preflight=DesiredPreflight(quota=quota)))
     assert isinstance(refused, Refusal)
-    assert "Increase `settings.quota`" in refused.words
+    assert "etcd-cluster:settings.quota 3GiB" in refused.words
 
 
 def test_a_corrupt_alarm_is_refused_with_any_quota() -> None:
     corrupt = alarmed(confirmed()[0], "memberID:2 alarm:CORRUPT ")
     refused = plan(corrupt, copy_with(desired(3), preflight=DesiredPreflight(quota=4 * GIB)))
     assert isinstance(refused, Refusal)
-    assert "  etcdctl alarm disarm\n     Then increment `rebuild`" in refused.words
+    assert "  etcdctl alarm disarm\nThen add 1 to `rebuild`" in refused.words
 
 
 def test_no_member_gets_a_quota_that_one_database_has_reached() -> None:

@@ -32,7 +32,7 @@ def test_a_preview_that_cannot_plan_names_the_command_too() -> None:
     _, desired = confirmed()
     found = preview(alone(), desired)
     assert found.blind == "m2, m3: no route to host"
-    bring_back = "To fix this:\n  1. Make the hosts of m2, m3 reachable.\n  2. Run the command again."
+    bring_back = "Make the hosts of m2, m3 reachable, then run the command again."
     assert found.advice == f"{bring_back}\n{printed(alone(), desired)}"
 
 
@@ -65,4 +65,4 @@ def test_a_stopped_majority_beside_a_lost_host_is_started_before_any_restore() -
     lost = Observation(hosts=stopped.hosts[1:], unreachable=(Unreachable(name="m1", reason="no route to host"),))
     found = preview(lost, desired)
     assert [one.actions[0].action for one in found.fix] == ["bring_back", "repair", "command"]
-    assert "m3: On m3, run as root:\n  systemctl start --no-block etcd\n" in found.advice
+    assert "2. On m3, run as root:\n       systemctl start --no-block etcd\n" in found.advice

@@ -19,9 +19,7 @@ def test_a_member_that_is_left_out_is_added_or_switched_off() -> None:
     seen, wanted = confirmed()
     new_stack = copy_with(wanted, token_prefix="other", known_cluster="")
     *_, add, without = plan(changed(seen, "m2", peers=("m1", "m2", "m3", "m4")), new_stack).fix
-    assert str(add).startswith(
-        "If you have no copy:\n  1. Add m4 to the configuration.\n  2. In the project directory, run:\n       pulumi up"
-    )
+    assert str(add).startswith("If you have no copy, add m4 to the configuration, then run 'pulumi up'.")
     assert str(without).startswith("If you have no copy and cannot add m4:\n  1. Keep the host of m4 switched off")
 
 

@@ -41,7 +41,7 @@ def test_all_hosts_get_the_same_values_which_are_valid_and_end_the_warning(longe
     assert [(one.host, one.level) for one in found] == [(name, "warning") for name in ("m1", "m2", "m3")]
     [text] = {one.text for one in found}
     assert "between m2 and m3" in text
-    settings = dict(re.findall(r"settings\.(\w+) to (\w+)", text))
+    settings = dict(re.findall(r"settings\.(\w+) (\w+)", text))
     assert int(settings["election_timeout"].removesuffix("ms")) >= 10 * longest
     assert warnings(times, **settings) == []
 

@@ -46,10 +46,9 @@ def test_only_the_member_that_gathered_the_facts_prints_the_list() -> None:
 
     new = look(lacks=("nft",))
     assert "\nerror on m1 (check: programs):\n" in printed(new, "m1")
-    assert printed(new, "m2") == (
-        "the errors that the preflight of m1 lists stop the run. Nothing was changed.\n"
-        "To fix this:\n  1. Repair these errors.\n  2. Run the command again."
-    )
+    assert printed(new, "m1").endswith("\nThen run the command again.")
+    assert "ok on" not in printed(new, "m1")
+    assert printed(new, "m2") == "see the errors of the preflight of m1."
     # With a running cluster m1 passes, so m1 does not print the errors of m3.
     live = {"m1": facts("m1", "ours 42"), "m2": facts("m2"), "m3": facts("m3", "foreign 7 /usr/bin/etcd")}
     assert "\nerror on m3 (check: leftovers):\n" in printed(copy_with(new, hosts=live), "m3")

@@ -197,7 +197,7 @@ def test_a_cluster_of_an_earlier_release_keeps_its_ports() -> None:
     def refusal(now: Values) -> str:
         return fixed_keys_refusal(Changes(edits=find_edits(applied_values(LastRun(), rollout, now), now)))
 
-    assert 'Set ports.client to "3379"' in refusal(values({}))
+    assert "etcd-cluster:ports.client 3379" in refusal(values({}))
     assert refusal(values({"ports": {"client": 3379}})) == ""
 
 

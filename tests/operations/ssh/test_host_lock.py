@@ -58,9 +58,7 @@ def test_a_host_is_locked_for_a_second_run_until_the_first_run_ends() -> None:
         async with host() as there:
             async with run("one@here", there) as first, run("two@there", there, seconds=0) as second:
                 assert await first.lock(["m1"])
-                with pytest.raises(
-                    RefusalError, match=r"m1 is locked by one@here\.\nTo fix this:\n  1\. Wait until that run ends"
-                ):
+                with pytest.raises(RefusalError, match=r"m1 is locked by one@here\.\nWait until that run ends"):
                     await second.lock(["m1"])
                 assert not await first.lock(["m1"]), "a lock that the run already has is not new"
                 await first.run("m1", CHANGE)

@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.operations.invocation import SUBJECT, Subject
 from etcd_cluster.operations.plan.lost_quorum import restore_options
 from etcd_cluster.operations.plan.planner import plan
 from etcd_cluster.operations.plan.preview.preview import preview
@@ -13,6 +14,13 @@ from tests.operations.drawn import confirmed
 from tests.operations.observations import changed
 from tests.operations.symptoms import CRASHES, MISMATCH, crashed
 
+REBUILD = "pulumi config set --path etcd-cluster:members.m3.rebuild 3 &&\n  pulumi up"
+
+
+@pytest.fixture(autouse=True)
+def _rebuilt_twice(_no_subject: None) -> None:
+    SUBJECT.set(Subject(read_value=lambda _: "2"))
+
 
 def reason(seen: Observation) -> str:
     found = damage_cause(seen["m3"], seen)
@@ -22,7 +30,7 @@ def reason(seen: Observation) -> str:
 def test_a_damaged_log_leads_to_the_rebuild_of_the_member() -> None:
     words = reason(crashed(MISMATCH))
     assert "the data of m3 is damaged (walpb: crc mismatch" in words
-    assert "Increment `members.m3.rebuild`" in words
+    assert REBUILD in words
 
 
 def test_the_errors_of_archived_data_count_for_nothing() -> None:
@@ -72,7 +80,7 @@ def test_the_journal_of_previous_data_does_not_count() -> None:
 def test_the_health_check_does_not_wait_for_a_member_with_damaged_data() -> None:
     [issue] = health_issues(crashed(MISMATCH), confirmed()[1])
     assert issue.final
-    assert "Increment `members.m3.rebuild`" in str(issue)
+    assert REBUILD in str(issue)
 
 
 def named(seen: Observation) -> str:
@@ -97,7 +105,7 @@ def test_a_fault_of_the_host_is_named_and_the_plan_tries_a_start(journal: str, w
     seen = crashed(journal)
     [issue] = health_issues(seen, confirmed()[1])
     assert words in problem_with_fix(issue.words, issue.fix)
-    assert preview(seen, confirmed()[1]).advice == f"m3: {issue.fix[0]}"
+    assert preview(seen, confirmed()[1]).advice == str(issue.fix[0])
     assert [str(step) for step in plan(seen, confirmed()[1])] == ["restart m3 (unhealthy)"]
 
 
@@ -114,7 +122,7 @@ def test_a_member_that_starts_again_is_not_blamed_for_its_previous_failure() -> 
 
 def test_damaged_data_are_refused_but_not_the_rebuild_that_the_refusal_advises() -> None:
     seen, wanted = crashed(MISMATCH), confirmed()[1]
-    assert "Increment `members.m3.rebuild`" in preview(seen, wanted).refusal
+    assert REBUILD in preview(seen, wanted).refusal
     assert preview(seen, wanted, joining=["m3"]).steps.startswith("m3 leaves, and joins again without data")
 
 
@@ -136,7 +144,7 @@ def test_after_an_unknown_crash_the_rebuild_is_the_last_way() -> None:
     [issue] = health_issues(crashed("panic: runtime error: index out of range"), confirmed()[1])
     read, rebuild = map(str, issue.fix)
     assert "journalctl -u etcd" in read
-    assert "Increment `members.m3.rebuild`" in rebuild
+    assert REBUILD in rebuild
 
 
 def test_an_empty_journal_is_named_and_nobody_is_sent_to_read_it() -> None:

@@ -28,7 +28,7 @@ def test_a_member_that_defragments_is_not_taken_for_a_broken_one():
     seen = changed(seen, "m2", status=None, entries=None, defragmenting=True)
     printed = status_table(build_status(seen, desired))
     assert "m2: etcd is defragmenting its database" in printed
-    assert "m2: Wait until the defragmentation ends." in printed
+    assert "\nWait until the defragmentation ends." in printed
 
 
 @pytest.mark.parametrize(("disk", "free", "warned"), [(1000, 99, True), (1000, 100, False), (100_000, 200, False)])

@@ -3,12 +3,14 @@
 import io
 import json
 from collections.abc import Mapping
-from contextlib import redirect_stderr
+from contextlib import redirect_stderr, redirect_stdout
 from dataclasses import dataclass, field, replace
 
 from pydantic import TypeAdapter
 
 from etcd_cluster.operations import progress
+from etcd_cluster.operations.__main__ import _run_and_print
+from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.state.fixes import Fix
@@ -98,3 +100,13 @@ def _status(answer: Answer) -> Outcome:
     verdict = printed["verdict"]
     words = " ".join(filter(None, (verdict[key] for key in ("steps", "refusal", "blind", "advice", "state"))))
     return Outcome(STATUS, answer.code, words, fix=FIX.validate_python(verdict["fix"]), repairs=repairs)
+
+
+def ending(world: World, *line: str) -> tuple[int, str]:
+    """The exit code of the program, and both of its outputs in their order."""
+    edges.runs[:] = [Run(world)]
+    progress._printed = 0
+    with redirect_stderr(io.StringIO()) as output, redirect_stdout(output):
+        code = _run_and_print(*parse_arguments(line))
+    check_output(output.getvalue())
+    return code, output.getvalue()

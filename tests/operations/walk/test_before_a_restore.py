@@ -7,6 +7,7 @@ import pytest
 from etcd_cluster.operations.commands.restore import prepare
 from etcd_cluster.operations.plan.restore.quota import larger_quota_actions
 from etcd_cluster.operations.snapshot.contents import SnapshotContents
+from etcd_cluster.operations.state import fixes
 from etcd_cluster.operations.state.units import MIB
 from tests.operations.targets import desired
 from tests.operations.walk import observed
@@ -16,7 +17,7 @@ from tests.operations.walk.histories import cluster, configure, delete_data, fil
 from tests.operations.walk.stack import GIB
 
 RESTORE = ("restore", "--yes", "--from", "m1")
-LARGER = 'settings.quota to "4GiB"'
+LARGER = "etcd-cluster:settings.quota 4GiB"
 
 
 def snapshots_have(size: int, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -41,9 +42,7 @@ def test_in_a_paused_change_the_quota_of_the_members_that_wait_counts(monkeypatc
     command(world, *UP)
     refused = command(world, *RESTORE)
     assert "a quota of 2048 MiB" in refused.words
-    assert str(refused.fix[0]).startswith(
-        "To fix this:\n  1. Remove `pause_after`.\n  2. In the project directory, run:\n       pulumi up\n"
-    )
+    assert refused.fix[0].actions[:2] == (fixes.RemoveKey(key="pause_after"), fixes.UP)
     assert command(world, *RESTORE, "--as-configured").code == 0
 
 

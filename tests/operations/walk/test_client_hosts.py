@@ -140,7 +140,7 @@ def test_a_check_that_fails_brings_the_previous_files_back_and_ends_the_run() ->
     failed = command(world, *UP)
     assert "apiserver on cp1: after clients.apiserver.timeout, 2 s: the API server is not ready" in failed.words
     assert "the log of process 2\nIt has its" in failed.words, "the log is from before the rollback"
-    assert "Increase clients.apiserver.timeout to 120s" in failed.words
+    assert "etcd-cluster:clients.apiserver.timeout 120s" in failed.words
     assert [node.files for node in world.nodes.values()] == [node.files for node in before.nodes.values()]
     assert processes(world)[1:] == processes(before)[1:]
     assert_leads_out(world)
@@ -233,10 +233,10 @@ def test_an_api_server_of_another_etcd_is_switched_only_to_the_cluster_that_is_n
     for other in ("", "abc"):
         configure(world, switch_to=other)
         progress = up(world)
-        assert f'Set clients.apiserver.switch_to to "{world.stack.cluster_id}"' in progress
+        assert f"etcd-cluster:clients.apiserver.switch_to {world.stack.cluster_id}" in progress
         assert command(world, *RESTORE, "--again").code == 0
         assert (node.process, node.record) == (0, "")
-    configure(world, switch_to=re.search(r'switch_to to "(\w+)"', command(world, "status").words.replace("\n", " "))[1])
+    configure(world, switch_to=re.search(r"switch_to (\w+)", command(world, "status").words.replace("\n", " "))[1])
     up(world)
     assert working(world) == ["cp1"]
 

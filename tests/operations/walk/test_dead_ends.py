@@ -245,7 +245,8 @@ def test_a_rollback_that_fails_because_of_an_alarm_has_the_fix_of_the_alarm() ->
     assert "rolled back" in failed.words
     assert (
         str(failed.fix[0])
-        == "To fix this:\n  1. Increase `settings.quota`.\n  2. In the project directory, run:\n       pulumi up"
+        == "In the project directory, run:\n  pulumi config set --path etcd-cluster:settings.quota 3GiB --stack s &&\n"
+        "  pulumi up --stack s"
     )
     assert_leads_out(world)
 

@@ -173,7 +173,7 @@ def test_a_member_joins_a_paused_upgrade_with_the_release_of_the_others() -> Non
     world.machines[upgraded] = Machine(key=2)
     world.configuration = world.configuration.with_member(Declared(upgraded, key=2))
     settle(world)
-    assert 'set release.version to "3.5.35"' in command(world.copy(), *UP).words
+    assert 'release.version was "3.5.35"' in command(world.copy(), *UP).words
     assert_leads_out(world)
 
 

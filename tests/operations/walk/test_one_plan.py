@@ -104,7 +104,7 @@ def test_a_healthy_member_is_not_rebuilt_with_settings_that_etcd_refuses() -> No
 def test_the_only_member_is_not_rebuilt() -> None:
     world = cluster(1)
     rebuild_m1(world)
-    assert 'Set members.m1.rebuild to "0"' in command(world, *UP).words
+    assert "etcd-cluster:members.m1.rebuild 0" in command(world, *UP).words
 
 
 def test_a_restore_does_what_a_waiting_rebuild_would_do() -> None:

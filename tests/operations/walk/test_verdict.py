@@ -3,27 +3,20 @@
 import io
 import json
 import sys
-from contextlib import redirect_stderr, redirect_stdout
 from typing import get_args
 
 import pytest
 
-from etcd_cluster.operations import progress
-from etcd_cluster.operations.__main__ import _run_and_print
-from etcd_cluster.operations.commands.shared.arguments import parse_arguments
 from etcd_cluster.operations.commands.shared.catalog import MODULES, load_command
 from etcd_cluster.operations.commands.shared.declaration import NO_RESULT
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.plan.findings.verdict import TROUBLES
 from etcd_cluster.operations.state.finding import Trouble
 from tests.operations.commands.calls import action_of
-from tests.operations.walk import edges
+from tests.operations.walk.commands import ending
 from tests.operations.walk.engine import run_command
 from tests.operations.walk.histories import cluster
-from tests.operations.walk.hosts import Run
-from tests.operations.walk.layout import check_output
 from tests.operations.walk.scripts import Shell
-from tests.operations.walk.world import World
 
 CHANGING = {  # with their arguments
     "converge": (),
@@ -49,16 +42,6 @@ OTHERS = {
 
 async def no_work(*_: object):
     return NO_RESULT
-
-
-def ending(world: World, *line: str) -> tuple[int, str]:
-    """The exit code of the program, and both of its outputs in their order."""
-    edges.runs[:] = [Run(world)]
-    progress._printed = 0
-    with redirect_stderr(io.StringIO()) as output, redirect_stdout(output):
-        code = _run_and_print(*parse_arguments(line))
-    check_output(output.getvalue())
-    return code, output.getvalue()
 
 
 def verdict_of_status() -> str:
@@ -117,15 +100,15 @@ def test_a_command_that_fails_ends_with_the_verdict(name: str, monkeypatch: pyte
     fail_the_next_script(monkeypatch)
     code, output = ending(world, name, *CHANGING[name], "--stack", "s")
     assert code == 1
-    assert output.endswith(f"s  {verdict_of_status()}"), output
-    assert f"s  {name} failed: " in output
+    problems = "; ".join(json.loads(run_command("status", "--json", "--stack", "s").text)["problems"])
+    assert f"\n{name} failed.\nc needs attention: {problems} (" in output, output
 
 
 def test_a_rollout_of_pulumi_that_fails_ends_with_the_verdict(monkeypatch: pytest.MonkeyPatch) -> None:
     world = cluster()
     monkeypatch.setattr(sys, "stdin", io.StringIO(world.stack.rollout.stdin))
     fail_the_next_script(monkeypatch)
-    assert ending(world, "converge")[1].endswith(f"converge did not finish. {verdict_of_status()}")
+    assert ending(world, "converge")[1].endswith(f"converge failed.\n{verdict_of_status()}Cause: a fault\n")
 
 
 @pytest.mark.parametrize("line", [("defrag", "--dry-run"), ("reboot",), ("defrag", "m9")])

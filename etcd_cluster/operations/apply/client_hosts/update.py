@@ -45,7 +45,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import (
 from etcd_cluster.operations.state.client_hosts.manifest import with_flags
 from etcd_cluster.operations.state.client_hosts.texts import PASSWORD
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, fix_option
+from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, SetKey, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 # Seconds. A kubelet notices a manifest change within 20 s, and kills the pod 30 s later.
@@ -233,8 +233,8 @@ class _ClientChange:
                 fix_option(correct, UP, when="its owner, reload, check or timeout is wrong")
             )
         elif self.step.reload and client.timeout < RESTART_SECONDS:
-            words = f"increase {client_key(client.name)}.timeout to {RESTART_SECONDS}s or more"
-            wait_longer = ByHand(task="correct_client", words=words)
+            edit = SetKey(key=client_key(client.name, "timeout"), value=f"{RESTART_SECONDS}s")
+            wait_longer = ByHand(task="correct_client", words=f"increase {edit.key}", edit=edit)
             fix_options.append(
                 fix_option(wait_longer, UP, when="the restart has only taken longer")
             )

@@ -8,7 +8,6 @@ from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.operations.apply.rollout.upgrade import check_before_upgrade
 from etcd_cluster.operations.apply.scripts import switch_script
 from etcd_cluster.operations.errors import NotHealthyError
-from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.observe.cluster import observe
 from etcd_cluster.operations.observe.wait import wait_healthy
 from etcd_cluster.operations.plan.rollout.upgrade import is_minor_upgrade, rollback_obstacle
@@ -22,15 +21,11 @@ from etcd_cluster.operations.state.health import (
     HealthIssue,
     health_issues,
     is_down,
+    is_outdated,
     is_restart_needed,
 )
 from etcd_cluster.operations.state.member_list import without_members
 from etcd_cluster.operations.state.observed import Observation, ObservedHost
-
-ABOUT_OTHERS = (
-    "Members that were changed before keep their new file set. "
-    "The remaining members were not changed."
-)
 
 
 async def roll_member(
@@ -61,7 +56,8 @@ async def roll_member(
     except NotHealthyError as error:
         if (host.last_good or host.current) == target.revision.id:
             raise
-        await _roll_back(step, host, checked, hosts, error, is_alone=len(desired.members) == 1)
+        others = _describe_others(name, observation, desired)
+        await _roll_back(step, host, checked, hosts, error, others=others)
     await hosts.run(name, Script("mark_last_good", {"REVISION": target.revision.id}))
     if checked != desired:  # the observation does not cover all members
         return None
@@ -97,9 +93,12 @@ async def _roll_back(
     hosts: Hosts,
     failure: NotHealthyError,
     *,
-    is_alone: bool,
+    others: str,
 ) -> NoReturn:
-    """Roll the member back if possible, then raise `failure` extended with the outcome."""
+    """Roll the member back if possible, then raise `failure` extended with the outcome.
+
+    `others` says which other members have the change. It is empty for the only member.
+    """
     name = host.name
     file_set = host.last_good or host.current
     release = host.last_good_release if host.last_good else host.release
@@ -113,35 +112,48 @@ async def _roll_back(
             unhealthy=failure.unhealthy,
         ) from None
 
-    print_progress(
-        f"{name}: not healthy with its new file set, rolling back to file set {file_set}"
-    )
+    print_progress(f"{name}: not healthy with the change, rolling back")
     variables = {"REVISION": file_set, "RESTARTED": "yes" if step.restarted else "no"}
     await hosts.run(name, Script("rollback", variables))
 
-    cause = (f"{name} was not healthy with its new file set:", *failure.parts)
-    report = f"{name} was rolled back to file set {file_set} and"
-    about_others = "" if is_alone else ABOUT_OTHERS
+    heading, *issues = failure.parts
+    cause = (f"with the change, {heading}", *issues)
     try:
         await wait_healthy(desired, hosts, "step")
-    except NotHealthyError as error:
-        if is_alone and await _is_release_too_old(name, release, desired, hosts):
+    except NotHealthyError as after:
+        if not others and await _is_release_too_old(name, release, desired, hosts):
             await hosts.run(name, switch_script(desired, name, restarted=True))
+            error = NotHealthyError(cause, *failure.fix, issues=failure.issues)
             result = _describe_second_switch(name, release)
-        elif name in error.unhealthy:
-            result = "is still not healthy"
         else:
-            result = "is healthy again, but other members are not"
-        parts = (*cause, f"{report} {result}:", *error.parts, about_others)
-        raise NotHealthyError(parts, *error.fix, issues=error.issues) from None
-    problem = f"{report} is healthy again. {about_others}".rstrip()
-    raise NotHealthyError((*cause, problem), *AFTER_FAILED_CHANGE) from None
+            heading, *issues = after.parts
+            parts = (*cause, f"After the rollback, {heading}", *issues)
+            error = NotHealthyError(parts, *after.fix, issues=after.issues)
+            is_unhealthy = name in after.unhealthy
+            result = "but is still not healthy" if is_unhealthy else "and is healthy again"
+    else:
+        error, result = NotHealthyError(cause, *AFTER_FAILED_CHANGE), "and is healthy again"
+    error.outcome = f"{name} was rolled back, {result}. {others}".rstrip()
+    raise error from None
+
+
+def _describe_others(name: str, observation: Observation, desired: Desired) -> str:
+    """Return which members other than `name` have the change, and which do not."""
+    others = [target for target in desired.members if target.name != name]
+    changed = [
+        target.name
+        for target in others
+        if target.name in observation.reached and not is_outdated(observation[target.name], target)
+    ]
+    unchanged = [target.name for target in others if target.name not in changed]
+    lists = {"Changed": changed, "Not changed": unchanged}
+    return " ".join(f"{label}: {', '.join(names)}." for label, names in lists.items() if names)
 
 
 async def _is_release_too_old(
     name: str, release: str | None, desired: Desired, hosts: Hosts
 ) -> bool:
-    """Return whether a single-member cluster fails to start with its previous minor version.
+    """Return whether a single-member cluster fails to start after a rollback to an older minor.
 
     Its data is migrated a few seconds after the new release starts, healthy or not, and no other
     member can report that. Only a start shows whether the previous release can still read the data.
@@ -156,8 +168,6 @@ async def _is_release_too_old(
 def _describe_second_switch(name: str, release: str | None) -> str:
     minor = minor_version(release or "")
     return (
-        f"did not start, maybe because etcd {minor} cannot read its data any more. "
-        f"So {name} has the new release again. "
-        f"Repair the first problem above, then run {typed_command()} again with the same release. "
-        "The health check after the rollback reported"
+        f"but did not start, maybe because etcd {minor} cannot read its data any more. "
+        f"So {name} has the new release again, and must keep it"
     )

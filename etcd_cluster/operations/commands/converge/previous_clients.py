@@ -43,7 +43,7 @@ from etcd_cluster.operations.plan.rotation.check import (
     success_text,
 )
 from etcd_cluster.operations.plan.steps import MoveLeader
-from etcd_cluster.operations.progress import print_progress, print_step
+from etcd_cluster.operations.progress import print_progress, shown_step
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.ssh.script import Script
 from etcd_cluster.operations.stack.recorded import RolloutOutput
@@ -172,8 +172,8 @@ async def _move_leadership(name: str, desired: Desired, hosts: Hosts) -> None:
     successor = new_leader(observation, name, set())
     if observation[name].is_leader and successor:
         step = MoveLeader(members=(name, successor))
-        print_step(str(step), step.action)
-        await apply_step(step, observation, desired, hosts)
+        with shown_step(str(step), step.action):
+            await apply_step(step, observation, desired, hosts)
 
 
 async def _test_journal(trial: Trial, desired: Desired, hosts: Hosts) -> None:

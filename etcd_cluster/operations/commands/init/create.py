@@ -22,6 +22,7 @@ from etcd_cluster.operations.commands.init.vms.proposal import (
 )
 from etcd_cluster.operations.commands.shared.declaration import Answer
 from etcd_cluster.operations.commands.shared.selected_stack import VARIABLE
+from etcd_cluster.operations.invocation import SUBJECT, Subject
 from etcd_cluster.operations.progress import print_progress
 
 HAS_ERRORS = 4  # exit code: the stack is written, but `pulumi up` would refuse its hosts
@@ -30,6 +31,7 @@ HAS_ERRORS = 4  # exit code: the stack is written, but `pulumi up` would refuse 
 def create_stack(request: InitRequest) -> Answer:
     """Write a new Pulumi stack and project, and return a report with the next commands to run."""
     stack = request.stack or os.environ.get(VARIABLE) or DEFAULT_STACK
+    SUBJECT.set(Subject(stack=stack))
     if request.is_for_vms:
         propose = partial(propose_vm_stack, request, stack, requested_hypervisors(request))
     else:

@@ -24,9 +24,10 @@ STACK_NAME = r"([\w.-]+/){0,2}[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}"
 MAIN = '''\
 """The etcd cluster that Pulumi.<stack>.yaml describes."""
 
-from etcd_cluster import EtcdCluster
+from etcd_cluster import EtcdCluster, exit_on_error
 
-EtcdCluster().export()
+with exit_on_error():
+    EtcdCluster().export()
 '''
 GITIGNORE = """\
 # Certificates and keys of the cluster's clients

@@ -2,14 +2,13 @@
 
 import json
 import shlex
-from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.urls import hide_url_secrets
 from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.etcd.text_layout import WIDTH, sentence, with_commands, wrap_text
+from etcd_cluster.etcd.text_layout import WIDTH, paragraphs, with_commands, wrap_text
 from etcd_cluster.operations.commands.init.backend import SERVICE
 from etcd_cluster.operations.commands.init.folder import ProjectFolder
 from etcd_cluster.operations.commands.init.loopback import BYPASS_PROXY
@@ -19,15 +18,22 @@ from etcd_cluster.operations.commands.init.proposal import StackProposal
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.plan.adoption.look import describe_formers
 from etcd_cluster.operations.plan.steps import Refusal
-from etcd_cluster.operations.preflight.finding import Finding
+from etcd_cluster.operations.preflight.finding import (
+    Finding,
+    finding_text,
+    group_by_fix,
+    problem_lines,
+)
 from etcd_cluster.operations.stack.passphrase import EXPORT_PASSPHRASE
 from etcd_cluster.operations.state.fixes import AGAIN, UP
-from etcd_cluster.operations.state.names import group_by_text
 
 STORE_LOGINS = {  # what the credentials file must contain, by kind of store
     "s3": "ACCESS_KEY_ID:SECRET_ACCESS_KEY for the backup store",
     "sftp": "a private key for the backup store, without a passphrase",
 }
+NO_LIFECYCLE_RULE = (
+    "no lifecycle rule of the bucket may delete old files: that destroys all backups"
+)
 LABEL_WIDTH = 9
 
 
@@ -141,8 +147,8 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
     yield from result.proposal.vm_choices
     yield "etcd", f"{release['version']}, {_source_text(release, config)}"
     if backup := config.get("backup"):
-        yield "backups", f"in {backup['store']}"
-        yield "", "no rule of this store may delete old files: that destroys all backups"
+        caution = NO_LIFECYCLE_RULE if backup["store"].startswith("s3:") else ""
+        yield "backups", f"in {backup['store']}\n{caution}"
         yield "restic", _source_text(backup["restic"], config)
     else:
         yield "backups", f"none; {manual_page('backup')} shows how to add them"
@@ -191,17 +197,13 @@ def _backend_text(url: str) -> str:
 
 def _findings_text(findings: Sequence[Finding], machines: str) -> str:
     """Format errors, then warnings, grouped so that each fix is printed once."""
-    by_advice = defaultdict(list)
-    for finding in findings:
-        if finding.level != "ok":
-            by_advice[finding.level, finding.fix].append((finding.host, finding.found))
-    if not by_advice:
+    groups = group_by_fix(finding for finding in findings if finding.level != "ok")
+    if not groups:
         return f"The preflight found no problem on the {machines}."
     lines = ["The preflight found:"]
-    for (level, fix), problems in sorted(by_advice.items()):
-        first, *others = group_by_text(problems)
-        lines.append(_labelled(level, first))
-        lines += [_labelled("", text) for text in [*others, sentence(fix)]]
+    for group in groups:
+        text = finding_text(paragraphs(problem_lines(group)), group[0].fix)
+        lines.append(_labelled(group[0].level, text))
     return "\n".join(lines)
 
 
@@ -222,7 +224,7 @@ def _next_text(result: InitResult) -> str:
             f"Read {manual_page('adoption')}. To see how the stack adopts the cluster, run:"
         )
     elif result.has_errors:
-        sentences.append("Repair the errors. Then create the cluster:")
+        sentences.append("When the errors are fixed, create the cluster:")
     else:
         sentences.append("To create the cluster, run:")
     block = with_commands(" ".join(sentences).removesuffix(":"), *_next_commands(result))

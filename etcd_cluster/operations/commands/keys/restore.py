@@ -38,7 +38,7 @@ from etcd_cluster.operations.plan.keys.notes import LEFT_OUT, object_notes
 from etcd_cluster.operations.plan.keys.order import plan_transactions, writes_of
 from etcd_cluster.operations.plan.keys.outcome import KeyOutcome, outcome_lines
 from etcd_cluster.operations.plan.keys.races import find_races
-from etcd_cluster.operations.progress import print_progress, print_step
+from etcd_cluster.operations.progress import print_progress, shown_step
 from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.stack.folders import Folders
@@ -143,9 +143,10 @@ async def _put_back(
         await controllers.require_still_stopped()
 
     keys = count_text(len(writes), "key")
-    print_step(f"writing {keys}. To undo this, run:\n  {_undo_line(undo, desired)}", "write keys")
+    text = f"writing {keys}. To undo this, run:\n  {_undo_line(undo, desired)}"
     writer = KeyWriter(live=source.live, undo=undo)
-    await write_keys(transactions, source.keys, writer, overwrites=options.overwrite)
+    with shown_step(text, "write keys"):
+        await write_keys(transactions, source.keys, writer, overwrites=options.overwrite)
     if objects_of(writes):
         print_progress(f"comparing again in {REACTION} s")
         await hosts.sleep(REACTION)

@@ -11,6 +11,7 @@ from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.ssh.key_store import KeyStore, NoRevisionError, TooLargeError
 from etcd_cluster.operations.state.fixes import AGAIN, UP, RaiseKey, fix_option
 from etcd_cluster.operations.state.keys import KeyValue, KeyWrite, printable_key
+from etcd_cluster.operations.state.space import roomy_size_text
 
 ATTEMPTS = 5  # for a key that clients keep changing
 
@@ -65,9 +66,10 @@ class KeyWriter:
             revision = await self.live.commit(writes)
         except TooLargeError:
             if len(writes) == 1:
+                size = roomy_size_text(len(writes[0].key + (writes[0].value or b"")))
                 raise OperationError(
                     f"the value of {printable_key(writes[0].key)} is larger than etcd accepts.",
-                    fix_option(RaiseKey(key="settings.max_request_bytes"), UP, AGAIN),
+                    fix_option(RaiseKey(key="settings.max_request_bytes", value=size), UP, AGAIN),
                 ) from None
             revision = None
         if revision is None:

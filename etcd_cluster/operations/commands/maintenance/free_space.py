@@ -16,19 +16,19 @@ from etcd_cluster.operations.commands.shared.tables import draw_table
 from etcd_cluster.operations.errors import RefusalError, ScriptError, UnreachableError
 from etcd_cluster.operations.observe.usage import Usage, read_usage
 from etcd_cluster.operations.plan.maintenance.planner import plan_free_space
+from etcd_cluster.operations.plan.refusals import raise_quota_action
 from etcd_cluster.operations.plan.steps import Step
 from etcd_cluster.operations.progress import print_progress
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.ssh.interface import Hosts
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import AGAIN, UP, ByHand, fix_option
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.space import NEAR_QUOTA, database_sizes
 from etcd_cluster.operations.state.units import size_text
 
 ROWS = 10  # the number of prefixes in the table. The JSON lists all of them
-MORE_ROOM = (
-    "Increase settings.quota and run 'pulumi up'.\n"
-    "Or delete keys that you do not need, and run this command again."
-)
+DELETE_KEYS = ByHand(task="delete_keys", words="delete keys that you do not need")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -97,13 +97,15 @@ def _usage_table(usage: Usage) -> str:
 
 
 def _conclusion(result: SpaceResult) -> str:
-    share = max(database_sizes(result.observation).values()) / result.desired.preflight.quota
+    size = max(database_sizes(result.observation).values())
+    share = size / result.desired.preflight.quota
     accepts = "still accepts no" if result.has_alarm else "accepts"
     text = (
         f"{result.desired.cluster} {accepts} writes. "
         f"Without previous values, its database needs {int(share * 100)} % of settings.quota."
     )
-    return wrap_text(f"{text}\n{MORE_ROOM}" if share >= NEAR_QUOTA else text)
+    more_room = (fix_option(raise_quota_action(size), UP), fix_option(DELETE_KEYS, AGAIN))
+    return wrap_text(problem_with_fix(text, more_room if share >= NEAR_QUOTA else ()))
 
 
 COMMAND = Subcommand(

@@ -4,6 +4,7 @@ import asyncio
 import time
 from collections.abc import Collection, Sequence
 
+from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import RefusalError
 from etcd_cluster.operations.observe.roster import observe_roster
@@ -83,8 +84,11 @@ async def _check_successor(successor: DesiredMember, roster: Desired) -> None:
     if is_same_place and observation.has_other_host_key(name):
         raise RefusalError(
             f"members.{name}.host_key is not a key of this host, "
-            "which still answers with the key of the last run. Nothing was changed.",
-            fix_option(SetKey(key=f"members.{name}.host_key", value=previous.host.host_key), UP),
+            "which still answers with the key of the last run.",
+            fix_option(
+                SetKey(key=key_path(("members", name, "host_key")), value=previous.host.host_key),
+                UP,
+            ),
         )
     if foreign := refuse_foreign(observation, alone):
         raise foreign.error()

@@ -115,10 +115,10 @@ def awaited_issues(
         return _member_list_issues(name, own_url, host.entries, accepted_urls)
     if _is_running(host) and not before.quorum:
         return ()  # quorum needs the members on the machines that follow
-    return (_stage_issue(host),)
+    return (_stage_issue(host, desired),)
 
 
-def _stage_issue(host: ObservedHost) -> HealthIssue:
+def _stage_issue(host: ObservedHost, desired: Desired) -> HealthIssue:
     """Return a health issue saying whether etcd is not installed, not started or without quorum.
 
     A change of the text resets the timeout, so an etcd crash must not change it.
@@ -128,7 +128,8 @@ def _stage_issue(host: ObservedHost) -> HealthIssue:
         return issue_of(host, Cause(words=words, evidence=evidence(host)))
     state = "installed, but has not been started" if host.installed else "not installed"
     # Other resources install and start etcd. Until then, its journal is empty.
-    fix = (fix_option(RaiseKey(key="limits.step"), when="the run has no other error"),)
+    longer = RaiseKey(key="limits.step", value=f"{2 * desired.limits.step:.0f}s")
+    fix = (fix_option(longer, when="the run has no other error"),)
     return HealthIssue(member=host.name, words=f"etcd is {state} yet", fix=fix)
 
 

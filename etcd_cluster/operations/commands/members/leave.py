@@ -58,11 +58,11 @@ async def leave_cluster(
         print_progress(not_stopped_text(name, observation))
 
 
-def _after_revert(way_out: FixOption, member: DesiredMember) -> FixOption:
-    if UP not in way_out.actions:
-        return way_out
-    note = f"Change {member.name} again after that run. {way_out.note}"
-    return copy_with(way_out, actions=(set_back_action(member), *way_out.actions), note=note)
+def _after_revert(option: FixOption, member: DesiredMember) -> FixOption:
+    if UP not in option.actions:
+        return option
+    note = f"Change {member.name} again after that run. {option.note}"
+    return copy_with(option, actions=(set_back_action(member), *option.actions), note=note)
 
 
 async def _leave(

@@ -3,15 +3,20 @@
 import json
 from collections.abc import Collection
 
+from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.commands.shared.diagnostics import warn
-from etcd_cluster.operations.preflight.finding import finding_text
+from etcd_cluster.operations.preflight.finding import (
+    Finding,
+    finding_text,
+    group_by_fix,
+    problem_lines,
+)
 from etcd_cluster.operations.preflight.run import results_without_waiting, run_preflight
 from etcd_cluster.operations.stack import local_notes
 from etcd_cluster.operations.stack.cache import SharedResult
 from etcd_cluster.operations.stack.lock import lock_name
 from etcd_cluster.operations.stack.pulumi_run import current_run
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.names import group_by_text
 
 
 def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> str:
@@ -35,28 +40,25 @@ def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict
 
 def _report_warnings(desired: Desired, findings: str, names: Collection[str]) -> None:
     """Print the warnings in the JSON `findings` for the hosts in `names`, once per Pulumi run."""
-    problems = [finding for finding in json.loads(findings) if finding["level"] != "ok"]
-    if new_names := _unreported(desired, {one["host"] for one in problems}.intersection(names)):
-        lines = group_by_text(
-            (finding["host"], finding_text(finding["found"], finding["way_out"]).rstrip())
-            for finding in problems
-            if finding["host"] in new_names
-        )
-        for line in lines:
-            warn(f"preflight of {line}")
+    parsed = map(Finding.model_validate, json.loads(findings))
+    problems = [one for one in parsed if one.level != "ok" and one.host in names]
+    hosts = _unreported(desired, {one.host for one in problems})
+    for group in group_by_fix(one for one in problems if one.host in hosts):
+        fix = "".join(_unreported(desired, {group[0].fix}))
+        warn(f"preflight of {finding_text(paragraphs(problem_lines(group)), fix)}")
 
 
-def _unreported(desired: Desired, names: set[str]) -> set[str]:
-    """Return the hosts whose preflight warnings this run has not printed, and mark them as done.
+def _unreported(desired: Desired, subjects: set[str]) -> set[str]:
+    """Return the host names or fixes that this run has not printed, and mark them as done.
 
     A command that starts late checks all hosts again, and would repeat the warnings.
     """
     run = current_run()
     if not run.engine:
-        return names
+        return subjects
     mark = f"{run.engine} {run.started_at}"
-    topics = {name: f"{lock_name(desired)} preflight reported {name}" for name in names}
-    unreported = {name for name in names if local_notes.read_note(topics[name]) != mark}
-    for name in unreported:
-        local_notes.write_note(topics[name], mark)
+    topics = {one: f"{lock_name(desired)} preflight reported {one}" for one in subjects}
+    unreported = {one for one in subjects if local_notes.read_note(topics[one]) != mark}
+    for one in unreported:
+        local_notes.write_note(topics[one], mark)
     return unreported

@@ -4,10 +4,13 @@ Progress lines are not enough: Pulumi truncates them, and erases them when the c
 """
 
 import textwrap
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from etcd_cluster.etcd.text_layout import wrap_for_pulumi
 from etcd_cluster.operations.progress import bounded_text, print_progress
 from etcd_cluster.operations.stack.pulumi_run import current_run
+from etcd_cluster.operations.stack.run_warnings import note_warning
 
 STEP_TYPE = "etcd:cluster:Step"
 STEP_WIDTH = 36  # with a longer name, the status of all rows would end after column 100
@@ -25,13 +28,19 @@ def inform(message: str) -> None:
         print_progress(message)
 
 
-def show_step(action: str) -> None:
-    """Add a row named `action` to Pulumi's progress table."""
+@contextmanager
+def show_step(action: str) -> Iterator[None]:
+    """Add a row named `action` to Pulumi's progress table, and mark it when the step is done."""
     name = textwrap.shorten(action, STEP_WIDTH, placeholder=" ...")
-    current_run().add_row(STEP_TYPE, name, "begun")
+    show_status = current_run().add_row(STEP_TYPE, name)
+    show_status("begun")
+    yield
+    show_status("done")
 
 
 def report_to_engine(message: str, severity: str) -> bool:
     """Show a message in Pulumi's diagnostics, and return whether Pulumi received it."""
+    if severity == "WARNING":
+        note_warning()
     label = "" if severity == "INFO" else f"{severity.lower()}: "
     return current_run().report(wrap_for_pulumi(bounded_text(message), label), severity)

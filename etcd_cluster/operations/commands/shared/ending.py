@@ -1,11 +1,12 @@
-"""Decides whether a command finishes by printing the `status` verdict. Avoids slow imports."""
+"""Ends a command with the `status` verdict, or with its failure. Avoids slow imports."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from etcd_cluster.etcd.text_layout import NO_CHANGE, paragraphs
 from etcd_cluster.operations.commands.shared.declaration import CommandOptions, Subcommand
 from etcd_cluster.operations.errors import (
     InvalidInputError,
@@ -14,9 +15,13 @@ from etcd_cluster.operations.errors import (
     StoppedError,
 )
 from etcd_cluster.operations.progress import STEP_DISPLAYS
+from etcd_cluster.operations.sentences import failure_text
+from etcd_cluster.operations.stack.pulumi_run import current_run
 
 if TYPE_CHECKING:
     from etcd_cluster.operations.state.desired import Desired
+
+ENDINGS = {RefusalError.exit_code: "was refused", StoppedError.exit_code: "was interrupted"}
 
 
 @dataclass
@@ -25,7 +30,13 @@ class CommandRun:
 
     desired: "Desired | None" = None  # None until the command has read a cluster
     is_typed: bool = False  # run by a user rather than by Pulumi
-    steps: list[str] = field(default_factory=list)  # the steps that have started
+    has_steps: bool = False  # at least one step has started
+
+    @contextmanager
+    def note_step(self, _: str) -> Iterator[None]:
+        """Record that a step has started."""
+        self.has_steps = True
+        yield
 
 
 _RUN: ContextVar[CommandRun | None] = ContextVar("run", default=None)
@@ -36,11 +47,11 @@ def tracked_run() -> Iterator[CommandRun]:
     """Yield a CommandRun that tracks the progress of the command run in this context."""
     run = CommandRun()
     token = _RUN.set(run)
-    STEP_DISPLAYS.add(run.steps.append)
+    STEP_DISPLAYS.add(run.note_step)
     try:
         yield run
     finally:
-        STEP_DISPLAYS.remove(run.steps.append)
+        STEP_DISPLAYS.remove(run.note_step)
         _RUN.reset(token)
 
 
@@ -51,24 +62,38 @@ def note_cluster(options: CommandOptions, desired: "Desired") -> None:
         run.is_typed = bool(options.stack)
 
 
-def end_with_verdict(
-    command: Subcommand[Any], run: CommandRun, error: OperationError | None = None
-) -> int:
+def end_with_verdict(command: Subcommand[Any], run: CommandRun) -> int:
     """Print the cluster's health if the command may have changed it, and return an exit code.
 
     The code is 4 if this check finds a closed client port, otherwise 0.
     """
-    if run.desired is None or not _needs_verdict(command, run, error):
+    if run.desired is None or not _needs_verdict(command, run, None):
         return 0
     from etcd_cluster.operations.commands.shared.verdict import print_verdict  # noqa: PLC0415
 
-    return print_verdict(command.name, run.desired, error)
+    return print_verdict(run.desired)
+
+
+def failure_screen(command: Subcommand[Any], run: CommandRun, error: OperationError) -> str:
+    """Return the last message of a failed command. Check the cluster if it may have changed."""
+    if isinstance(error, RefusalError) and run.is_typed and not run.has_steps:
+        error.outcome = NO_CHANGE
+    state, pointer = error.state, ""
+    if run.desired and _needs_verdict(command, run, error):
+        from etcd_cluster.operations.commands.shared import verdict  # noqa: PLC0415
+
+        state, pointer = verdict.state_after_failure(run.desired, error)
+    ending = f"{current_run().command or command.name} {ENDINGS.get(error.exit_code, 'failed')}"
+    if not state and not error.outcome:
+        return f"{ending}: {error}"
+    outcome = f"{ending}. {error.outcome}"
+    return paragraphs([failure_text(outcome, state, error.explanation), pointer])
 
 
 def _needs_verdict(command: Subcommand[Any], run: CommandRun, error: OperationError | None) -> bool:
     if not command.changes_cluster or isinstance(error, InvalidInputError | StoppedError):
         return False
-    if isinstance(error, RefusalError) and not run.steps:  # it has changed nothing
+    if isinstance(error, RefusalError) and not run.has_steps:  # it has changed nothing
         return False
     if command.is_rollout:
         return error is not None

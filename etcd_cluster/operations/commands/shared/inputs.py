@@ -6,14 +6,15 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.declaration import CommandOptions, Options
 from etcd_cluster.operations.commands.shared.ending import note_cluster
 from etcd_cluster.operations.errors import InvalidInputError
-from etcd_cluster.operations.invocation import SUBJECT
+from etcd_cluster.operations.invocation import SUBJECT, Subject
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.previous_output import previous_output
 from etcd_cluster.operations.stack.recorded import RolloutOutput
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.desired import UNDECIDED, Desired
+from etcd_cluster.operations.state.fixes import rebuild_action
 from etcd_cluster.operations.state.names import known_spelling
-from etcd_cluster.operations.state.subject import cluster_to_name
+from etcd_cluster.operations.state.subject import cluster_to_name, is_in_program
 
 
 def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
@@ -31,7 +32,9 @@ def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
     else:
         desired = _parse_stdin(stdin)
         _check_cluster(desired, options.cluster)
-    SUBJECT.set(cluster_to_name(desired, has_neighbours=has_neighbours))
+    name = cluster_to_name(desired, has_neighbours=has_neighbours)
+    read_value = partial(_configured_value, desired)
+    SUBJECT.set(Subject(name, options.stack or desired.stack, is_in_program(desired), read_value))
     note_cluster(options, desired)
     return options.with_member_names(partial(_member_name, desired)), desired
 
@@ -41,6 +44,21 @@ def print_place(options: CommandOptions, desired: Desired) -> None:
     if options.stack:
         hosts = ", ".join(f"{member.name} ({member.address})" for member in desired.members)
         print_progress(f"stack {options.stack}, cluster {desired.cluster}: {hosts}")
+
+
+def _configured_value(desired: Desired, key: str) -> str:
+    """Return the value of a configuration key, or "" if this command cannot read it."""
+    for member in desired.members:
+        # Only an input with file sets has `rebuild`, and only for existing hosts.
+        has_rebuild = member.revision != UNDECIDED and not member.data_volume
+        if has_rebuild and key == rebuild_action(member.name).key:
+            return str(member.rebuild)
+    # Slow to import, and only advice needs them.
+    from etcd_cluster.config.values import configured_text  # noqa: PLC0415
+    from etcd_cluster.operations.stack.current_config import read_spec  # noqa: PLC0415
+
+    spec = None if is_in_program(desired) else read_spec(SUBJECT.get().stack, desired.cluster)
+    return configured_text(spec, key) if spec else ""
 
 
 def _parse_stdin(stdin: str) -> Desired:

@@ -2,14 +2,18 @@
 
 import asyncio
 
-from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.operations.commands.shared.diagnostics import report_to_engine
+from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.operations.observe.findings import with_inspections
+from etcd_cluster.operations.plan.findings.findings import is_trouble
 from etcd_cluster.operations.plan.findings.refusals import is_reported
 from etcd_cluster.operations.plan.findings.verdict import (
     Verdict,
     code_after_change,
     judge_cluster,
+    state_text,
+    status_advice,
     verdict_text,
 )
 from etcd_cluster.operations.progress import print_progress
@@ -18,24 +22,47 @@ from etcd_cluster.operations.state.client_hosts.hosts import all_logins
 from etcd_cluster.operations.state.desired import Desired
 
 
-def print_verdict(command: str, desired: Desired, error: OperationError | None) -> int:
+def print_verdict(desired: Desired) -> int:
     """Check the cluster after a command, print warnings and its health, and return the exit code.
 
-    Skip the warnings that `error` already reports. Return 0 if the check itself fails.
+    Return 0 if the check itself fails.
     """
-    try:
-        verdict = asyncio.run(_read_verdict(desired))
-    except (OperationError, KeyboardInterrupt) as failure:
+    verdict = _verdict_or_reason(desired)
+    if isinstance(verdict, str):
         # CRITICAL: do not fail here. A user who retried would repeat a restore or a reboot.
-        reason = str(failure) or "the check was interrupted"
-        print_progress(f"{desired.cluster} was not checked after {command}: {reason}", last=True)
+        print_progress(verdict, last=True)
         return 0
     for finding in verdict.findings:
-        if not (error and is_reported(finding, error.issues, error.fix)):
-            print_progress(f"warning: {finding}")
-    unfinished = f"{command} did not finish. " if error and not verdict.problems else ""
-    print_progress(unfinished + verdict_text(verdict, desired), last=True)
+        print_progress(f"warning: {finding}")
+    print_progress(verdict_text(verdict, desired), last=True)
     return code_after_change(verdict.problems)
+
+
+def state_after_failure(desired: Desired, error: OperationError) -> tuple[str, str]:
+    """Check the cluster, and print the warnings that `error` does not report.
+
+    Return its state, and the advice to run `status` if that would add a cause or a fix.
+    """
+    verdict = _verdict_or_reason(desired)
+    if isinstance(verdict, str):
+        return verdict, ""
+    for finding in verdict.findings:
+        if is_reported(finding, error.issues, error.fix):
+            continue
+        if not (is_trouble(finding) and report_to_engine(str(finding), "WARNING")):
+            print_progress(f"warning: {finding}")
+    unexplained = verdict.issues.keys() - {issue.member for issue in error.issues}
+    is_incomplete = not error.fix or (unexplained and not isinstance(error, RefusalError))
+    pointer = status_advice(desired) if verdict.issues and is_incomplete else ""
+    return state_text(verdict, desired), pointer
+
+
+def _verdict_or_reason(desired: Desired) -> Verdict | str:
+    try:
+        return asyncio.run(_read_verdict(desired))
+    except (OperationError, KeyboardInterrupt) as failure:
+        reason = str(failure) or "the check was interrupted"
+        return f"{desired.cluster} was not checked after the command: {reason}"
 
 
 async def _read_verdict(desired: Desired) -> Verdict:

@@ -135,11 +135,8 @@ def _client_notes(status: ClusterStatus) -> Iterator[str]:
         yield from authentication_notes(status.authentication)
     yield from map(str, status.client_parts)
     if status.clients:
-        copies = "Copies on other hosts"
-        if not status.client_hosts:
-            copies = "API servers and other clients have copies, which"
         expiries = [f"{name} {_date_text(end)}" for name, end in sorted(status.clients.items())]
-        yield f"client certificates until: {', '.join(expiries)}. {copies} can be older"
+        yield f"client certificates until: {', '.join(expiries)}. Their copies can be older"
 
 
 def _rotation_notes(status: ClusterStatus) -> Iterator[str]:

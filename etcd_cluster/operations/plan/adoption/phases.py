@@ -8,7 +8,9 @@ from collections.abc import Collection
 from datetime import datetime
 
 from etcd_cluster.operations.invocation import manual_page
+from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.authorities import Phase, Rotation
+from etcd_cluster.operations.state.fixes import SKIP_CLIENT_CHECK
 
 PAGE = manual_page("adoption")
 
@@ -92,12 +94,11 @@ def adoption_verdict(obstacles: Collection[str], accepted: Collection[str], fold
     """
     if obstacles:
         lines = "".join(f"\n  - {line}" for line in obstacles)
-        return (
+        problem = (
             f"the check failed, so all members keep their former certificates:{lines}\n"
-            f"The new files are in {folder}. Then run 'pulumi up', which repeats the check. "
-            "If these clients may be locked out, or if you have checked their files yourself, "
-            "set certificates.authority.revoke_former to now: the next run then needs no check"
+            f"The new files are in {folder}. Then run 'pulumi up', which repeats the check"
         )
+        return problem_with_fix(problem, [SKIP_CLIENT_CHECK])
     clients = ", ".join(sorted(accepted)) or "none"
     return (
         "the check passed: no client needs the former certificates. "

@@ -28,7 +28,7 @@ from etcd_cluster.operations.state.client_hosts.hosts import (
     uses_this_cluster,
 )
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, RemoveKey, fix_option
+from etcd_cluster.operations.state.fixes import UP, ByHand, Fix, RemoveKey, SetKey, fix_option
 from etcd_cluster.operations.state.observed import Observation
 
 
@@ -125,10 +125,8 @@ def config_problem(node: ComparedConfig) -> ClientProblem | None:
         return ClientProblem(name=kubeadm.CONFIG_MAP, words=words, fix=config_fix(node.target))
     if client.update_kubeadm_config or node.is_early or not node.difference:
         return None
-    allow = ByHand(
-        task="allow_kubeadm_config",
-        words=f"write `update_kubeadm_config: true` into {client_key(client.name)}",
-    )
+    enable = SetKey(key=client_key(client.name, "update_kubeadm_config"), value="true")
+    allow = ByHand(task="allow_kubeadm_config", words=f"set {enable.key} to true", edit=enable)
     edit = ByHand(task="edit_kubeadm_config", words=_edit_text(node.endpoints, node.paths))
     return ClientProblem(
         name=kubeadm.CONFIG_MAP,
@@ -146,7 +144,9 @@ def config_problems(observation: Observation, desired: Desired) -> list[ClientPr
 
 def config_fix(target: ClientTarget) -> Fix:
     """Return the fix options for a node that cannot access the kubeadm-config ConfigMap."""
-    repair = ByHand(task="repair_node", words=f"repair this on {target.host.name}")
+    repair = ByHand(
+        task="repair_node", words=f"on {target.host.name}, remove the cause of this error"
+    )
     remove = RemoveKey(key=client_key(target.client.name, "update_kubeadm_config"))
     return fix_option(repair, UP), fix_option(
         remove, UP, when="you keep the ConfigMap current yourself"

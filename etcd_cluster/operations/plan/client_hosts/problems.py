@@ -81,7 +81,9 @@ def unreadable_client(target: ClientTarget, reason: str) -> ClientProblem:
 
 
 def _repair_by_hand(target: ClientTarget) -> Fix:
-    repair = ByHand(task="repair_node", words=f"repair this on {target.host.name}")
+    repair = ByHand(
+        task="repair_node", words=f"on {target.host.name}, remove the cause of this error"
+    )
     return fix_option(repair, UP), remove_host_option(target, "you keep its files current yourself")
 
 

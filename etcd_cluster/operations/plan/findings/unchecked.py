@@ -33,7 +33,11 @@ def unchecked_findings(observation: Observation) -> Iterator[ClusterFinding]:
             names_by_words[f"{SUBJECTS[probe]} were not checked: {reason}"].append(name)
     for words, names in names_by_words.items():
         members = tuple(names)
-        repair = ByHand(task="repair_probe", words="repair that on the host", members=members)
+        repair = ByHand(
+            task="repair_probe",
+            words="on the host, remove the cause of this error",
+            members=members,
+        )
         yield member_finding("not_checked", members, words, (fix_option(repair), WAIT))
 
 

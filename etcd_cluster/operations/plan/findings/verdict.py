@@ -21,6 +21,7 @@ from etcd_cluster.operations.state.member_list import has_lost_data, listed_entr
 from etcd_cluster.operations.state.observed import Observation
 
 EXIT_NEEDS_ATTENTION = 4  # the exit code
+MISMATCH = "the cluster does not match the configuration"
 RUNS_WITHOUT_DATA = "etcd still runs, but its data is missing on the disk"
 
 
@@ -65,7 +66,7 @@ def judge_cluster(observation: Observation, desired: Desired) -> Verdict:
     problems = [*_member_problems(observation, issues)]
     problems += [TROUBLES[finding.kind] for finding in found if is_trouble(finding)]
     if not problems and planned.plan != NO_STEPS:
-        problems.append("the cluster does not match the configuration")
+        problems.append(MISMATCH)
     return Verdict(
         state=health_summary(observation, desired),
         issues=issues,
@@ -79,11 +80,22 @@ def verdict_text(verdict: Verdict, desired: Desired) -> str:
     """Return the message that the cluster is healthy, or why it needs attention."""
     if not verdict.problems:
         return f"{desired.cluster} is healthy: {verdict.state}"
-    lead = (
-        f"{desired.cluster} needs attention: {'; '.join(verdict.problems)}. "
-        "For the cause and the fix, run"
-    )
-    return with_commands(lead, command_line("status", desired.stack)).rstrip()
+    problems = "; ".join(verdict.problems)
+    return f"{desired.cluster} needs attention: {problems}. {status_advice(desired)}"
+
+
+def status_advice(desired: Desired) -> str:
+    """Return the advice to run `status`."""
+    return with_commands(
+        "For the cause and the fix, run", command_line("status", desired.stack)
+    ).rstrip()
+
+
+def state_text(verdict: Verdict, desired: Desired) -> str:
+    """Return the state of the cluster after a failed command, without advice."""
+    if problems := [problem for problem in verdict.problems if problem != MISMATCH]:
+        return f"{desired.cluster} needs attention: {'; '.join(problems)} ({verdict.state})"
+    return f"{desired.cluster} is {'serving' if verdict.problems else 'healthy'}: {verdict.state}"
 
 
 def code_after_change(problems: Sequence[str]) -> int:

@@ -7,7 +7,7 @@ from typing import Literal
 from etcd_cluster.operations.plan.keys import kubernetes, races
 from etcd_cluster.operations.plan.keys.differences import Difference, KeyComparison, objects_of
 from etcd_cluster.operations.plan.keys.kubernetes import StoredObject
-from etcd_cluster.operations.plan.keys.refusals import NEW_CLAIMS_WAY
+from etcd_cluster.operations.plan.keys.refusals import NEW_CLAIMS_OPTION
 from etcd_cluster.operations.sentences import count_text
 from etcd_cluster.operations.state.fixes import AGAIN, Again, ByHand, FixOption, fix_option
 from etcd_cluster.operations.state.keys import key_lines
@@ -120,7 +120,7 @@ def _loss_lines(losses: Mapping[bytes, Loss], comparison: KeyComparison) -> Iter
         yield f"The restore is not complete: {lost} not restored."
     if new_claims:
         yield from _listed("Replaced by a new claim, whose volume can be empty", new_claims)
-        yield str(NEW_CLAIMS_WAY)
+        yield str(NEW_CLAIMS_OPTION)
     for loss, (event, advice) in LOSSES.items():
         if keys := [key for key in losses.keys() - new_claims if losses[key] == loss]:
             yield from _listed(event, keys)

@@ -28,7 +28,7 @@ from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.units import size_text
 
 WITH_KUBECTL = "on a machine with access to Kubernetes, run"
-NEW_CLAIMS_WAY = fix_option(
+NEW_CLAIMS_OPTION = fix_option(
     ByHand(
         task="delete_claims",
         words="use kubectl to delete the new claims and the workloads that mount them",
@@ -111,7 +111,7 @@ def refuse_replaced_claims(differences: Sequence[Difference]) -> Refusal | None:
     if not replaced:
         return None
     names = list(map(printable_key, replaced))
-    fix_options = [NEW_CLAIMS_WAY]
+    fix_options = [NEW_CLAIMS_OPTION]
     # --without data-1 would also leave out data-10.
     if not any(key.startswith(tuple(replaced)) for key in objects.keys() - replaced):
         without = Again(add=tuple(f"--without={name}" for name in names))

@@ -1,6 +1,6 @@
 """Describes a running cluster before a change: its state, and the plan or the refusal. Pure."""
 
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 from pydantic import Field, computed_field
 
@@ -62,7 +62,6 @@ class Preview(Record):
     plan: PlanText | None = Field(default=None, exclude=True)
     stops_service: bool = Field(default=False, exclude=True)
     refusal: str = ""
-    refusal_with_note: str = Field(default="", exclude=True)  # also says that nothing was changed
     issues: tuple[HealthIssue, ...] = Field(default=(), exclude=True)  # those that `refusal` states
     blind: str = ""  # the unreachable hosts; if set, `plan` has only the steps that can still run
     blind_problem: str = Field(default="these hosts are unreachable", exclude=True)
@@ -122,8 +121,8 @@ def preview(
     )
     result = Preview(state=state, plan=described, stops_service=stops_service(steps, size))
     if issues := _issues_for_a_person(observation, desired, {*recreated, *joining}):
-        advice = _describe_fixes(issues).rstrip()
-        return copy_with(result, advice=advice, fix=(fix_option(repair_action(issues)),))
+        repair = (fix_option(repair_action(issues)),)
+        return copy_with(result, advice=problem_with_fix("", repair), fix=repair)
     fix = _options_to_continue(steps, observation, desired) or _option_for_clients(
         observation, desired
     )
@@ -137,7 +136,6 @@ def _preview_refusal(state: str, refusal: Refusal) -> Preview:
     return Preview(
         state=state,
         refusal=refusal.words,
-        refusal_with_note=refusal.text(unchanged=True),
         issues=(*stated, *refusal.issues),
         fix=refusal.fix,
     )
@@ -179,7 +177,6 @@ def _preview_unreachable(
     reasons = group_by_text(
         (name, observation.unreachable_host(name).reason) for name in unreachable
     )
-    advice = problem_with_fix(_describe_fixes(issues), fix)
     planned = plan(observation, desired)
     steps = None
     if not isinstance(planned, Refusal) and can_skip_unreachable(observation, desired):
@@ -189,7 +186,7 @@ def _preview_unreachable(
         plan=steps,
         blind="; ".join(reasons),
         blind_problem=observation.unreachable_problem,
-        advice=advice,
+        advice=problem_with_fix("", fix),
         fix=fix,
     )
 
@@ -288,14 +285,6 @@ def _issues_for_a_person(
         for issue in health_issues(observation, desired)
         if issue.member in faulty and issue.fix
     ]
-
-
-def _describe_fixes(issues: Iterable[HealthIssue]) -> str:
-    """Return each fix option of these health issues, prefixed with the members' names."""
-    names: dict[Fix, list[str]] = {}
-    for issue in issues:
-        names.setdefault(issue.fix, []).append(issue.member)
-    return "".join(f"{', '.join(names[fix])}: {option}\n" for fix in names for option in fix)
 
 
 def _options_to_continue(steps: Plan, observation: Observation, desired: Desired) -> Fix:

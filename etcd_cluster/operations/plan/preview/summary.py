@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Sequence
 
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.text_layout import with_lines
 from etcd_cluster.operations.plan.adoption.steps import TakeOver
 from etcd_cluster.operations.plan.preview.plan_text import PlanText
@@ -10,7 +11,13 @@ from etcd_cluster.operations.plan.refusals import comma_list
 from etcd_cluster.operations.plan.steps import Roll, Step
 from etcd_cluster.operations.sentences import problem_with_fix
 from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.fixes import UP, Fix, RemoveKey, RevertKeys, fix_option
+from etcd_cluster.operations.state.fixes import (
+    CONTINUE_AFTER_PAUSE,
+    UP,
+    Fix,
+    RevertKeys,
+    fix_option,
+)
 from etcd_cluster.operations.state.health import HealthIssue, health_issues
 from etcd_cluster.operations.state.links import broken_pairs
 from etcd_cluster.operations.state.member_list import (
@@ -23,8 +30,10 @@ from etcd_cluster.operations.state.observed import Observation
 GONE = "etcd does not answer, and the member is not in the configuration"
 
 
-def describe_cluster(observation: Observation, desired: Desired) -> str:
-    """Return one line with the cluster's name, its state and its members' health issues."""
+def describe_cluster(
+    observation: Observation, desired: Desired, besides: Collection[HealthIssue] = ()
+) -> str:
+    """Return one line with the cluster's name, state and health issues, except `besides`."""
     parts = [f"{desired.cluster}: {health_summary(observation, desired)}"]
     if observation.has_member_files:
         parts += _voter_problems(observation, desired)
@@ -32,7 +41,8 @@ def describe_cluster(observation: Observation, desired: Desired) -> str:
     parts += [
         issue.headline for issue in health_issues(observation, desired) if issue.member in learners
     ]
-    return "; ".join(parts)
+    stated = {issue.headline for issue in besides}
+    return "; ".join(part for part in parts if part not in stated)
 
 
 def describe_evidence(
@@ -151,6 +161,6 @@ def options_to_unpause(desired: Desired) -> Fix:
     """Return the fix options that continue or undo a paused change."""
     note = f"A value above {desired.pause_after} continues too, and pauses again."
     return (
-        fix_option(RemoveKey(key="pause_after"), UP, when="you want to continue", note=note),
+        copy_with(CONTINUE_AFTER_PAUSE, note=note),
         fix_option(RevertKeys(), UP, when="you want to undo the change"),
     )

@@ -36,11 +36,7 @@ def may_have_kubernetes(snapshot: SnapshotClients, desired: Desired) -> bool:
     """Return whether a Kubernetes API server may be a client of the cluster."""
     if snapshot.kubernetes or snapshot.unread:
         return True
-    if any(one.kind == "kubeadm" or one.name == KUBERNETES_CLIENT for one in desired.declared):
-        return True
-    # Every stack has this certificate by default, also one that is only for Patroni.
-    is_for_others = bool(snapshot.patroni or gateway_clients(desired))
-    return KUBERNETES_CLIENT in desired.clients and not is_for_others
+    return any(one.kind == "kubeadm" or one.name == KUBERNETES_CLIENT for one in desired.declared)
 
 
 def knows_gateway_hosts(desired: Desired) -> bool:

@@ -25,11 +25,9 @@ def endpoint_reminders(
     if not has_returned and not has_other_name:
         return []
     urls = ",".join(member.endpoint for member in desired.voters)
-    need = f"every API server has this option:\n  --etcd-servers={urls}"
-    if desired.declared or desired.gateway_users:  # it may have no API server at all
-        need = f"every client without `hosts` has these endpoints:\n  {urls}"
     reminder = (
         f"{desired.cluster} has grown again after the restore without {comma_list(lost)}. "
-        f"Clients use only the members that they know. Make sure that {need}"
+        f"Clients use only the members that they know. "
+        f"Make sure that every client without `hosts` has these endpoints:\n  {urls}"
     )
     return [reminder]

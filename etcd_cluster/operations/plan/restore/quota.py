@@ -1,10 +1,8 @@
 """Compares the database of a snapshot with the quota that the members start with. Pure."""
 
-import math
 import re
 from collections.abc import Mapping
 
-from etcd_cluster.etcd.quantities import SIZES, format_size
 from etcd_cluster.operations.plan.refusals import refusal
 from etcd_cluster.operations.plan.steps import Refusal
 from etcd_cluster.operations.sentences import problem_with_fix
@@ -21,7 +19,7 @@ from etcd_cluster.operations.state.fixes import (
 )
 from etcd_cluster.operations.state.observed import Observation
 from etcd_cluster.operations.state.restores import LastGood
-from etcd_cluster.operations.state.space import NEAR_QUOTA
+from etcd_cluster.operations.state.space import NEAR_QUOTA, roomy_size_text
 from etcd_cluster.operations.state.units import KIB, size_text
 
 QUOTA_LINE = re.compile(r"^quota-backend-bytes: (\d+)$", re.MULTILINE)
@@ -71,16 +69,10 @@ def larger_quota_actions(size: int, desired: Desired) -> list[Action]:
     """Return the actions that give all members enough quota for a database of this size."""
     actions: list[Action] = []
     if size >= NEAR_QUOTA * desired.preflight.quota:  # otherwise it only needs a rollout
-        actions.append(SetKey(key="settings.quota", value=format_size(_roomy_quota(size))))
+        actions.append(SetKey(key="settings.quota", value=roomy_size_text(size)))
     if desired.pause_after:
         actions.append(RemoveKey(key="pause_after"))
     return [*actions, UP]
-
-
-def _roomy_quota(size: int) -> int:
-    """Return a round quota (a power of two, or whole GiB) that `status` does not warn about."""
-    least = int(size / NEAR_QUOTA) + 1
-    return min(1 << least.bit_length(), math.ceil(least / SIZES["GiB"]) * SIZES["GiB"])
 
 
 def _is_full(size: int, quota: int) -> bool:

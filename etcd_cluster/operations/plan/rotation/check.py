@@ -6,6 +6,8 @@ In this phase, each member in turn runs without the previous CA.
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 
+from etcd_cluster.operations.sentences import problem_with_fix
+from etcd_cluster.operations.state.fixes import SKIP_CLIENT_CHECK
 from etcd_cluster.operations.state.rejections import Rejection, client_name
 
 RefusedClient = tuple[str, str]  # a client, and the reason
@@ -124,26 +126,24 @@ def failure_text(cluster: str, generation: int, lines: Iterable[str], folder: st
     `lines` gives the reasons. `folder` contains the new client files.
     """
     indented = "".join(f"\n  - {line}" for line in lines)
-    return (
+    problem = (
         f"the check failed, so all members of {cluster} "
         f"keep the CAs of generation {generation - 1}:{indented}\n"
         f"The new files are in {folder}. "
         "For API servers, the output kubeadm_external_etcd names their places. "
-        "Then run 'pulumi up', which repeats the check. "
-        "If these clients may be locked out, or if you have checked their files yourself, "
-        "set certificates.authority.revoke_former to now: the next run then needs no check"
+        "Then run 'pulumi up', which repeats the check"
     )
+    return problem_with_fix(problem, [SKIP_CLIENT_CHECK])
 
 
 def postponed_text(cluster: str, problems: Iterable[str]) -> str:
     """Return the message that a CA rotation waits because client hosts lack their new files."""
     lines = "".join(f"\n{problem}" for problem in problems)
-    return (
+    problem = (
         f"the check has not started, and all members of {cluster} keep the previous CAs, "
         f"because these clients would be locked out:{lines}\n"
-        "If they may be locked out, set certificates.authority.revoke_former to now: "
-        "the next run then needs no check"
     )
+    return problem_with_fix(problem, [SKIP_CLIENT_CHECK])
 
 
 def success_text(generation: int, accepted: Collection[str]) -> str:

@@ -24,13 +24,13 @@ def check(change: dict, without: str = "") -> None:
 
 
 def test_another_hypervisor_is_refused_unless_the_data_volume_is_gone() -> None:
-    with pytest.raises(pulumi.RunError, match=r'Set members\.m1\.hypervisor to "hv"'):
+    with pytest.raises(pulumi.RunError, match=r"members\.m1\.hypervisor hv &&"):
         check(MOVED)
     check(MOVED, without="m1-data")
 
 
 def test_another_pool_is_refused_unless_there_is_no_cluster_yet() -> None:
-    with pytest.raises(pulumi.RunError, match=r'Set hypervisors\.hv\.pool to "default"'):
+    with pytest.raises(pulumi.RunError, match=r"hypervisors\.hv\.pool default &&"):
         check(OTHER_POOL)
     check(OTHER_POOL, without="rollout")
 

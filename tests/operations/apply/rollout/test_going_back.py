@@ -14,7 +14,7 @@ from tests.operations.world import world
 def test_while_one_member_runs_the_previous_minor_the_others_can_return_to_it() -> None:
     place = at("3.6.16")
     place.bad_settings = {("m3", "plain")}
-    with pytest.raises(NotHealthyError, match="m3 was not healthy with its new file set"):
+    with pytest.raises(NotHealthyError, match="m3 was rolled back"):
         go(place, "3.7.3")
     place.bad_settings = set()
     assert "snapshot" not in {verb for verb, _ in go(place, "3.6.16")}
@@ -59,7 +59,7 @@ def test_an_only_member_keeps_its_previous_settings_even_if_they_are_unhealthy_t
     place = world(1)
     asyncio.run(converge(place.wanted, place))
     place.wanted, place.bad_settings = desired(1, file_set("odd")), {("m1", "odd"), ("m1", "plain")}
-    with pytest.raises(NotHealthyError, match="and is still not healthy:"):
+    with pytest.raises(NotHealthyError, match="but is still not healthy"):
         asyncio.run(converge(place.wanted, place))
     assert place.machines["m1"].current == file_set().id
 
@@ -76,7 +76,7 @@ def test_an_only_member_keeps_the_previous_minor_while_it_reads_a_long_log() -> 
         await sleep(seconds)
 
     place.sleep = reading  # type: ignore[method-assign]
-    with pytest.raises(NotHealthyError, match="and is still not healthy:"):
+    with pytest.raises(NotHealthyError, match="but is still not healthy"):
         asyncio.run(converge(place.wanted, place))
     place.sleep, place.expired, place.wanted = sleep, set(), desired(1, file_set(release="3.6.16"))  # type: ignore[method-assign]
     asyncio.run(converge(place.wanted, place))

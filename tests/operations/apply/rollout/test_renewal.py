@@ -48,8 +48,9 @@ def test_invalid_new_certificates_are_rolled_back_without_restarts() -> None:
     place.expired = {"bad"}
     place.wanted = desired(3, file_set(credentials="bad"))
     started = {name: machine.since for name, machine in place.machines.items()}
-    with pytest.raises(NotHealthyError, match=f"rolled back to file set {file_set().id}"):
+    with pytest.raises(NotHealthyError, match="was rolled back, and is healthy again"):
         run(place)
+    assert {machine.current for machine in place.machines.values()} == {file_set().id}
     assert {name: machine.since for name, machine in place.machines.items()} == started
     assert {machine.current for machine in place.machines.values()} == {file_set().id}
 

@@ -76,7 +76,7 @@ def test_a_patch_needs_no_snapshot() -> None:
 
 def test_a_skipped_minor_and_v2_data_are_refused_before_any_change() -> None:
     place = at("3.5.35")
-    with pytest.raises(RefusalError, match=r"Change to the latest release of 3.6\.\n  2\. .*\n +pulumi up"):
+    with pytest.raises(RefusalError, match=r"Change to the latest release of 3.6, then run 'pulumi up'"):
         go(place, "3.7.3")
     place.old_data = {"m3"}
     with pytest.raises(RefusalError, match=r"m3: etcd 3.6 cannot read the data of this member: detected custom"):
@@ -87,7 +87,7 @@ def test_a_skipped_minor_and_v2_data_are_refused_before_any_change() -> None:
 @pytest.mark.parametrize(("above", "below"), [("3.7.3", "3.6.16"), ("3.6.16", "3.5.35")])
 def test_an_earlier_minor_needs_release_downgrade_and_uses_the_downgrade_of_etcd(above: str, below: str) -> None:
     place = at(above)
-    with pytest.raises(RefusalError, match=rf'Set release.downgrade to "{minor(below)}"'):
+    with pytest.raises(RefusalError, match=rf"etcd-cluster:release.downgrade {minor(below)}"):
         go(place, below)
     done = go(place, below, downgrade=minor(below))
     assert [verb for verb, _ in done[:3]] == ["snapshot", "etcdctl", "etcdctl"], "snapshot, validate, enable"

@@ -134,9 +134,7 @@ def test_the_cluster_can_be_changed_while_a_backup_runs(programs, tmp_path: Path
 def test_without_backups_the_key_of_the_configuration_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     observed(monkeypatch, confirmed()[0])
     for command in ("backups", "backup", "drill"):
-        with pytest.raises(
-            RefusalError, match=r"c has no backups\.\nTo fix this:\n  1\. Set etcd-cluster:backup in the configuration"
-        ):
+        with pytest.raises(RefusalError, match=r"c has no backups\.\nSet etcd-cluster:backup in the configuration"):
             answered(command)
 
 

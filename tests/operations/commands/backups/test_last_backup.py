@@ -109,7 +109,7 @@ def test_if_no_member_answers_only_a_required_backup_stops_the_end(end, capsys, 
     assert {path.suffix for path in end(GONE)} == {"", ".md"}, "the store may have older backups"
     assert "c has no last backup: no member answers.\nm1: no answer\n" in capsys.readouterr().err
     with pytest.raises(
-        RefusalError, match=f"(?s)no member answers.*without a last backup:\n[^\n]*variable {last_backup.WAIVER}=yes"
+        RefusalError, match=f"(?s)no member answers.*without a last backup, [^\n]*variable {last_backup.WAIVER}=yes"
     ):
         end(GONE, required=True)
     monkeypatch.setenv(last_backup.WAIVER, "yes")
@@ -121,7 +121,7 @@ def test_if_no_member_answers_only_a_required_backup_stops_the_end(end, capsys, 
 def test_only_yes_waives_the_last_backup(end, monkeypatch, value: str) -> None:
     monkeypatch.setenv(last_backup.WAIVER, value)
     with pytest.raises(
-        RefusalError, match=rf"{last_backup.WAIVER}=yes\.\n  2\. Run .*\nIts value '{value}' does not allow this"
+        RefusalError, match=rf"{last_backup.WAIVER}=yes, then run .*\nIts value '{value}' does not allow this"
     ):
         end(GONE, required=True)
 

@@ -41,7 +41,7 @@ COMMANDS = [
 def test_each_advice_is_printed_once_and_its_command_stays_on_one_line() -> None:
     text = result_text(RESULT)
     assert max(map(len, text.splitlines())) <= 100
-    assert "error    a, b: no nft\n" in text
+    assert "error    a, b: no nft.\n" in text
     assert text.count("'etcd-cluster help preflight'") == 1
 
 

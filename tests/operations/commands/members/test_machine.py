@@ -76,7 +76,7 @@ def test_an_unreachable_vm_is_not_deleted_if_the_cluster_is_unreachable_too() ->
     for machine in place.machines.values():
         machine.reachable = False
     bootstrapped = copy_with(place.wanted, known_cluster="c1")
-    with pytest.raises(RefusalError, match=r"m1 cannot be stopped: .*\nm2: the host is unreachable: switched off"):
+    with pytest.raises(RefusalError, match=r"m1 cannot be stopped: .*\nm2, m3: the host is unreachable: switched off"):
         stop(place, "m1", bootstrapped)
     stop(place, "m1", bootstrapped, vm_deleted=True)
     with pytest.raises(OperationError, match="no passphrase"):
@@ -192,7 +192,7 @@ def test_recreated_machines_restore_the_quorum_one_at_a_time() -> None:
     place.machines["m3"].rebuild()
     with pytest.raises(NotHealthyError, match="m3: etcd is installed, but has not been started yet") as error:
         waited(place, "m3")
-    assert "increase `limits.step`" in str(error.value)
+    assert "etcd-cluster:limits.step 12s" in str(error.value)
     assert "journalctl" not in str(error.value), "the journal is empty before the first start"
 
 

@@ -121,7 +121,7 @@ def test_a_backup_that_a_host_cannot_read_is_refused_and_leaves_no_file(programs
     programs("fetch", f'{FETCH}; echo "the disk is full" >&2; exit 1')
     with pytest.raises(
         OperationError,
-        match=r"^m1: the disk is full\.\nTo fix this:\n  1\. Correct this\.\n  2\. Run the command again",
+        match=r"^m1: the disk is full\.\nCorrect this, then run the command again",
     ):
         answered("--yes")
     assert not (tmp_path / FILE).exists()
@@ -143,9 +143,7 @@ def test_an_interrupt_while_the_hosts_read_the_backup_leaves_no_file(programs, t
 
 
 def test_names_of_lost_members_are_checked() -> None:
-    with pytest.raises(
-        InvalidInputError, match=r"c has no member m9\. Its members are m1\.\nTo fix this:\n  1\. Correct --lost"
-    ):
+    with pytest.raises(InvalidInputError, match=r"c has no member m9\. Its members are m1\.\nCorrect --lost"):
         answered("--lost", "M1, m9")
     with pytest.raises(RefusalError, match=r"the hosts of m1 answer, so they are not lost"):
         answered("--lost", " M1 ")

@@ -159,7 +159,7 @@ def test_what_is_no_snapshot_is_refused_by_its_first_bytes(pack: Callable[[bytes
 
 def test_a_temporary_file_that_cannot_be_written_is_not_called_a_damage(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(tempfile, "TemporaryFile", lambda **_: Path("/dev/full").open("r+b", buffering=0))  # noqa: SIM115
-    with pytest.raises(OperationError, match=r"No space left on device\.\nTo fix this:\n  1\. Set TMPDIR"):
+    with pytest.raises(OperationError, match=r"No space left on device\.\nSet TMPDIR"):
         read(gzip.compress(SNAPSHOT))
 
 

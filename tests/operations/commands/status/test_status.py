@@ -15,6 +15,7 @@ from etcd_cluster.operations.stack import export
 from etcd_cluster.operations.stack.clusters import choose_cluster
 from etcd_cluster.operations.stack.recorded import SECRET, SIGNATURE, exported_resources
 from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.operations.state.fixes import Repair
 from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.observed import Entry, Observation, Unreachable
 from tests.golden import agrees_with
@@ -134,7 +135,7 @@ def test_changed_files_have_a_way_out_for_one_member_at_a_time() -> None:
     seen, wanted = confirmed()
     drift = copy_with(INSPECTED, changed=("/etc/systemd/system/etcd.service.d/mine.conf",))
     status = build_status(copy_with(seen, inspections={"m1": INSPECTED, "m2": drift, "m3": drift}), wanted)
-    assert [str(one) for one in status.preview.fix] == ["Repair m2."]
+    assert [one.actions for one in status.preview.fix] == [(Repair(members=("m2",)),)]
     assert [action.action for action in status.members[1].fix[0].actions] == ["move_away", "on_host", "pulumi"]
     assert [finding.members for finding in status.findings] == [("m2",), ("m3",)]
 

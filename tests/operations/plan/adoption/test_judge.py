@@ -157,7 +157,7 @@ def test_the_highest_limit_of_all_members_is_proposed() -> None:
 def test_a_database_without_a_limit_gets_no_quota_that_it_has_reached() -> None:
     seen = running({"quota-backend-bytes": "-1"})
     seen = changed(seen, "m3", status=copy_with(seen["m3"].status, db_size=3 << 30))
-    assert 'Set settings.quota to "4GiB"' in judged(seen, adopt_without=["quota-backend-bytes"])
+    assert "etcd-cluster:settings.quota 4GiB" in judged(seen, adopt_without=["quota-backend-bytes"])
     assert judged(seen, adopt_without=["quota-backend-bytes"], settings={"quota": "4GiB"}) == ""
 
 
@@ -191,7 +191,7 @@ def test_peer_urls_get_addresses_before_the_first_stop_unless_a_name_leads_elsew
 
 def test_a_member_name_that_is_no_host_name_is_changed_in_etcd() -> None:
     seen = with_former(running(), "m1", members=(("etcd_1", "https://192.0.2.1:2380", ""),))
-    assert "cannot have these names: etcd_1.\nTo fix this:\n  1. Write a host name" in judged(seen)
+    assert "cannot have these names: etcd_1.\nWrite a host name" in judged(seen)
 
 
 def test_independent_obstacles_are_named_together() -> None:

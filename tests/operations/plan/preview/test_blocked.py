@@ -19,7 +19,7 @@ def test_members_and_minor_version_do_not_change_together() -> None:
     ):
         told = preview(seen, desired(size, up), recreated, joining)
         assert f"{min(joining)} cannot join with etcd 3.7.3, because the other members run 3.6" in told.refusal
-        assert f"If {min(joining)} can wait until all members run 3.7.3:\n  1. Restore" in told.refusal
+        assert f"If {min(joining)} can wait until all members run 3.7.3, restore" in told.refusal
     assert not preview(seen, desired(3, up), recreated={"m2"}).refusal
 
 
@@ -40,7 +40,7 @@ def test_a_new_machine_does_not_get_the_address_of_a_renamed_member() -> None:
     seen, wanted = confirmed()
     seen = copy_with(seen, hosts=(seen["m1"], seen["m3"]))
     told = preview(seen, edited(wanted, "m2", name="n2"), recreated={"n2"}, joining={"n2"})
-    restore = "To fix this:\n  1. Restore the previous `members` in the configuration"
+    restore = "Restore the previous `members` in the configuration"
     assert f"m2 is n2 in the configuration.\n{restore}" in told.refusal
 
 

@@ -145,7 +145,7 @@ def test_a_restore_without_lost_members_says_to_put_their_addresses_back() -> No
 def test_the_run_that_adds_the_last_missing_member_prints_all_addresses(lost: str) -> None:
     seen, desired = restored_without(lost)
     [reminder] = endpoint_reminders(joined("m3"), seen, desired)
-    assert reminder.endswith(f"--etcd-servers={','.join(member.client_url for member in desired.voters)}")
+    assert reminder.endswith(",".join(member.client_url for member in desired.voters))
     assert not endpoint_reminders(joined(), seen, desired)
     assert not endpoint_reminders(joined("m3"), changed(seen, "m1", entries=(seen.entries or ())[1:]), desired)
 

@@ -36,7 +36,7 @@ def consent(wanted: Desired, cluster_id: str = "c2") -> Desired:
 
 def test_a_restored_cluster_is_refused_with_the_line_that_accepts_it() -> None:
     seen, wanted = restored("m1", "m2", "m3")
-    accept = 'Set restored_cluster to "c2".\n  2. In the project directory, run:\n       pulumi up'
+    accept = "pulumi config set --path etcd-cluster:restored_cluster c2 &&\n  pulumi up"
     assert words(seen, wanted).endswith(accept)
     assert words(seen, consent(wanted, "c9")).endswith(accept)
     assert "c1" in words(seen, copy_with(wanted, known_cluster="")), "the records on the hosts are enough"
