@@ -76,12 +76,8 @@ def desired_state(resolved: Mapping[str, Any], memory: Memory) -> Desired:
     """Build the desired state from the rollout's resolved input and the stack's recorded state."""
     desired = Desired.model_validate(resolved)
     recorded = find_cluster(memory.resources, memory.cluster)
-    return copy_with(
-        desired,
-        known_cluster=memory.cluster_id,
-        delivered=memory.rollout.client_hosts,
-        departed=export.departed_members(desired, recorded),
-    )
+    rollout = replace(memory.rollout, cluster_id=memory.cluster_id)
+    return export.with_records(desired, rollout, cluster=recorded, last_run=None)
 
 
 async def probe_hosts(

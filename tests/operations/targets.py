@@ -1,8 +1,18 @@
 """The desired state in these tests."""
 
+from datetime import timedelta
+
+from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.operations.plan import steps
-from etcd_cluster.operations.state.desired import Desired, DesiredLimits, DesiredMember, FileSet, SshAccess
+from etcd_cluster.operations.state.desired import (
+    Desired,
+    DesiredLimits,
+    DesiredMember,
+    FileSet,
+    LastRunFacts,
+    SshAccess,
+)
 
 COME_IN = (steps.StartLearner, steps.PromoteLearner, steps.RecordNewMember)  # the steps of a member that was added
 JOIN = (steps.AddLearner, *COME_IN)
@@ -31,3 +41,10 @@ def desired(size: int, wanted: FileSet | None = None) -> Desired:
     )
     limits = DesiredLimits(connect=1, observe=5, bootstrap=6, step=6)
     return Desired(cluster="c", stack="organization/p/s", members=members, limits=limits)
+
+
+def with_last_run(state: Desired, **facts: object) -> Desired:
+    """Return `state` with these facts of the last run. The other facts stay, or are empty."""
+    never = timedelta(0)
+    empty = LastRunFacts(clients={}, client_copies={}, renew_clients=never, renew_authorities=never, risks=())
+    return copy_with(state, last_run=copy_with(state.last_run or empty, **facts))

@@ -9,6 +9,7 @@ from etcd_cluster.operations.state.accounts import READ_AND_WRITE, Accounts, Obs
 from etcd_cluster.operations.state.desired import Desired, DesiredUser
 from etcd_cluster.operations.state.observed import Observation
 from tests.operations.drawn import confirmed
+from tests.operations.targets import with_last_run
 
 ADMIN = DesiredUser(name="admin", has_all=True)
 CALICO = DesiredUser(name="calico", write=("/calico/",))
@@ -34,7 +35,7 @@ def situation(
     keys = {
         "authentication": authentication,
         "users": users if authentication else (),
-        "clients": dict.fromkeys((user.name for user in users), datetime(2030, 1, 1, tzinfo=UTC)),
     }
+    clients = dict.fromkeys((user.name for user in users), datetime(2030, 1, 1, tzinfo=UTC))
     answer = ObservedAccounts(through="m1", accounts=accounts, is_enabled=is_enabled, **observed)
-    return copy_with(seen, authentication=answer), copy_with(desired, **keys)
+    return copy_with(seen, authentication=answer), with_last_run(copy_with(desired, **keys), clients=clients)

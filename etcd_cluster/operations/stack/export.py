@@ -19,12 +19,13 @@ from etcd_cluster.operations.stack.recorded import (
     LastRun,
     RecordedResource,
     Resources,
+    RolloutOutput,
     exported_resources,
     rollout_output,
     stack_outputs,
 )
 from etcd_cluster.operations.stack.unreadable import unreadable_error
-from etcd_cluster.operations.state.desired import Desired, DesiredMember
+from etcd_cluster.operations.state.desired import Desired, DesiredMember, LastRunFacts
 from etcd_cluster.operations.state.fixes import UP, fix_option
 
 
@@ -104,16 +105,33 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
     desired = recorded_desired(max(commands, key=lambda command: command.modified))
     certificates = [resource for resource in resources if CLIENT_CERTIFICATE in resource.urn]
     rollout = rollout_output(resources, cluster.name)
-    return copy_with(
-        desired,
-        known_cluster=rollout.cluster_id,
-        departed=departed_members(desired, cluster),
-        delivered=rollout.client_hosts,
+    last_run = LastRunFacts(
         clients=_client_expiries(desired.cluster, certificates),
         client_copies=_copy_expiries(cluster.memory),
         renew_clients=_renewal_window(certificates),
         renew_authorities=timedelta(days=cluster.memory.authority_renew_days),
         risks=tuple(cluster.memory.risks),
+    )
+    return with_records(desired, rollout, cluster=cluster, last_run=last_run)
+
+
+def with_records(
+    desired: Desired,
+    rollout: RolloutOutput,
+    *,
+    cluster: RecordedCluster | None,
+    last_run: LastRunFacts | None,
+) -> Desired:
+    """Return `desired`, the input of a command, completed with what earlier runs recorded.
+
+    Pass None for a source that was not read. No argument has a default, so none is forgotten.
+    """
+    return copy_with(
+        desired,
+        known_cluster=rollout.cluster_id,
+        delivered=rollout.client_hosts,
+        departed=departed_members(desired, cluster) if cluster else desired.departed,
+        last_run=last_run,
     )
 
 

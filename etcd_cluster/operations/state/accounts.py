@@ -183,7 +183,7 @@ def locked_out_users(accounts: Accounts, desired: Desired) -> list[str]:
     tools_users = [] if desired.root_tools else list(map(tools_user, desired.names))
     # Backups and changes of members need the role root.
     limited_tools = [user for user in tools_users if not accounts.is_root(user)]
-    return accounts.without_rights(desired.clients) + limited_tools
+    return accounts.without_rights(desired.known_clients) + limited_tools
 
 
 def denial_text(names: Iterable[str]) -> str:
@@ -197,7 +197,7 @@ def denial_text(names: Iterable[str]) -> str:
 def describe_limits(accounts: Accounts, desired: Desired) -> list[str]:
     """Return a line such as "app can only read '/a'" for each client without the root role."""
     lines = []
-    for client in sorted(desired.clients):
+    for client in sorted(desired.known_clients):
         if not accounts.is_root(client):
             rights = ", ".join(map(str, accounts.permissions(client)))
             lines.append(f"{client} can only {rights}")

@@ -82,14 +82,16 @@ def old_copies_warning(
 
 def expiry_warnings(desired: Desired, clock: float) -> tuple[ExpiryWarning, ...]:
     """Return a warning for each client certificate that is due for renewal or has old copies."""
+    if (last_run := desired.last_run) is None:
+        return ()
     folder = f".clients/{desired.stack.rpartition('/')[2]}"
     if desired.by_name:
         folder += f"/{desired.cluster}"
     delivered = {client.name for client in desired.declared}  # `status` shows each of their hosts
     warnings = []
-    for client, end in sorted(desired.clients.items()):
-        copies_end = desired.client_copies.get(client, end)
-        if clock >= (end - desired.renew_clients).timestamp():
+    for client, end in sorted(last_run.clients.items()):
+        copies_end = last_run.client_copies.get(client, end)
+        if clock >= (end - last_run.renew_clients).timestamp():
             warnings.append(_renewal_warning(client, end, has_hosts=client in delivered))
         elif client in delivered:
             continue

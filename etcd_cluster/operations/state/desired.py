@@ -200,10 +200,23 @@ class DesiredPreflight(Record):
     programs: tuple[str, ...] = ()  # tools that only the configured backups need
 
 
+class LastRunFacts(Record):
+    """The client certificates, renewal periods and warnings that the last `pulumi up` recorded."""
+
+    # When each client's current certificate expires, and when its oldest copy in use does.
+    clients: Mapping[str, datetime]
+    client_copies: Mapping[str, datetime]
+    renew_clients: timedelta  # `pulumi up` renews client certificates this long before they expire
+    renew_authorities: timedelta  # CAs are due this long before they expire
+    risks: tuple[str, ...]  # warnings about the configuration
+
+
 class Desired(Record):
     """The desired state of the cluster.
 
     components/bridge/operation_input.py writes it. Its keys are recorded, and must not change.
+    `export.with_records` adds what earlier runs recorded, and `roster.with_configuration` adds what
+    only the current configuration contains.
     """
 
     cluster: str
@@ -238,13 +251,7 @@ class Desired(Record):
     unconfigured: tuple[str, ...] = ()
     # Maps a member to the other member for which the stack recorded its configured host key.
     key_owners: Mapping[str, str] = Field(default={})
-    # When each client's current certificate expires, and when its oldest copy in use does.
-    clients: Mapping[str, datetime] = Field(default={})
-    client_copies: Mapping[str, datetime] = Field(default={})
-    # `pulumi up` renews client certificates this long before they expire.
-    renew_clients: timedelta = timedelta(0)
-    renew_authorities: timedelta = timedelta(0)  # CAs are due this long before they expire
-    risks: tuple[str, ...] = ()  # the warnings of the last run about its configuration
+    last_run: LastRunFacts | None = None  # None: not read, as in everything that Pulumi runs
     declared: tuple[DesiredClient, ...] = ()  # the clients that have hosts
     # The space-separated digests of all CAs that this stack's clients may trust.
     client_authorities: tuple[str, ...] = ()
@@ -278,6 +285,11 @@ class Desired(Record):
     def gateway_users(self) -> tuple[str, ...]:
         """The names of the users that log in with a password."""
         return tuple(user.name for user in self.users if user.gateway)
+
+    @property
+    def known_clients(self) -> Mapping[str, datetime]:
+        """The expiry of each client's certificate. Empty also if `last_run` was not read."""
+        return self.last_run.clients if self.last_run else {}
 
     def member(self, name: str) -> Member:
         """Return the etcd member with this name. Raise KeyError if it is not configured."""

@@ -7,14 +7,13 @@ import pytest
 
 from etcd_cluster.components.pki import copies
 from etcd_cluster.config.parse import parse
-from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack.recorded import LastRun
 from etcd_cluster.operations.state.authorities import Rotation
 from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT, expiry_warnings
 from etcd_cluster.operations.state.fixes import UP
 from etcd_cluster.remote.shell_input import readable_input
 from tests.components.stacks import RELEASE, existing
-from tests.operations.targets import desired
+from tests.operations.targets import desired, with_last_run
 from tests.program import run
 
 FIRST, SECOND, THIRD = (f"{year}-01-01T00:00:00+00:00" for year in (2026, 2027, 2028))
@@ -80,9 +79,9 @@ def test_hosts_report_the_date_of_the_copies_and_the_confirmation_changes_only_t
 def test_status_warns_before_the_renewal_and_after_it() -> None:
     first, second = map(datetime.fromisoformat, (FIRST, SECOND))
     known = {"clients": {"a": first}, "client_copies": {"a": first}, "renew_clients": timedelta(days=60)}
-    before = copy_with(desired(3), **known)
+    before = with_last_run(desired(3), **known)
     due = (first - timedelta(days=60)).timestamp()
     assert expiry_warnings(before, due - 1) == ()
     assert [one.fix[0].actions for one in expiry_warnings(before, due)] == [(UP,)]
-    [previous] = expiry_warnings(copy_with(before, clients={"a": second}), due)
+    [previous] = expiry_warnings(with_last_run(before, clients={"a": second}), due)
     assert "copies of the previous one are valid only until 2026-01-01" in previous.words

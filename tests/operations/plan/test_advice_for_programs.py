@@ -6,7 +6,6 @@ import pytest
 
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.late import parse_arguments
-from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.plan.restore.participants import refuse_unreachable_hosts
 from etcd_cluster.operations.stack.folders import Folders
 from etcd_cluster.operations.state.client_copies import expiry_warnings
@@ -15,6 +14,7 @@ from etcd_cluster.operations.state.observed import Observation, Unreachable
 from etcd_cluster.operations.state.unreachable import RECORD_LOGIN
 from tests.operations.drawn import confirmed
 from tests.operations.stack.two_clusters import wanted
+from tests.operations.targets import with_last_run
 
 
 def fix_of_restore(m3: Unreachable) -> Fix:
@@ -34,7 +34,7 @@ def test_a_restore_shows_how_to_record_another_login() -> None:
 
 def test_copies_are_replaced_from_the_folder_of_their_cluster() -> None:
     previous, renewed = datetime(2030, 1, 1, tzinfo=UTC), datetime(2031, 1, 1, tzinfo=UTC)
-    state = copy_with(wanted("events"), clients={"api": renewed}, client_copies={"api": previous})
+    state = with_last_run(wanted("events"), clients={"api": renewed}, client_copies={"api": previous})
     [warning] = expiry_warnings(state, 0)
     assert f"from {Folders('s', 'events').clients / 'api'}.\n" in str(warning)
 

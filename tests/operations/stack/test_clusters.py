@@ -57,7 +57,7 @@ def test_a_stack_cluster_is_one_cluster_while_it_moves_below_its_component(use: 
     use(stack(component(OLD)[:2], released(OLD)[1:], client_copies=ends))
     found = read("--stack", "s")
     assert found.known_cluster == "id-of-old"
-    assert found.client_copies == {"admin": datetime(2027, 5, 1, tzinfo=UTC)}
+    assert found.last_run.client_copies == {"admin": datetime(2027, 5, 1, tzinfo=UTC)}
 
 
 def test_only_a_stack_cluster_has_its_memory_in_the_outputs_of_the_stack(use: Use) -> None:

@@ -129,7 +129,7 @@ def _recorded_names(desired: Desired, accounts: Accounts) -> set[str]:
     They come from the last `pulumi up` and from etcd. The configuration is not enough: it can be
     newer, and it hides keys that contain a secret.
     """
-    names = {desired.cluster, *desired.names, *desired.clients}
+    names = {desired.cluster, *desired.names, *desired.known_clients}
     names.update(member.name for member in desired.departed)
     names.update(user.name for user in desired.users)
     for client in desired.declared:

@@ -1,8 +1,8 @@
 """Reads the desired state of a command, from the stack or from standard input."""
 
+from dataclasses import replace
 from functools import partial
 
-from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.commands.shared.declaration import CommandOptions, Options
 from etcd_cluster.operations.commands.shared.ending import note_cluster
 from etcd_cluster.operations.errors import InvalidInputError
@@ -64,11 +64,8 @@ def _configured_value(desired: Desired, key: str) -> str:
 def _parse_stdin(stdin: str) -> Desired:
     desired = export.parse_desired(stdin)
     previous = RolloutOutput.parse(previous_output())
-    return copy_with(
-        desired,
-        known_cluster=previous.cluster_id or desired.known_cluster,
-        delivered=previous.client_hosts,
-    )
+    previous = replace(previous, cluster_id=previous.cluster_id or desired.known_cluster)
+    return export.with_records(desired, previous, cluster=None, last_run=desired.last_run)
 
 
 def _check_cluster(desired: Desired, typed: str) -> None:

@@ -164,7 +164,7 @@ def build_status(observation: Observation, desired: Desired) -> ClusterStatus:
         preview=_with_findings(verdict.preview, found),
         members=tuple(members),
         findings=found,
-        clients=desired.clients,
+        clients=desired.known_clients,
         client_hosts=client_host_statuses(observation, desired),
         kubeadm_configs=kubeadm_config_statuses(observation, desired),
         rejected=observation.rejected,

@@ -42,5 +42,5 @@ def denied_users(observation: Observation, desired: Desired) -> tuple[str, ...]:
     ]
     observed = observation.authentication
     if observed and observed.accounts and observed.is_enabled:
-        users += observed.accounts.without_rights(set(desired.clients) - {ROOT})
+        users += observed.accounts.without_rights(set(desired.known_clients) - {ROOT})
     return tuple(sorted(users))

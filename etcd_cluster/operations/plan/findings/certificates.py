@@ -17,10 +17,13 @@ LEAVES = ("peer", "server", "tools")
 def due_certificates(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
     """Yield findings for member certificates and CAs that are due for renewal.
 
-    Only CLI commands set the renewal periods. `pulumi up` renews, and warns about CAs, by itself.
+    Without `desired.last_run`, only expired ones are due. `pulumi up` does not read it, because it
+    renews certificates and warns about CAs by itself.
     """
     replace_former = fix_option(SetKey(key="adopted_certificates", value="replace"), UP)
-    if ends := _ends_before(observation, LEAVES, desired.renew_clients.total_seconds()):
+    last_run = desired.last_run
+    seconds = last_run.renew_clients.total_seconds() if last_run else 0
+    if ends := _ends_before(observation, LEAVES, seconds):
         yield ClusterFinding(
             kind="due",
             members=tuple(ends),
@@ -28,7 +31,8 @@ def due_certificates(observation: Observation, desired: Desired) -> Iterator[Clu
             f"the first one is valid only until {iso_date(min(ends.values()))}",
             fix=(replace_former if desired.adopt else fix_option(UP),),
         )
-    ends = _ends_before(observation, AUTHORITIES, desired.renew_authorities.total_seconds())
+    seconds = last_run.renew_authorities.total_seconds() if last_run else 0
+    ends = _ends_before(observation, AUTHORITIES, seconds)
     if ends and not desired.renewal:
         rotate = fix_option(RaiseKey(key="certificates.authority.generation"), UP)
         yield ClusterFinding(

@@ -47,7 +47,7 @@ def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding
         *_notices("space", space_warnings(observation, desired)),
         *_client_findings(observation, desired),
         *due_certificates(own, desired),
-        *_notices("risk", desired.risks),
+        *_notices("risk", desired.last_run.risks if desired.last_run else ()),
     )
 
 

@@ -113,7 +113,7 @@ def _plain_clients(desired: Desired) -> set[str]:
     """Return the clients other than administrators and API servers."""
     plain = {client.name for client in desired.declared if client.kind == "plain"}
     declared = {client.name for client in desired.declared}
-    return plain | (desired.clients.keys() - declared - {ADMIN, KUBERNETES_CLIENT})
+    return plain | (desired.known_clients.keys() - declared - {ADMIN, KUBERNETES_CLIENT})
 
 
 def _password_clients(snapshot: SnapshotClients, desired: Desired) -> list[str]:

@@ -28,6 +28,7 @@ from etcd_cluster.operations.state.restores import Origin, RestoreRecord, Snapsh
 from tests.operations.commands.backup_hosts import ENDLESS, NEW, appears, connections
 from tests.operations.commands.calls import options_of
 from tests.operations.drawn import confirmed
+from tests.operations.targets import with_last_run
 
 FETCH = 'mkdir -p "${2%/*}"; echo data >"$2"'
 FILE = "ROOT/restore/etcd.db"
@@ -91,7 +92,7 @@ def answered(*argv: str, typed: str | None = None, **changes: object) -> None:
     os.close(writer)
     with open(os.devnull if typed is None else reader) as answers, pytest.MonkeyPatch.context() as patch:
         patch.setattr("sys.stdin", answers)
-        desired = confirmed()[1]
+        desired = with_last_run(confirmed()[1], clients=changes.pop("clients", {}))
         alone = copy_with(desired, **{"members": desired.members[:1]} | changes)  # all hosts are one directory
         command.restore_cluster(options_of("restore", "--stack", "prod", *argv), alone)
 

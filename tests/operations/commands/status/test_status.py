@@ -23,7 +23,7 @@ from tests.operations.commands.inspections import INSPECTED
 from tests.operations.drawn import UNITS, confirmed
 from tests.operations.observations import BARE, DOWN, changed, without
 from tests.operations.symptoms import with_status
-from tests.operations.targets import desired, etcd, file_set
+from tests.operations.targets import desired, etcd, file_set, with_last_run
 
 HERE = Path(__file__).parent
 
@@ -94,7 +94,7 @@ def test_the_table_has_a_row_for_each_member_and_issues_below() -> None:
     seen = changed(seen, "m1", clock=900.0 + 86400 * 2)
     seen = copy_with(without(seen, "m3"), unreachable=(Unreachable(name="m3", reason="no route to host"),))
     drift = copy_with(INSPECTED, changed=("/etc/systemd/system/etcd.service",))
-    wanted = copy_with(wanted, clients={"admin": datetime(2027, 5, 1, tzinfo=UTC)})
+    wanted = with_last_run(wanted, clients={"admin": datetime(2027, 5, 1, tzinfo=UTC)})
     seen = copy_with(seen, rejected=("192.0.2.9: certificate has expired",))
     status = build_status(copy_with(seen, inspections={"m1": drift, "m2": Inspection()}), wanted)
     for file, told in {"status.txt": status_table(status), "status-wide.txt": wide_table(status)}.items():
@@ -206,7 +206,7 @@ def test_the_certificates_of_clients_are_read_from_the_stack() -> None:
         state["deployment"]["resources"].append({"urn": urn, "outputs": {"validityEndTime": end}})
         previous = {"urn": urn, "outputs": {"validityEndTime": "2026-05-01T00:00:00Z"}, "delete": True}
         state["deployment"]["resources"].append(previous)
-    assert newest(state).clients == {"admin": datetime(2027, 5, 1, tzinfo=UTC)}
+    assert newest(state).known_clients == {"admin": datetime(2027, 5, 1, tzinfo=UTC)}
 
 
 def test_a_command_of_the_users_own_program_is_not_taken_for_the_cluster() -> None:

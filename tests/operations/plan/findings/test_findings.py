@@ -15,7 +15,7 @@ from etcd_cluster.operations.state.inspection import Inspection
 from etcd_cluster.operations.state.observed import BrokenLink, Observation
 from tests.operations.drawn import confirmed
 from tests.operations.observations import changed
-from tests.operations.targets import desired
+from tests.operations.targets import desired, with_last_run
 
 HEALTHY, DESIRED = confirmed()
 NOW = HEALTHY["m2"].clock
@@ -153,7 +153,7 @@ def test_the_copy_of_a_disk_is_not_taken_for_a_member_that_has_moved() -> None:
 
 @pytest.mark.parametrize(("name", "action"), [("server", "pulumi"), ("peer-ca", "raise_key")])
 def test_a_certificate_is_due_within_its_time_for_renewal(name: str, action: str) -> None:
-    wanted = copy_with(DESIRED, renew_clients=timedelta(days=30), renew_authorities=timedelta(days=30))
+    wanted = with_last_run(DESIRED, renew_clients=timedelta(days=30), renew_authorities=timedelta(days=30))
 
     def found(days: int) -> list[tuple[str, str]]:
         seen = inspected(certificates={name: datetime.fromtimestamp(NOW, UTC) + timedelta(days=days)})
