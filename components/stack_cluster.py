@@ -44,7 +44,7 @@ class ComponentWithStackOutputs(Cluster):
         memory = read_memory(name, name, wants_stack=True)
         self.parts = self._create(name, late, memory, pulumi.ResourceOptions())
         self.stack_outputs = StackOutputs(
-            prints_plan=late.spec.probe and pulumi.runtime.is_dry_run(),
+            prints_plan=late.spec.configuration.probe and pulumi.runtime.is_dry_run(),
             is_first_run=memory.last == LastRun(),
             cluster_id=self.parts.rollout.cluster_id,
         )

@@ -13,25 +13,12 @@ from etcd_cluster.config.certificates import ADMIN, Certificates
 from etcd_cluster.config.clients import ClientConfig
 from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember, MachineSpec, SshMember
 from etcd_cluster.config.limits import Limits
-from etcd_cluster.config.logins import Ssh
-from etcd_cluster.config.preflight import PreflightConfig
 from etcd_cluster.config.profile import Profile, with_profile
-from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.etcd.firewall import Networks
 from etcd_cluster.etcd.members import LOOPBACK, Member, Ports
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.etcd.versions import Version
-
-__all__ = [
-    "ClusterSpec",
-    "HypervisorSpec",
-    "ImageSpec",
-    "LibvirtMember",
-    "MachineSpec",
-    "ReleaseSpec",
-    "SshMember",
-]
 
 KUBERNETES_CLIENT = "apiserver"
 
@@ -51,7 +38,7 @@ class SoftwareSpec:
         return "restic"
 
     @property
-    def store(self) -> str:
+    def directory_name(self) -> str:
         """The name of the software's directory on a host: `restic-` and a checksum prefix."""
         return f"restic-{str(self.sha256)[:8]}"
 
@@ -71,7 +58,7 @@ class ReleaseSpec(SoftwareSpec):
         return f"the release {self.version}"
 
     @property
-    def store(self) -> str:
+    def directory_name(self) -> str:
         """The name of the release's directory on a host: `VERSION-DIGEST` of its checksums."""
         lines = [f"{sha256}  {name}\n" for name, sha256 in sorted(self.checksums.items())]
         checksums = self.sha256 or "".join(lines)
@@ -156,37 +143,29 @@ class BackupSpec:
 
 @dataclass(frozen=True, kw_only=True)
 class ClusterSpec:
-    """The desired cluster, as the configuration describes it."""
+    """The desired cluster, as the configuration describes it.
 
-    configuration: Configuration = field(compare=False, repr=False)  # the parsed source
+    Its fields are the derived values and the sections that many modules need. Read any other key
+    from `configuration`.
+    """
+
+    configuration: Configuration = field(compare=False, repr=False)
     name: str
     release: ReleaseSpec
     members: Mapping[str, LibvirtMember | SshMember]
     hypervisors: Mapping[str, HypervisorSpec]
     image: ImageSpec | None
     machine: MachineSpec
-    ssh: Ssh
     networks: Networks
-    time_servers: tuple[str, ...]
-    on_leave: Literal["keep_data", "delete_data"]
     ports: Ports
     settings: Settings
     certificates: Certificates  # its `clients` also includes the names in `clients` below
     limits: Limits
-    pause_after: int  # a number of members; 0 means no pause
     restored_cluster: str | None  # the ID of the cluster since it was restored from a snapshot
-    preflight: PreflightConfig
-    promotion: Promotion | None
-    probe: bool
     clients: Mapping[str, ClientConfig] = field(default_factory=dict)
-    authentication: bool | None = None  # None: leave etcd's current setting unchanged
     root_tools: bool = False  # the tools certificates of the hosts have the common name root
     backup: BackupSpec | None = None
-    metrics_textfile: str | None = None  # a directory on the hosts
-    defrag: bool = True
     adopt: str | None = None  # the ID of a cluster that this stack has not bootstrapped
-    adopt_without: tuple[str, ...] = ()
-    adopted_certificates: Literal["keep", "replace"] = "keep"
     profile: Profile | None = None
     from_arguments: bool = False  # configured by component arguments, not by the stack file
     by_name: bool = False  # the stack may have several clusters, so files and commands name it

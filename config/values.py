@@ -54,7 +54,7 @@ def configured_text(spec: ClusterSpec, key: str) -> str:
 
 
 def _texts_from_files(spec: ClusterSpec) -> dict[Place, str | None]:
-    files_digest = spec.release.store.rpartition("-")[2]
+    files_digest = spec.release.directory_name.rpartition("-")[2]
     texts: dict[Place, str | None] = {("release", "sha256"): spec.release.sha256 or files_digest}
     if image := spec.image:
         texts["image", "sha256"] = image.checksum

@@ -12,8 +12,9 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.late import LateValue
-from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.quantities import format_duration
 from etcd_cluster.operations.plan.adoption import phases as adoption_phases
 from etcd_cluster.operations.sentences import problem_with_fix
@@ -59,7 +60,7 @@ class Adoption:
         if not completed.adopted:
             return rotation.rotation_phases(spec, self._memory)
         _refuse_other_generation(spec, completed)
-        wants_own = spec.adopted_certificates == "replace"
+        wants_own = spec.configuration.adopted_certificates == "replace"
         now = adoption_phases.next_adoption_phase(
             completed,
             replace=wants_own,

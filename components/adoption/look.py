@@ -11,7 +11,8 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import ssh_target
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.config.hosts import SshMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.errors import OperationError
 from etcd_cluster.operations.observe.adoption.cluster import read_former_cluster
 from etcd_cluster.operations.plan.adoption.judge import judge_adoption
@@ -72,7 +73,8 @@ async def _read_cluster(desired: Desired) -> FormerCluster:
 
 async def _desired(late: LateSpec, memory: Memory) -> Desired | None:
     spec = late.spec
-    file_set = FileSetInput(release=spec.release.store, settings="", credentials="", restart="")
+    release = spec.release.directory_name
+    file_set = FileSetInput(release=release, settings="", credentials="", restart="")
     no_identity = pulumi.Output.from_input("")
     existing = [name for name, member in spec.members.items() if isinstance(member, SshMember)]
     members = [member_input(ssh_target(name, late, no_identity)) for name in existing]
@@ -82,7 +84,7 @@ async def _desired(late: LateSpec, memory: Memory) -> Desired | None:
         members=[replace(member, revision=file_set) for member in members],
         founder=next((one.founder for one in recorded if one.founder), NO_PREFIX),
         adopt=spec.adopt,
-        pause_after=spec.pause_after,
+        pause_after=spec.configuration.pause_after,
     )
     desired = with_users(desired, spec, configured_passwords(late))
     text = await desired.as_stdin().future()

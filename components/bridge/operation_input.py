@@ -75,7 +75,7 @@ class MemberInput(InputRecord):
     host: SshLogin
     host_identity: pulumi.Input[str]
     data_volume: bool
-    revision: FileSetInput | None = None
+    revision: FileSetInput | None = None  # becomes `file_set`
     rebuild: int | None = None
     first_rebuild: int | None = None
     names: Sequence[str] | None = None
@@ -254,14 +254,14 @@ def preflight_input(spec: ClusterSpec) -> PreflightInput:
         quota=spec.settings.quota,
         max_wals=spec.settings.max_wals,
         existing=sorted(existing),
-        timed=bool(spec.time_servers),
-        skip=sorted(spec.preflight.skip),
+        timed=bool(spec.configuration.time.servers),
+        skip=sorted(spec.configuration.preflight.skip),
         programs=_backup_programs(spec) or None,
         heartbeat=None if heartbeat == DesiredPreflight().heartbeat else heartbeat,
     )
     if spec.release.pushed:
         return preflight  # the upload of another release is no reason to check the hosts again
-    directory = paths.RELEASES / spec.release.store
+    directory = paths.RELEASES / spec.release.directory_name
     return replace(preflight, url=spec.release.url, release=str(directory))
 
 

@@ -48,7 +48,7 @@ def print_warnings(spec: ClusterSpec, memory: Memory) -> None:
     """Warn about access settings that protect less than the user may expect."""
     for warning in access_warnings(spec):
         messages.warn(warning)
-    if spec.authentication is None and memory.recorded_input(ROLLOUT).authentication:
+    if spec.configuration.authentication is None and memory.recorded_input(ROLLOUT).authentication:
         messages.warn(STAYS_ON)
 
 
@@ -94,12 +94,11 @@ def _digest(key: str) -> str:
 def with_users(desired: DesiredInput, spec: ClusterSpec, passwords: Passwords) -> DesiredInput:
     """Return `desired` with the authentication settings and, if that is on, the etcd users."""
     users = None
-    if spec.authentication:
+    if spec.configuration.authentication:
         names = sorted(spec.certificates.client_names)
         users = [_user_input(name, spec, passwords) for name in names]
-    return replace(
-        desired, root_tools=spec.root_tools or None, authentication=spec.authentication, users=users
-    )
+    is_on = spec.configuration.authentication
+    return replace(desired, root_tools=spec.root_tools or None, authentication=is_on, users=users)
 
 
 def with_unused_password(desired: DesiredInput, ca_key: pulumi.Output[str]) -> DesiredInput:

@@ -47,7 +47,7 @@ def desired_input(
         metrics_networks=list(spec.networks.metrics),
         open_firewall=spec.networks.opens_host or None,
         downgrade=spec.release.downgrade,
-        pause_after=spec.pause_after,
+        pause_after=spec.configuration.pause_after,
         restored_cluster=spec.restored_cluster or None,
         adopt=spec.adopt,
         preflight=preflight_input(spec),

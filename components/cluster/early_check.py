@@ -56,7 +56,7 @@ async def refuse_like_preview(
     It connects to no host if `probe` is off, the cluster is new, or nothing has changed.
     """
     recorded_input = departures.membership_input
-    if pulumi.runtime.is_dry_run() or not late.spec.probe or not recorded_input:
+    if pulumi.runtime.is_dry_run() or not late.spec.configuration.probe or not recorded_input:
         return
     run = ExpectedRun(late, await late.checked(), memory, pki, recorded_input)
     check = ClusterCheck(run.desired, recorded_hosts(late, memory), memory, probe=True)

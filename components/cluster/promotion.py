@@ -54,7 +54,7 @@ def record_history(spec: ClusterSpec, memory: Memory, cluster: BootstrapAndRollo
     last = memory.last
     previous = _own_history(memory)
     overrides = last.promotion_overrides
-    reason = spec.promotion.reason if spec.promotion else ""
+    reason = spec.configuration.promotion.reason if spec.configuration.promotion else ""
 
     def outputs_after(rollout: list[Any]) -> pulumi.Input[tuple[History, Mapping[str, str]]]:
         _, waiting, left_out, is_applied = rollout
@@ -99,7 +99,7 @@ def _own_resources(memory: Memory) -> Resources:
 
 def check_changes(spec: ClusterSpec, memory: Memory) -> None:
     """Raise RunError if a change must first prove healthy in the stack `promotion.from`."""
-    promotion = spec.promotion
+    promotion = spec.configuration.promotion
     if promotion is None:
         return
     changes = _gated_changes(spec, promotion, memory)
@@ -162,7 +162,7 @@ def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memo
     last_restored = memory.recorded_input(ROLLOUT).restored_cluster
     if spec.restored_cluster in {None, last_cluster, last_restored}:
         return False
-    if not spec.probe:
+    if not spec.configuration.probe:
         return True
     from etcd_cluster.components.bridge.probe import cluster_ids  # noqa: PLC0415  slow to import
 

@@ -93,7 +93,7 @@ class BootstrapAndRollout(Component):
         )
         desired = desired_input(spec, memory, pki.rotation, values)
         recorded = recorded_hosts(late, memory)
-        self._check = ClusterCheck(desired, recorded, memory, probe=spec.probe)
+        self._check = ClusterCheck(desired, recorded, memory, probe=spec.configuration.probe)
 
         stdin = _membership_input(desired).as_stdin()
         self._memberships = []

@@ -58,7 +58,8 @@ class Departures:
     async def check(self) -> None:
         """Set `replaced` and `leaving`. Raise RunError if a member cannot safely leave its host."""
         spec = self._late.spec
-        if pulumi.runtime.is_dry_run() and not (spec.probe and await self._are_logins_known()):
+        probe = spec.configuration.probe
+        if pulumi.runtime.is_dry_run() and not (probe and await self._are_logins_known()):
             return
         self.replaced = frozenset([name for name in spec.members if await self._is_replaced(name)])
         if not self.replaced and self._inputs.keys() <= spec.members.keys():

@@ -15,7 +15,8 @@ from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.ssh import ExistingHost
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.config.spec import ClusterSpec, LibvirtMember, SshMember
+from etcd_cluster.config.hosts import LibvirtMember, SshMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack.recorded import HYPERVISOR, of_type
 from etcd_cluster.operations.stack.renamed import token_prefix
 from etcd_cluster.remote.host import SshTarget

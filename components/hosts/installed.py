@@ -84,20 +84,20 @@ class HostInstallation:
 
         async def is_empty() -> bool:
             inventory = await self._inventory_after(self._install_resource)
-            if inventory is None or inventory.stores or inventory.has_member:
+            if inventory is None or inventory.directories or inventory.has_member:
                 return False
             return bool(await self.missing_files())
 
         return self._trigger(self._preflight_resource, is_empty)
 
-    def upload_trigger(self, resource: str, store: str, path: str) -> pulumi.Output[str]:
+    def upload_trigger(self, resource: str, directory: str, path: str) -> pulumi.Output[str]:
         """Return a value that changes, to repeat an upload, if the host is new or has lost it."""
 
         async def is_needed() -> bool:
             if self._outputs(resource).get("remotePath") != path:
                 return False  # with another path than before, Pulumi uploads it anyway
             inventory = await self._inventory_after(resource)
-            return inventory is not None and inventory.is_missing(str(paths.RELEASES / store))
+            return inventory is not None and inventory.is_missing(str(paths.RELEASES / directory))
 
         return self._trigger(resource, is_needed)
 
@@ -248,7 +248,7 @@ def installations(
             f"{spec.name}-{name}",
             host,
             _recorded_commands(memory, host),
-            probe=spec.probe,
+            probe=spec.configuration.probe,
             limits=limits,
         )
         for name, host in hosts.items()

@@ -8,9 +8,10 @@ from pydantic import SecretStr
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.config.client_hosts import ClientHostConfig
+from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.routes import Hop, host_route, jump_route
 from etcd_cluster.config.schema_walk import Place, key_path
-from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.remote.host import SshLogin
 
 ReadHost = Callable[[ClusterSpec], SshMember | ClientHostConfig]
@@ -24,7 +25,7 @@ def host_login(
     """Return the SSH connection settings for the host at the configuration path `place`."""
 
     def route(spec: ClusterSpec) -> Hop:
-        return host_route(spec.ssh, str(place[-1]), declared(spec), address="")
+        return host_route(spec.configuration.ssh, str(place[-1]), declared(spec), address="")
 
     jump_place = (*place, "jump") if declared(late.spec).jump else ("ssh", "jump")
     host_key = late.value(lambda known: route(known).host_key, (*place, "host_key"))
@@ -36,7 +37,7 @@ def vm_jump_login(late: LateSpec, hypervisor: str) -> SshLogin | None:
     """Return the SSH connection settings of the jump host for this hypervisor's VMs, if any."""
 
     def route(spec: ClusterSpec) -> Hop | None:
-        return jump_route(spec.ssh, spec.hypervisors[hypervisor].jump)
+        return jump_route(spec.configuration.ssh, spec.hypervisors[hypervisor].jump)
 
     return _jump_login(late, route, [])
 

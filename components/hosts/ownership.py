@@ -15,7 +15,8 @@ from etcd_cluster.components.bridge.operation_input import DesiredInput, member_
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.stack.neighbours import advice_for_cluster
-from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.config.hosts import SshMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.stack import export, no_cluster
 from etcd_cluster.remote.host import SshTarget

@@ -16,8 +16,9 @@ from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.logins import host_login
 from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.late import is_new_machine
-from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack.recorded import MEMBERSHIP, VACATE, RecordedMember
 from etcd_cluster.remote.host import SshTarget
 
@@ -41,7 +42,8 @@ class ExistingHost(Component):
         spec = late.spec
         super().__init__("etcd:hosts:Existing", f"{spec.name}-{member}", opts)
         target = ssh_target(member, late, machine_identity(late, member, memory))
-        desired = replace(common, members=[member_input(target)], on_leave=spec.on_leave)
+        on_leave = spec.configuration.on_leave
+        desired = replace(common, members=[member_input(target)], on_leave=on_leave)
         rebuild = first_rebuild(member, spec, memory)
         data_identity = pulumi.Output.concat(target.identity, f" {rebuild}" if rebuild else "")
         uninstall = local_command(

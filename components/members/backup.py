@@ -76,7 +76,7 @@ def backup_installation(
         script="backup.sh",
         variables={"SCRIPTS": pack(scripts)},
         arguments=[
-            str(paths.RELEASES / backup.restic.store),
+            str(paths.RELEASES / backup.restic.directory_name),
             restic.uploaded,
             restic.sha256,
             late.value(plain_bundle, ("backup", "host_key")),

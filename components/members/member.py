@@ -146,7 +146,7 @@ def file_set_input(
     trust: pulumi.Output[dict[str, str]],
 ) -> FileSetInput:
     """Return the IDs of a member's release, settings and credentials, and its restart digest."""
-    release = spec.release.store
+    release = spec.release.directory_name
     served = served_name(member)
     alias = served if spec.gateway_clients and served != member else ""
     with_trust = pulumi.Output.all(settings, trust)
@@ -207,13 +207,14 @@ def install_script(
             **backups.variables,
         )
 
-    values = pulumi.Output.all(settings, client_expiry if spec.metrics_textfile else {})
+    has_metrics = spec.configuration.metrics_textfile
+    values = pulumi.Output.all(settings, client_expiry if has_metrics else {})
     return InstallScript(
         text=values.apply(lambda both: text(*both)),
         arguments=[
             host.data_device,
-            " ".join(spec.time_servers),
-            str(paths.RELEASES / release.store),
+            " ".join(spec.configuration.time.servers),
+            str(paths.RELEASES / release.directory_name),
             etcd.uploaded,
             etcd.sha256,
             str(release.version),

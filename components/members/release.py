@@ -47,19 +47,19 @@ class Software(Component):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:members:Software", name, opts)
-        store = software.store
+        self._directory = software.directory_name
         self.uploaded = ""
         self.sha256 = software.sha256 or ""
         self.resources = list(host.resources)
-        if upload := files.get(store):
+        if upload := files.get(self._directory):
             self.sha256 = upload.sha256
-            self.resources = [self._upload(f"{name}-upload", host, store, upload.file, installed)]
+            self.resources = [self._upload(f"{name}-upload", host, upload.file, installed)]
         self.register_outputs({})
 
     def _upload(
-        self, resource: str, host: SshTarget, store: str, file: Path, installed: HostInstallation
+        self, resource: str, host: SshTarget, file: Path, installed: HostInstallation
     ) -> pulumi.Input[pulumi.Resource]:
-        remote_path = f".etcd-cluster-{store}.archive"
+        remote_path = f".etcd-cluster-{self._directory}.archive"
         self.uploaded = f"~/{remote_path}"
 
         def register(is_relayed: bool) -> pulumi.Resource:
@@ -68,7 +68,7 @@ class Software(Component):
                 hooks=upload_error_hooks(resource, host, file, remote_path),
                 transforms=installed.keep_if_left_out(),
             )
-            trigger = installed.upload_trigger(resource, store, remote_path)
+            trigger = installed.upload_trigger(resource, self._directory, remote_path)
             upload_file = relayed.upload_file if is_relayed else commands.upload_file
             return upload_file(resource, host, file, remote_path, trigger=trigger, opts=options)
 
@@ -83,12 +83,12 @@ def files_to_upload(spec: ClusterSpec) -> dict[str, Upload]:
     programs: list[SoftwareSpec] = [spec.release]
     if spec.backup:
         programs.append(spec.backup.restic)
-    return {program.store: _artifact(program) for program in programs if program.pushed}
+    return {program.directory_name: _artifact(program) for program in programs if program.pushed}
 
 
 def _artifact(release: SoftwareSpec) -> Upload:
     """Return the verified file to upload for a release. Raise RunError if it is unavailable."""
-    target = CACHE / release.store
+    target = CACHE / release.directory_name
     try:
         if isinstance(release, ReleaseSpec) and release.directory is not None:
             file = artifacts.pack_directory(Path(release.directory), release.checksums, target)

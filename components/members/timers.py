@@ -15,7 +15,7 @@ SOURCES = Path(__file__).parents[2] / "etcd"
 
 def timer_bundles(spec: ClusterSpec, member: Member, clients: ExpiryByClient) -> dict[str, str]:
     """Return the packed defragmentation and metrics scripts by shell variable; "" if disabled."""
-    defrag = pack_public(_source_files("defrag")) if spec.defrag else ""
+    defrag = pack_public(_source_files("defrag")) if spec.configuration.defrag else ""
     return {"DEFRAG": defrag, "TEXTFILE": _textfile_bundle(spec, member, clients)}
 
 
@@ -25,11 +25,11 @@ def settings_file(settings: Mapping[str, str]) -> str:
 
 
 def _textfile_bundle(spec: ClusterSpec, member: Member, clients: ExpiryByClient) -> str:
-    if spec.metrics_textfile is None:
+    if spec.configuration.metrics_textfile is None:
         return ""
     expiries = [f"{client}={end.timestamp():.0f}" for client, end in sorted(clients.items())]
     settings = {
-        "DIRECTORY": spec.metrics_textfile,
+        "DIRECTORY": spec.configuration.metrics_textfile,
         "CLUSTER": spec.name,
         "MEMBER": member.name,
         "ENDPOINT": member.loopback_client_url,

@@ -14,7 +14,7 @@ from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.sdk import wait_for
-from etcd_cluster.components.pki import both, company, kept_keys
+from etcd_cluster.components.pki import company, cross_signing, kept_keys
 from etcd_cluster.components.pki.authority import Authority
 from etcd_cluster.components.pki.certificates import (
     Issuer,
@@ -119,7 +119,7 @@ class Pki(Component):
                 "Have the request signed again with its subject unchanged"
             )
         lifetime = other._spec.certificates.leaf
-        purpose = both.purpose(client, other._spec.name)
+        purpose = cross_signing.purpose(client, other._spec.name)
         cross = signer.cross_certificate(other.issuers.client.signs, lifetime, purpose)
         trusted = pulumi.Output.all(self.ca_certificate, other.ca_certificate)
         self.shared_authorities += other.shared_authorities
@@ -149,12 +149,13 @@ class Pki(Component):
         """Warn about the manual steps that a CA rotation in either cluster requires."""
         names = own_name, other_name = self._spec.name, other._spec.name
         phases = RotationPhases(completed=other._completed, now=other.rotation)
-        signatures = both.recorded_signatures(self._memory, client, other_name)
-        previous = both.previous_signatures(signatures, self.rotation, phases)
-        both.note_signatures(
-            f"{own_name}-{both.purpose(client, other_name)}", previous, self.child()
+        signatures = cross_signing.recorded_signatures(self._memory, client, other_name)
+        previous = cross_signing.previous_signatures(signatures, self.rotation, phases)
+        cross_signing.note_signatures(
+            f"{own_name}-{cross_signing.purpose(client, other_name)}", previous, self.child()
         )
-        if warning := both.previous_keys_warning(previous, names, self.rotation, other.rotation):
+        rotations = self.rotation, other.rotation
+        if warning := cross_signing.previous_keys_warning(previous, names, *rotations):
             messages.warn(warning)
         if other.rotation.phase == "sign" or other.rotation.revoked:
             messages.warn(

@@ -7,7 +7,7 @@ import pulumi
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.pki import both, company
+from etcd_cluster.components.pki import company, cross_signing
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import (
@@ -64,7 +64,7 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
     if now.phase == "trust" and folder and not now.by_company:
         messages.warn(company.signing_instructions(spec, is_new=False))
         return before
-    _print_phase(spec, before, now, has_guests=both.has_guests(memory))
+    _print_phase(spec, before, now, is_signer=cross_signing.has_cross_signed(memory))
     return now
 
 
@@ -88,7 +88,7 @@ def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
         raise messages.RefusedRunError(problem_with_fix(problem, [fix]))
 
 
-def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, has_guests: bool) -> None:
+def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, is_signer: bool) -> None:
     quiet = format_duration(timedelta(seconds=spec.limits.quiet))
     if description := describe_phase(before, now, quiet, by_hand=bool(spec.clients_by_hand)):
         messages.inform(f"{spec.name}: {description}")
@@ -98,7 +98,7 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, has_gues
         return
     files = cluster_folders(spec).clients
     # With the files of this cluster, a `client_for_both` client would lose its own cluster.
-    if not spec.clients_with_hosts and not has_guests:
+    if not spec.clients_with_hosts and not is_signer:
         messages.warn(outputs.new_files_warning(files, spec.kubernetes_client, now.generation))
     elif spec.clients_by_hand:
         messages.warn(outputs.other_clients_warning(files, spec.clients_by_hand))
@@ -141,7 +141,7 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
         reason = "an earlier version of this program made the last check, at only one member"
     elif unchecked := [name for name in _client_host_names(spec) if name not in last.accepted]:
         reason = f"these client hosts are new since the last check: {', '.join(unchecked)}"
-    elif pulumi.runtime.is_dry_run() and not spec.probe:
+    elif pulumi.runtime.is_dry_run() and not spec.configuration.probe:
         reason = ""
     else:
         from etcd_cluster.components.pki import connected  # noqa: PLC0415  slow to import

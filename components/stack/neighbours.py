@@ -12,8 +12,9 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.errors import InvalidConfigError, Violation
+from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.schema_walk import key_path
-from etcd_cluster.config.spec import ClusterSpec, SshMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.values import configured_text
 from etcd_cluster.operations.invocation import SUBJECT, Subject
 from etcd_cluster.operations.stack.recorded import RecordedInput
@@ -90,7 +91,7 @@ def _host_uses(spec: ClusterSpec) -> Iterator[HostUse]:
         login: tuple[object, ...] = (member.address, 22, None)
         if isinstance(member, SshMember):
             # With another port or jump host, the same address can be another host.
-            route = spec.ssh.route_of(member)
+            route = spec.configuration.ssh.route_of(member)
             first_hop = route.jump.address if route.jump else route.proxy_command
             login = (member.ssh_address or member.address, member.port, first_hop)
             yield HostUse(cluster=spec.name, member=name, key="host_key", value=member.host_key)

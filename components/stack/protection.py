@@ -8,7 +8,8 @@ import pulumi
 
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory, sentinel_name
-from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
+from etcd_cluster.config.hosts import LibvirtMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.stack import version
 from etcd_cluster.version import VERSION
 

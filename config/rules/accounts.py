@@ -161,10 +161,10 @@ RULES = (
 def access_warnings(spec: ClusterSpec) -> list[str]:
     """Return warnings for `access` prefixes that overlap, lack a final `/` or have no effect."""
     accesses = {name: one.access for name, one in sorted(spec.clients.items()) if one.access}
-    if spec.authentication:
+    if spec.configuration.authentication:
         return [*_open_prefix_warnings(accesses), *_overlap_warnings(accesses, spec)]
     limited = [name for name, access in accesses.items() if access.prefixes]
-    if limited and spec.authentication is None:
+    if limited and spec.configuration.authentication is None:
         names = ", ".join(limited)
         return [f"`access` of {names} has no effect without `authentication: true`"]
     return []

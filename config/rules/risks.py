@@ -4,8 +4,9 @@ from collections import defaultdict
 from collections.abc import Iterator
 from urllib.parse import urlsplit
 
+from etcd_cluster.config.hosts import LibvirtMember
 from etcd_cluster.config.rules.compaction import compaction_warnings
-from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.versions import authentication_fault, known_fault
 
 
@@ -17,7 +18,7 @@ def risk_warnings(spec: ClusterSpec) -> list[str]:
 def _release_faults(spec: ClusterSpec) -> Iterator[str]:
     if fault := known_fault(spec.version):
         yield fault
-    if spec.authentication and (fault := authentication_fault(spec.version)):
+    if spec.configuration.authentication and (fault := authentication_fault(spec.version)):
         yield fault
 
 

@@ -124,7 +124,7 @@ def test_members_that_wait_for_pause_after_do_not_start_the_rollout() -> None:
     seen, wanted = confirmed()
     paused = copy_with(with_settings(wanted, "other"), pause_after=1)
     assert differs(seen, paused)
-    first = paused.target("m2").revision
+    first = paused.target("m2").file_set
     tried = {"current": first.id, "running": first.id, "restart": first.restart, "last_good": first.id}
     assert not differs(changed(seen, "m2", **tried), paused)
 

@@ -4,8 +4,9 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.config.hosts import LibvirtMember, SshMember
 from etcd_cluster.config.parse import parse
-from etcd_cluster.config.spec import ClusterSpec, ImageSpec, LibvirtMember, SshMember
+from etcd_cluster.config.spec import ClusterSpec, ImageSpec
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.etcd.versions import Version
 from tests.config.fixtures import EXAMPLES, HERE, ROOT, STACKS, FakeFiles, base, changed, filled_in, stack_file
@@ -115,8 +116,8 @@ def test_a_host_key_is_stored_without_its_comment() -> None:
 def test_a_private_key_is_stored_and_never_printed() -> None:
     key = "-----BEGIN OPENSSH PRIVATE KEY-----\nabc\n-----END OPENSSH PRIVATE KEY-----\n"
     spec = parse(changed(base(), {"ssh": {"private_key": key.rstrip()}}), secrets={"ssh"}, files=FakeFiles())
-    assert spec.ssh.private_key is not None
-    assert spec.ssh.private_key.get_secret_value() == key
+    assert spec.configuration.ssh.private_key is not None
+    assert spec.configuration.ssh.private_key.get_secret_value() == key
     assert "abc" not in repr(spec)
 
 

@@ -144,4 +144,4 @@ def test_a_promotion_copies_the_options_however_the_file_spells_them(staging, pr
 
 def test_an_exception_of_a_promotion_names_an_option_in_any_spelling():
     spec = configured({}, promotion={"from": "staging", "except": ["settings.extra.max_learners"]})
-    assert spec.promotion.exceptions == ("settings.extra.max-learners",)
+    assert spec.configuration.promotion.exceptions == ("settings.extra.max-learners",)

@@ -65,7 +65,8 @@ def rendered(raw: dict[str, Any]) -> list[dict[str, str]]:
 )
 def test_another_spelling_gives_the_same_cluster(key: str, usual: object, other: object) -> None:
     same, expected = with_value(FULL, key, other), with_value(FULL, key, usual)
-    assert parse(same, files=FakeFiles()) == parse(expected, files=FakeFiles())
+    first, second = parse(same, files=FakeFiles()), parse(expected, files=FakeFiles())
+    assert (first, first.configuration) == (second, second.configuration)
 
 
 def test_other_spellings_of_all_values_at_once_change_no_file_of_a_member() -> None:

@@ -39,7 +39,7 @@ def foreign(version: str = "3.6.16", release: str = "3.6.16", size: int = 3) -> 
     """A healthy cluster that no stack has started, and a configuration that adopts it. m1 leads."""
     seen, wanted = confirmed(size)
     members = tuple(
-        copy_with(target, revision=copy_with(target.revision, release=release)) for target in wanted.members
+        copy_with(target, file_set=copy_with(target.file_set, release=release)) for target in wanted.members
     )
     wanted = copy_with(wanted, adopt="c1", token_prefix=PREFIX, members=members)
     return Observation(hosts=tuple(_foreign_host(host, wanted, version) for host in seen.hosts)), wanted

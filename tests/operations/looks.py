@@ -2,7 +2,7 @@
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings
-from etcd_cluster.operations.preflight.facts import Facts, HostVisit, Reach, UnreachableHost, parse_facts
+from etcd_cluster.operations.preflight.facts import Facts, GatheredFacts, Reach, UnreachableHost, parse_facts
 from etcd_cluster.operations.preflight.finding import Finding
 from etcd_cluster.operations.state.desired import Desired, DesiredPreflight
 from tests.operations.targets import desired
@@ -33,11 +33,11 @@ def wanted(skip: tuple[str, ...] = (), existing: tuple[str, ...] = ("m1", "m2", 
 
 def look(
     *one: str, reaches: tuple[Reach, ...] = (), clocks: dict[str, tuple[float, float]] | None = None, **changed: object
-) -> HostVisit:
+) -> GatheredFacts:
     """Three hosts. The first one has more output lines, or other facts."""
     hosts = {name: facts(name) for name in ("m1", "m2", "m3")}
     hosts["m1"] = copy_with(facts("m1", *one), **changed)
-    return HostVisit(
+    return GatheredFacts(
         began=0.0,
         ended=1.0,
         gathered_by="m1",
@@ -50,11 +50,11 @@ def look(
     )
 
 
-def bad(seen: HostVisit, **given: tuple[str, ...]) -> list[Finding]:
+def bad(seen: GatheredFacts, **given: tuple[str, ...]) -> list[Finding]:
     return [one for one in all_findings(wanted(**given), seen) if one.level != "ok"]
 
 
-def unreachable(*, refuses: bool = False) -> HostVisit:
+def unreachable(*, refuses: bool = False) -> GatheredFacts:
     """The same without facts of m1."""
     hosts = {name: facts(name) for name in ("m2", "m3")}
     return copy_with(

@@ -35,7 +35,7 @@ def desired(size: int, wanted: FileSet | None = None) -> Desired:
             address=f"192.0.2.{number}",
             host=SshAccess(address=f"192.0.2.{number}", user="root", host_key=HOST_KEY),
             host_identity="one",
-            revision=wanted or file_set(),
+            file_set=wanted or file_set(),
         )
         for number in range(1, size + 1)
     )

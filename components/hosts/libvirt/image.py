@@ -80,7 +80,7 @@ def _fetch_copy(copy: StoredCopy, sha256: str, path: Path) -> bool:
 
 def _refuse_unusable_image(spec: ClusterSpec) -> None:
     """Raise ArtifactError if the VM image fails its preflight check, unless that is disabled."""
-    if not spec.probe or "image" in spec.preflight.skip:
+    if not spec.configuration.probe or "image" in spec.configuration.preflight.skip:
         return
     for finding in check_image(spec, read_image(spec.vm_image, searches=False)):
         if finding.level == "error":

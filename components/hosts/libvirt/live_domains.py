@@ -29,7 +29,7 @@ async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
 
     Raise RunError if a replacement would lose data that must survive.
     """
-    if drift.CHECK in spec.preflight.skip:
+    if drift.CHECK in spec.configuration.preflight.skip:
         return []
     works = {name: RecordedVm(name, spec, memory).work for name in spec.vm_members}
     busy = {spec.vm_members[name].hypervisor for name, work in works.items() if work.domain}

@@ -23,7 +23,8 @@ from etcd_cluster.components.hosts.libvirt.keys import LoginKeys, create_ecdsa_k
 from etcd_cluster.components.hosts.libvirt.recorded_vm import ADDRESS, DATA_DEVICE, RecordedVm
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.config.spec import ClusterSpec, LibvirtMember
+from etcd_cluster.config.hosts import LibvirtMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.hypervisors.console import console_file
 from etcd_cluster.operations.hypervisors.domains import domain_name, owner_text
 from etcd_cluster.operations.state.units import GIB

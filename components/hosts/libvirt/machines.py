@@ -12,7 +12,7 @@ from etcd_cluster.components.hosts.libvirt import keys, seed, volumes
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.machine import Machine
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.config.spec import LibvirtMember
+from etcd_cluster.config.hosts import LibvirtMember
 
 
 class VirtualMachines:

@@ -37,7 +37,7 @@ IF_FIRST_RUN_FAILS = with_commands(
 async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
     """Check the hypervisors and print warnings. Raise RunError with every error and its fix."""
     refuse_moved_volumes(spec, memory)
-    if not spec.probe:
+    if not spec.configuration.probe:
         return
     report = await _read_report(spec, memory)
     refusals = _lines(report.findings, "error")

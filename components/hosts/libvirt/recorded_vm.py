@@ -13,7 +13,8 @@ from etcd_cluster.components.hosts.logins import vm_jump_login
 from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import KEY
-from etcd_cluster.config.spec import ClusterSpec, HypervisorSpec, LibvirtMember
+from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.operations.commands.members.vm_address import VmAddress
 from etcd_cluster.operations.hypervisors.domains import domain_name
 from etcd_cluster.operations.hypervisors.work import VmWork

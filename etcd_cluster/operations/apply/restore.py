@@ -148,7 +148,7 @@ def _prepare_script(step: PrepareRestore, desired: Desired, name: str) -> Script
         "MEMBERS": members,
         "BUMP": str(snapshot.bump),
         "RECORD": json.dumps(record),
-        **desired.target(name).revision.variables,
+        **desired.target(name).file_set.variables,
     }
     return Script("prepare_restore", variables)
 
@@ -168,7 +168,7 @@ def _replace_script(desired: Desired, host: ObservedHost) -> Script:
         "TOKEN": record.token,
         "INITIAL": render_initial(desired.voters, member, state="existing", token=record.token),
         "IDENTITY": json.dumps(identity.model_dump()),
-        **desired.target(host.name).revision.variables,
+        **desired.target(host.name).file_set.variables,
     }
     return Script("replace_data", variables)
 

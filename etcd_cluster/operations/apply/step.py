@@ -180,7 +180,7 @@ async def _bootstrap(
 
     def script_for(name: str) -> Script:
         initial = render_initial(desired.voters, desired.member(name), state="new", token=token)
-        variables = {"INITIAL": initial, **desired.target(name).revision.variables, **firewall}
+        variables = {"INITIAL": initial, **desired.target(name).file_set.variables, **firewall}
         return Script("bootstrap", {**variables, "REBUILD": rebuild_mark(desired, name)})
 
     await run_on_hosts(hosts, step.members, script_for)

@@ -173,8 +173,8 @@ def _advise_on_arguments(
 
     If there are none, return the answer that there is nothing to promote.
     """
-    runs = running_values(required_history(stack, own))
-    actions = argument_changes(runs, running_values(source_history), image=options.image)
+    running = running_values(required_history(stack, own))
+    actions = argument_changes(running, running_values(source_history), image=options.image)
     if not actions:
         return Answer("{}" if options.json else f"nothing to promote: {own.name} runs these values")
     preview = Pulumi(arguments=("preview", "--stack", stack))

@@ -31,16 +31,16 @@ EXTRA = f"{SETTINGS}extra."
 SOURCES = ("directory", "archive", "url")
 
 
-def promoted_values(runs: Mapping[str, str], exceptions: tuple[str, ...]) -> dict[str, str]:
+def promoted_values(running: Mapping[str, str], exceptions: tuple[str, ...]) -> dict[str, str]:
     """Return the values to copy from another stack, with its profile expanded into settings.
 
-    `runs` holds the values that it runs. If `exceptions` lists `profile`, the settings that equal
+    `running` holds that stack's values. If `exceptions` lists `profile`, the settings that equal
     the profile's values are omitted. Other exceptions are not applied here.
     """
-    of_profile = values.profile_settings(runs.get(PROFILE))
+    of_profile = values.profile_settings(running.get(PROFILE))
     skips_profile = is_excepted(PROFILE, exceptions)
     promoted = {}
-    for key, value in {**of_profile, **runs}.items():
+    for key, value in {**of_profile, **running}.items():
         if key == PROFILE or value == NOT_SET:
             continue
         if skips_profile and value == of_profile.get(key):
@@ -50,17 +50,17 @@ def promoted_values(runs: Mapping[str, str], exceptions: tuple[str, ...]) -> dic
 
 
 def settings_changes(
-    own: Draft, runs: Mapping[str, str], exceptions: tuple[str, ...], profile: str | None = None
+    own: Draft, running: Mapping[str, str], exceptions: tuple[str, ...], profile: str | None = None
 ) -> ConfigChanges:
     """Return the edits that copy another stack's `settings` into `own`, except for `exceptions`.
 
-    `runs` holds the values that the other stack runs. `profile` is this stack's profile.
+    `running` holds the values that the other stack runs. `profile` is this stack's profile.
     """
     current = values.settings_values(own.settings) if own.settings else {}
-    promoted = promoted_values(runs, exceptions)
+    promoted = promoted_values(running, exceptions)
     wanted = {key: value for key, value in promoted.items() if key.startswith(SETTINGS)}
     for key in PROFILE_KEYS:
-        if current.get(key) == effective_values(runs)[key]:
+        if current.get(key) == effective_values(running)[key]:
             wanted[key] = current[key]
         elif wanted.get(key) == profile_value(key, profile):
             del wanted[key]
@@ -94,18 +94,18 @@ def with_written_options(changes: ConfigChanges, settings: object) -> ConfigChan
 
 
 def release_changes(
-    own: Draft, other: Draft, runs: Mapping[str, str], files: Files
+    own: Draft, other: Draft, running: Mapping[str, str], files: Files
 ) -> ConfigChanges:
     """Return the edits to `release` that give `own` the etcd release that another stack runs.
 
-    `runs` holds that stack's running values. `other` is its configuration, which may be newer.
+    `running` holds that stack's running values. `other` is its configuration, which may be newer.
     Raise OperationError if neither configuration shows where to get the release.
     """
-    if _release_id(own.release, files) == runs[RELEASE]:
+    if _release_id(own.release, files) == running[RELEASE]:
         return {}
-    version = values.release_version(runs[RELEASE])
-    sha256 = runs.get(RELEASE_SHA256)
-    source = _own_source(own.release, runs) or _other_source(other.release, runs, files)
+    version = values.release_version(running[RELEASE])
+    sha256 = running.get(RELEASE_SHA256)
+    source = _own_source(own.release, running) or _other_source(other.release, running, files)
     if source is None:
         keys = f"version: {version}"
         if sha256:
@@ -163,17 +163,17 @@ def _leaves(key: str, value: object) -> Iterator[tuple[str, str]]:
         yield key, json.dumps(value)
 
 
-def _own_source(own: ReleaseSource | None, runs: Mapping[str, str]) -> tuple[str, str] | None:
-    """Derive (source key, path or URL) for the release in `runs` from this stack's release `own`.
+def _own_source(own: ReleaseSource | None, running: Mapping[str, str]) -> tuple[str, str] | None:
+    """Derive (source key, path or URL) for the `running` release from this stack's release.
 
     The version in the path or URL is replaced. Return None if the versions are equal, or if `own`
     has no source of the same form (archive or directory) that contains its version.
     """
-    new_version = values.release_version(runs[RELEASE])
+    new_version = values.release_version(running[RELEASE])
     own_version = str(getattr(own, "version", ""))  # a draft does not have values with errors
     if own_version in {"", new_version}:
         return None
-    kinds = ("archive", "url") if RELEASE_SHA256 in runs else ("directory",)
+    kinds = ("archive", "url") if RELEASE_SHA256 in running else ("directory",)
     for kind in kinds:
         place = getattr(own, kind, None) or ""
         if own_version in place:
@@ -182,10 +182,10 @@ def _own_source(own: ReleaseSource | None, runs: Mapping[str, str]) -> tuple[str
 
 
 def _other_source(
-    other: ReleaseSource | None, runs: Mapping[str, str], files: Files
+    other: ReleaseSource | None, running: Mapping[str, str], files: Files
 ) -> tuple[str, str] | None:
-    """Return (source key, path or URL) of `other` if it is the release in `runs`, or else None."""
-    if _release_id(other, files) != runs[RELEASE]:
+    """Return (source key, path or URL) of `other` if it is the `running` release, else None."""
+    if _release_id(other, files) != running[RELEASE]:
         return None
     for kind in SOURCES:
         if place := getattr(other, kind, None):
@@ -196,23 +196,23 @@ def _other_source(
 def _release_id(release: ReleaseSource | None, files: Files) -> str:
     """Return the release's `VERSION-DIGEST`, or "" if its configuration is missing or invalid."""
     try:
-        return release_spec(release, files).store if release else ""
+        return release_spec(release, files).directory_name if release else ""
     except AttributeError:  # a draft does not have values with errors
         return ""
 
 
-def image_changes(other: Draft, runs: Mapping[str, str], files: Files) -> ConfigChanges:
+def image_changes(other: Draft, running: Mapping[str, str], files: Files) -> ConfigChanges:
     """Return the edits that copy the VM image from `other`, another stack's configuration.
 
-    Raise OperationError unless `runs`, the values that this other stack runs, has the same image.
+    Raise OperationError unless `running`, the values of that other stack, has the same image.
     """
-    if other.image is None or not _is_running(other.image, runs, files):
+    if other.image is None or not _is_running(other.image, running, files):
         raise OperationError(
             "the configuration of the other stack does not have the image that its VMs run"
         )
     return {f"image.{name}": getattr(other.image, name) for name in Image.model_fields}
 
 
-def _is_running(image: Image, runs: Mapping[str, str], files: Files) -> bool:
+def _is_running(image: Image, running: Mapping[str, str], files: Files) -> bool:
     configured = values.image_values(image_spec(image, files))
-    return configured.items() <= runs.items()
+    return configured.items() <= running.items()

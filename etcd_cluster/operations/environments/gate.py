@@ -201,14 +201,14 @@ def _why_no_period_counts(
             f"on {format_time(successors[-1].start)}; "
             f"if the value is good, make this change in {other} again{next_steps}"
         )
-    runs, wanted = format_pair(change.key, all_periods[-1].value, change.value)
-    if change.key == RELEASE and is_same_version(runs, wanted):
+    running, wanted = format_pair(change.key, all_periods[-1].value, change.value)
+    if change.key == RELEASE and is_same_version(running, wanted):
         return (
-            f"{other} runs this version from other files: {runs}, not {wanted}; "
+            f"{other} runs this version from other files: {running}, not {wanted}; "
             "use the same directory, archive or URL in both stacks"
         )
     return (
-        f"{other} runs {runs}, and has never run the new value; "
+        f"{other} runs {running}, and has never run the new value; "
         f"make this change in {other} first{next_steps}"
     )
 

@@ -32,10 +32,10 @@ def doubtful_keys(history: History) -> list[str]:
 
     Version 0.2.0 did not record them. The list is empty unless the stack uses that profile.
     """
-    runs = running_values(history)
-    if runs.get(PROFILE) != KUBERNETES:
+    running = running_values(history)
+    if running.get(PROFILE) != KUBERNETES:
         return []
-    return [key for key in PROFILE_LINES if key not in runs]
+    return [key for key in PROFILE_LINES if key not in running]
 
 
 def completed_history(history: History, resources: Resources, now: datetime) -> History:

@@ -30,7 +30,7 @@ def comparable_values(spec: ClusterSpec) -> dict[str, str]:
 
     A setting is omitted if neither the profile nor the configuration sets it.
     """
-    values = {RELEASE: spec.release.store}
+    values = {RELEASE: spec.release.directory_name}
     if spec.release.sha256:
         values[RELEASE_SHA256] = spec.release.sha256
     values.update(settings_values(spec.etcd_settings))
@@ -46,9 +46,9 @@ def comparable_values(spec: ClusterSpec) -> dict[str, str]:
 def feature_values(spec: ClusterSpec) -> dict[str, str]:
     """Return whether authentication, the gateway and defrag are on, as "true" or "false" by key."""
     features = {
-        "authentication": bool(spec.authentication),
+        "authentication": bool(spec.configuration.authentication),
         "clients.*.gateway": bool(spec.gateway_clients),
-        "defrag": spec.defrag,
+        "defrag": spec.configuration.defrag,
     }
     return {key: str(is_on).lower() for key, is_on in features.items()}
 

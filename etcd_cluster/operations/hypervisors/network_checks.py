@@ -4,7 +4,7 @@ import shlex
 from collections.abc import Iterator, Mapping
 from html import escape
 
-from etcd_cluster.config.spec import HypervisorSpec
+from etcd_cluster.config.hosts import HypervisorSpec
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.hypervisors import reservations

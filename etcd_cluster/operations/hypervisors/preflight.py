@@ -42,7 +42,7 @@ async def check_hypervisors(
     readings = await read_hypervisors(interests)
     readable = [uri for uri, facts in readings.items() if isinstance(facts, HypervisorFacts)]
     errors = {}
-    if (program := find_plugin()) and "plugin" not in spec.preflight.skip:
+    if (program := find_plugin()) and "plugin" not in spec.configuration.preflight.skip:
         texts = await asyncio.gather(*(plugin_error(program, uri) for uri in readable))
         errors = dict(zip(readable, texts, strict=True))
     return evaluate_readings(spec, vms, readings, errors, prefix)
@@ -74,7 +74,7 @@ def evaluate_readings(
                 *check_plugin(work, plugin_errors.get(work.spec.uri)),
                 *_findings(work, image, vms),
             )
-            if finding.check not in spec.preflight.skip
+            if finding.check not in spec.configuration.preflight.skip
         ],
         unread=unread,
         reservations=list(filter(None, map(_reservation_text, works))),

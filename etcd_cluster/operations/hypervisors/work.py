@@ -3,7 +3,8 @@
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
-from etcd_cluster.config.spec import ClusterSpec, HypervisorSpec, LibvirtMember
+from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.hypervisors.facts import DhcpHost, HypervisorFacts, VirtualNetwork
 from etcd_cluster.operations.hypervisors.reservations import own_reservation

@@ -48,7 +48,7 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
     values = {
         "ENDPOINT": member.loopback_client_url,
         "SECONDS_EACH": str(request_seconds(desired)),
-        "STORES": " ".join(desired.target(name).revision.stores),
+        "STORES": " ".join(desired.target(name).file_set.directories),
         "CLIENT": urlsplit(member.client_url).netloc,
         "PEER": urlsplit(member.peer_url).netloc,
     }

@@ -102,7 +102,7 @@ def _has_bootstrap_settings(observation: Observation, desired: Desired) -> bool:
         return False
     if initial.state != "new" or initial.cluster != initial_cluster(desired.voters):
         return False
-    return all(observation[target.name].current == target.revision.id for target in desired.members)
+    return all(observation[target.name].current == target.file_set.id for target in desired.members)
 
 
 def _refuse_broken_bootstrap(observation: Observation, desired: Desired) -> Refusal | None:

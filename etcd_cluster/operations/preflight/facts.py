@@ -110,7 +110,7 @@ class FailedSandbox(Strict):
     output: str
 
 
-class HostVisit(Strict):
+class GatheredFacts(Strict):
     """The facts gathered from all hosts in one pass."""
 
     began: float  # by the operator's clock

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from textwrap import indent
 from typing import Annotated, Literal
 
-from pydantic import AfterValidator, AliasChoices, Field
+from pydantic import AfterValidator, Field
 
 from etcd_cluster.config.preflight import Check
 from etcd_cluster.config.urls import hide_secrets_in_text
@@ -32,9 +32,7 @@ class Finding(Strict):
     check: Check
     level: Level
     found: Annotated[str, AfterValidator(hide_secrets_in_text)]
-    fix: str = Field(
-        default="", serialization_alias="way_out", validation_alias=AliasChoices("fix", "way_out")
-    )
+    fix: str = Field(default="", serialization_alias="way_out")
 
     @property
     def text(self) -> str:

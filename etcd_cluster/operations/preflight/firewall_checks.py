@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Iterator
 
 from etcd_cluster.etcd.text_layout import with_commands
-from etcd_cluster.operations.preflight.facts import HostVisit, Reach
+from etcd_cluster.operations.preflight.facts import GatheredFacts, Reach
 from etcd_cluster.operations.preflight.finding import ON_HOST, Finding, error, warning
 from etcd_cluster.operations.preflight.firewall_facts import HostFirewall
 from etcd_cluster.operations.state.desired import Desired
@@ -15,10 +15,10 @@ from etcd_cluster.operations.state.desired import Desired
 SET_KEY = "set `open_firewall: true`, so that 'pulumi up' keeps the rules for etcd.\nOr, "
 
 
-def check_firewalls(host: str, desired: Desired, visit: HostVisit) -> Iterator[Finding]:
+def check_firewalls(host: str, desired: Desired, gathered: GatheredFacts) -> Iterator[Finding]:
     """Check that each firewall on the host allows members, clients and metrics scrapers."""
-    facts = visit.hosts[host]
-    reaches = [reach for reach in visit.reaches if reach.target == host]
+    facts = gathered.hosts[host]
+    reaches = [reach for reach in gathered.reaches if reach.target == host]
     for firewall in facts.firewalls:
         blocked = [reach for reach in reaches if _is_blocked(reach, firewall, desired)]
         missing = list(_missing_rules(host, firewall, reaches, desired))
@@ -30,7 +30,7 @@ def check_firewalls(host: str, desired: Desired, visit: HostVisit) -> Iterator[F
         serves_none = not is_open and not firewall.allowances_of(desired.client_port)
         if desired.open_firewall:
             # Without quorum, no plan updates the firewall, so the user may have to.
-            if facts.marks and any(visit.hosts[reach.source].marks for reach in blocked):
+            if facts.marks and any(gathered.hosts[reach.source].marks for reach in blocked):
                 yield warning("firewall", found, f"if the cluster has no quorum, {commands}")
         elif blocked:
             yield error("firewall", found, SET_KEY + commands)
@@ -40,14 +40,14 @@ def check_firewalls(host: str, desired: Desired, visit: HostVisit) -> Iterator[F
             yield level("firewall", found, SET_KEY + commands + skip)
 
 
-def is_explained(reach: Reach, desired: Desired, visit: HostVisit) -> bool:
+def is_explained(reach: Reach, desired: Desired, gathered: GatheredFacts) -> bool:
     """Return whether a failed connection is due to a missing firewalld or ufw rule.
 
     Return False if the firewall check is skipped and `open_firewall` is not set.
     """
     if "firewall" in desired.preflight.skip and not desired.open_firewall:
         return False
-    return any(_is_blocked(reach, one, desired) for one in visit.hosts[reach.target].firewalls)
+    return any(_is_blocked(reach, one, desired) for one in gathered.hosts[reach.target].firewalls)
 
 
 def opening_commands(firewall: HostFirewall, desired: Desired) -> str:

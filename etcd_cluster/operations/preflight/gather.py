@@ -16,7 +16,7 @@ from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.preflight.facts import (
     Facts,
     FailedSandbox,
-    HostVisit,
+    GatheredFacts,
     Reach,
     UnreachableHost,
     parse_facts,
@@ -67,7 +67,7 @@ class _Questions:
         return answer
 
 
-async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> HostVisit:
+async def gather_facts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> GatheredFacts:
     """Gather preflight facts from all hosts over SSH, and list the hosts that provide none."""
     began = time.time()
     names = [target.name for target in desired.members]
@@ -87,7 +87,7 @@ async def visit_hosts(desired: Desired, hosts: Hosts, gathered_by: str = "") -> 
     finally:
         await asyncio.gather(*(session.end() for session in sessions.values()))
     unreachable = without_session | without_facts
-    return HostVisit(
+    return GatheredFacts(
         began=began,
         gathered_by=gathered_by,
         hosts=facts,

@@ -11,7 +11,7 @@ from etcd_cluster.etcd.quantities import milliseconds
 from etcd_cluster.etcd.settings import LONGEST_ELECTION
 from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.operations.preflight.advice import download_advice, reach_advice
-from etcd_cluster.operations.preflight.facts import Facts, HostVisit
+from etcd_cluster.operations.preflight.facts import Facts, GatheredFacts
 from etcd_cluster.operations.preflight.finding import Finding, error, warning
 from etcd_cluster.operations.preflight.firewall_checks import is_explained
 from etcd_cluster.operations.state import packets
@@ -47,11 +47,11 @@ def check_ports(facts: Facts, ports: Ports) -> Iterator[Finding]:
             )
 
 
-def check_connections(host: str, desired: Desired, visit: HostVisit) -> Iterator[Finding]:
+def check_connections(host: str, desired: Desired, gathered: GatheredFacts) -> Iterator[Finding]:
     """Check that every other host can connect to this one."""
-    for reach in visit.reaches:
-        if reach.target == host and reach.failure and not is_explained(reach, desired, visit):
-            places = [_with_firewalls(name, visit) for name in (host, reach.source)]
+    for reach in gathered.reaches:
+        if reach.target == host and reach.failure and not is_explained(reach, desired, gathered):
+            places = [_with_firewalls(name, gathered) for name in (host, reach.source)]
             yield error(
                 "reach",
                 f"{reach.source} cannot connect to port {reach.port}: {reach.failure}",
@@ -59,35 +59,35 @@ def check_connections(host: str, desired: Desired, visit: HostVisit) -> Iterator
             )
 
 
-def _with_firewalls(host: str, visit: HostVisit) -> str:
-    programs = [firewall.program for firewall in visit.hosts[host].firewalls]
+def _with_firewalls(host: str, gathered: GatheredFacts) -> str:
+    programs = [firewall.program for firewall in gathered.hosts[host].firewalls]
     return f"{host} ({', '.join(programs)})" if programs else host
 
 
-def check_unanswered(host: str, visit: HostVisit) -> Iterator[Finding]:
+def check_unanswered(host: str, gathered: GatheredFacts) -> Iterator[Finding]:
     """Warn about each check that did not run because the host stopped answering."""
-    for request, reason in visit.unanswered.get(host, {}).items():
+    for request, reason in gathered.unanswered.get(host, {}).items():
         if request in REQUESTS:
             check, subject = REQUESTS[request]
             fix = "check the load of this host, and the SSH connection to it"
             yield warning(check, f"{subject} were not checked: {reason}", fix)
 
 
-def check_large_packets(host: str, visit: HostVisit) -> Iterator[Finding]:
+def check_large_packets(host: str, gathered: GatheredFacts) -> Iterator[Finding]:
     """Yield an error if full-size packets from other members to this host are lost (MTU)."""
-    losses = [reach.loss for reach in visit.reaches if reach.target == host and reach.loss]
+    losses = [reach.loss for reach in gathered.reaches if reach.target == host and reach.loss]
     if losses:
         yield error("reach", packets.describe_losses(losses), str(packets.lower_mtu_action(losses)))
 
 
-def check_round_trip(host: str, visit: HostVisit, heartbeat: int) -> Iterator[Finding]:
+def check_round_trip(host: str, gathered: GatheredFacts, heartbeat: int) -> Iterator[Finding]:
     """Warn if a round trip to another member takes longer than `heartbeat` milliseconds.
 
     All members share the timeouts, so every affected host reports the slowest pair. The values
     follow etcd's tuning guide: about one round trip per heartbeat, and ten per election timeout.
     """
     times: dict[tuple[str, ...], float] = {}
-    for reach in visit.reaches:
+    for reach in gathered.reaches:
         if reach.round_trip is not None:  # load only adds time, so the shorter direction counts
             pair = tuple(sorted((reach.source, reach.target)))
             times[pair] = min(reach.round_trip, times.get(pair, math.inf))
@@ -108,11 +108,11 @@ def check_round_trip(host: str, visit: HostVisit, heartbeat: int) -> Iterator[Fi
     )
 
 
-def check_source_address(host: str, address: str, visit: HostVisit) -> Iterator[Finding]:
+def check_source_address(host: str, address: str, gathered: GatheredFacts) -> Iterator[Finding]:
     """Yield an error if the host's packets to other members have a source other than `address`."""
-    source_addresses = {reach.leaves_from for reach in visit.reaches if reach.source == host}
+    source_addresses = {reach.leaves_from for reach in gathered.reaches if reach.source == host}
     wrong_addresses = sorted(source_addresses - {"", address})
-    if wrong_addresses and address in visit.hosts[host].addresses:
+    if wrong_addresses and address in gathered.hosts[host].addresses:
         yield error(
             "reach",
             f"its packets to the other members leave from {', '.join(wrong_addresses)}, "
@@ -123,9 +123,9 @@ def check_source_address(host: str, address: str, visit: HostVisit) -> Iterator[
         )
 
 
-def check_download(host: str, visit: HostVisit, url: str) -> Iterator[Finding]:
+def check_download(host: str, gathered: GatheredFacts, url: str) -> Iterator[Finding]:
     """Check that the host can download the release."""
-    if failure := visit.failed_downloads.get(host):
+    if failure := gathered.failed_downloads.get(host):
         yield error(
             "release",
             f"{hide_url_secrets(url)} cannot be downloaded: {failure}",
@@ -133,10 +133,10 @@ def check_download(host: str, visit: HostVisit, url: str) -> Iterator[Finding]:
         )
 
 
-def check_upload(host: str, visit: HostVisit) -> Iterator[Finding]:
+def check_upload(host: str, gathered: GatheredFacts) -> Iterator[Finding]:
     """Check that pulumi-command can upload the release to the host."""
-    if host in visit.failed_uploads:
-        yield sftp_error(visit.failed_uploads[host])
+    if host in gathered.failed_uploads:
+        yield sftp_error(gathered.failed_uploads[host])
 
 
 def sftp_error(printed: str) -> Finding:
@@ -163,12 +163,12 @@ def check_time_service(facts: Facts) -> Iterator[Finding]:
         )
 
 
-def check_clock(host: str, visit: HostVisit) -> Iterator[Finding]:
+def check_clock(host: str, gathered: GatheredFacts) -> Iterator[Finding]:
     """Yield an error for each host whose clock differs from this host's by more than a second."""
-    if host not in visit.clocks:
+    if host not in gathered.clocks:
         return
-    own_minimum, own_maximum = visit.clocks[host]
-    for other, (other_minimum, other_maximum) in sorted(visit.clocks.items()):
+    own_minimum, own_maximum = gathered.clocks[host]
+    for other, (other_minimum, other_maximum) in sorted(gathered.clocks.items()):
         ahead = own_minimum - other_maximum
         behind = other_minimum - own_maximum
         difference = max(ahead, behind)
@@ -181,13 +181,13 @@ def check_clock(host: str, visit: HostVisit) -> Iterator[Finding]:
             )
 
 
-def check_operator_clock(host: str, visit: HostVisit, desired: Desired) -> Iterator[Finding]:
+def check_operator_clock(host: str, gathered: GatheredFacts, desired: Desired) -> Iterator[Finding]:
     """Report if the host's clock differs by over a minute from that of this machine.
 
     This machine signs the certificates, which are valid from that time. A host that is behind can
     wait for that within limits.bootstrap, and `time.servers` can still correct it.
     """
-    least_ahead, most_ahead = visit.clocks.get(host, (0, 0))
+    least_ahead, most_ahead = gathered.clocks.get(host, (0, 0))
     difference = max(least_ahead, -most_ahead)
     if difference <= OPERATOR_SKEW:
         return

@@ -14,9 +14,9 @@ from etcd_cluster.operations.preflight.evaluate import (
     is_before_bootstrap,
     preflight_refusal,
 )
-from etcd_cluster.operations.preflight.facts import HostVisit
+from etcd_cluster.operations.preflight.facts import GatheredFacts
 from etcd_cluster.operations.preflight.finding import Finding
-from etcd_cluster.operations.preflight.gather import visit_hosts
+from etcd_cluster.operations.preflight.gather import gather_facts
 from etcd_cluster.operations.preflight.uploads import Uploads
 from etcd_cluster.operations.progress import print_progress
 from etcd_cluster.operations.ssh.connections import Connections
@@ -27,9 +27,11 @@ from etcd_cluster.operations.stack.lock import lock_name, stack_lock
 from etcd_cluster.operations.stack.no_cluster import forget_no_cluster, note_no_cluster
 from etcd_cluster.operations.state.desired import Desired, DesiredLimits
 
+Findings = tuple[Finding, ...]
 
-def run_preflight(desired: Desired, member: str | None, *, again: bool = False) -> str:
-    """Check the hosts for `member`, or for all if None, and return the findings as JSON.
+
+def run_preflight(desired: Desired, member: str | None, *, again: bool = False) -> Findings:
+    """Check the hosts for `member`, or for all if None, and return the findings.
 
     Raise RefusalError if errors prevent the installation. Set `again` for a member that has passed
     before: unreachable hosts are then tolerated.
@@ -37,45 +39,46 @@ def run_preflight(desired: Desired, member: str | None, *, again: bool = False) 
     all_names = {target.name for target in desired.members}
     names = {member} if member else all_names
     gatherer = member or ""
-    visit = _shared_visit(desired, gatherer, asyncio.run(_wait_for_hosts(desired, names)))
-    missing = _hosts_missing_for_bootstrap(desired, visit) - names
+    gathered = _shared_facts(desired, gatherer, asyncio.run(_wait_for_hosts(desired, names)))
+    missing = _hosts_missing_for_bootstrap(desired, gathered) - names
     if missing:
-        visit = _shared_visit(desired, gatherer, asyncio.run(_wait_for_hosts(desired, missing)))
-    findings = all_findings(desired, visit)
-    if blocking_errors(findings, desired, visit, names, again=again):
-        raise preflight_refusal(findings, desired, visit, gatherer)
+        gathered = _shared_facts(desired, gatherer, asyncio.run(_wait_for_hosts(desired, missing)))
+    findings = all_findings(desired, gathered)
+    if blocking_errors(findings, desired, gathered, names, again=again):
+        raise preflight_refusal(findings, desired, gathered, gatherer)
     if measured := _measured_values(findings, names):
         print_progress(measured)
-    return _findings_json(findings)
+    return findings
 
 
 def results_without_waiting(
     desired: Desired, gathered_by: str, *, again: bool
-) -> dict[str, SharedResult]:
-    """Run the preflight without waiting for hosts, and return each passing member's output."""
-    visit = _shared_visit(desired, gathered_by, {})
-    if _hosts_missing_for_bootstrap(desired, visit):
-        return {}
-    findings = all_findings(desired, visit)
-    return {
-        name: SharedResult(_measured_values(findings, {name}), _findings_json(findings))
-        for name in visit.hosts
-        if not blocking_errors(findings, desired, visit, {name}, again=again)
+) -> tuple[Findings, dict[str, SharedResult]]:
+    """Run the preflight without waiting. Return all findings, and each passing member's output."""
+    gathered = _shared_facts(desired, gathered_by, {})
+    if _hosts_missing_for_bootstrap(desired, gathered):
+        return (), {}
+    findings = all_findings(desired, gathered)
+    return findings, {
+        name: SharedResult(_measured_values(findings, {name}), findings_json(findings))
+        for name in gathered.hosts
+        if not blocking_errors(findings, desired, gathered, {name}, again=again)
     }
 
 
-def _hosts_missing_for_bootstrap(desired: Desired, visit: HostVisit) -> set[str]:
+def _hosts_missing_for_bootstrap(desired: Desired, gathered: GatheredFacts) -> set[str]:
     """Return the unreachable existing hosts, if the cluster is not bootstrapped yet."""
-    if not is_before_bootstrap(visit):
+    if not is_before_bootstrap(gathered):
         return set()
-    return set(visit.unreachable) & set(desired.preflight.existing)
+    return set(gathered.unreachable) & set(desired.preflight.existing)
 
 
-def _findings_json(findings: tuple[Finding, ...]) -> str:
+def findings_json(findings: Findings) -> str:
+    """Format the findings as the JSON that the `preflight` command prints."""
     return json.dumps([finding.model_dump(by_alias=True) for finding in findings])
 
 
-def _measured_values(findings: tuple[Finding, ...], names: set[str]) -> str:
+def _measured_values(findings: Findings, names: set[str]) -> str:
     """Return a progress line for each informational finding on these hosts.
 
     Warnings are reported by commands/ instead, because Pulumi truncates progress lines.
@@ -107,31 +110,35 @@ async def _wait_for_hosts(desired: Desired, names: set[str]) -> dict[str, float]
     return answered_at
 
 
-def is_visit_outdated(visit: HostVisit, began: float, answered_at: dict[str, float]) -> bool:
+def are_facts_outdated(
+    gathered: GatheredFacts, began: float, answered_at: dict[str, float]
+) -> bool:
     """Return whether the cached host facts were gathered before the Unix time `began`.
 
     They are also outdated if a host that they list as unreachable has answered since.
     """
-    if visit.ended < began:  # an administrator may have repaired a host in between
+    if gathered.ended < began:  # an administrator may have repaired a host in between
         return True
-    return any(visit.began < answered_at.get(name, 0) for name in visit.unreachable)
+    return any(gathered.began < answered_at.get(name, 0) for name in gathered.unreachable)
 
 
-def _shared_visit(desired: Desired, gathered_by: str, answered_at: dict[str, float]) -> HostVisit:
+def _shared_facts(
+    desired: Desired, gathered_by: str, answered_at: dict[str, float]
+) -> GatheredFacts:
     """Return the facts of all hosts, gathered once for the concurrent commands of all members."""
     topic = _note_topic(desired)
     with stack_lock(f"{lock_name(desired)} preflight", "preflight", WAIT_SECONDS, is_quiet=True):
-        visit = _read_visit(topic)
-        if visit is not None and not is_visit_outdated(visit, STARTED_AT, answered_at):
-            return visit
-        visit = asyncio.run(_make_visit(desired, gathered_by))
-        if visit.has_no_cluster:
+        gathered = _read_cached_facts(topic)
+        if gathered is not None and not are_facts_outdated(gathered, STARTED_AT, answered_at):
+            return gathered
+        gathered = asyncio.run(_connect_and_gather(desired, gathered_by))
+        if gathered.has_no_cluster:
             host_keys = {target.name: target.host.host_key for target in desired.members}
             note_no_cluster(lock_name(desired), host_keys)
         else:
             forget_no_cluster(lock_name(desired))
-        local_notes.write_note(topic, visit.model_dump_json())
-        return visit
+        local_notes.write_note(topic, gathered.model_dump_json())
+        return gathered
 
 
 def _note_topic(desired: Desired) -> str:
@@ -141,15 +148,15 @@ def _note_topic(desired: Desired) -> str:
     return f"{lock_name(desired)} preflight {digest}"
 
 
-def _read_visit(topic: str) -> HostVisit | None:
+def _read_cached_facts(topic: str) -> GatheredFacts | None:
     with suppress(ValueError):
-        return HostVisit.model_validate_json(local_notes.read_note(topic))
+        return GatheredFacts.model_validate_json(local_notes.read_note(topic))
     return None
 
 
-async def _make_visit(desired: Desired, gathered_by: str) -> HostVisit:
+async def _connect_and_gather(desired: Desired, gathered_by: str) -> GatheredFacts:
     async with Uploads(desired.members, desired.limits, patience=0) as hosts:
-        visit = await visit_hosts(desired, hosts, gathered_by)
+        gathered = await gather_facts(desired, hosts, gathered_by)
         if desired.preflight.url:
-            return visit
-        return copy_with(visit, failed_uploads=await hosts.failed(visit.hosts))
+            return gathered
+        return copy_with(gathered, failed_uploads=await hosts.failed(gathered.hosts))

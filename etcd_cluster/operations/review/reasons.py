@@ -75,7 +75,7 @@ def _cause_of_file_set(name: str, changes: Changes, desired: Desired) -> str:
     own_keys = [("members", name, key) for key in ("names", "endpoint_name", "address")]
     keys = changes.keys_below(*FILE_SET_KEYS, *own_keys) or changes.keys_below(("release",))
     keys = keys or [edit.key for edit in changes.edits if edit.is_below(GATEWAY)]
-    before, after = changes.file_sets.get(name, {}), desired.target(name).revision
+    before, after = changes.file_sets.get(name, {}), desired.target(name).file_set
     if keys:
         return _keys_text(keys)
     if not before or before == after.model_dump():

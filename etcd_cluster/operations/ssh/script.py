@@ -48,7 +48,11 @@ class Script:
     is_repeated: bool = False
 
     def with_signature(self, run: str) -> "Script":
-        """Return a copy of the script that fails unless `run` still holds the host's lock."""
+        """Return a copy in which the variable RUN is `run`, the signature of the current run.
+
+        A script that calls the shell function `lock` then fails if another run has locked the host
+        in the meantime. It continues if no run has locked the host since its last boot.
+        """
         return replace(self, values={**self.values, "RUN": run})
 
     @property

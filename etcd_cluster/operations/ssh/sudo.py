@@ -5,7 +5,6 @@ So they take turns, and a local file records a rejected password.
 """
 
 import asyncio
-import fcntl
 import hashlib
 import os
 import re
@@ -18,7 +17,7 @@ from typing import IO
 from etcd_cluster.operations.ssh.library import asyncssh
 from etcd_cluster.operations.ssh.no_shell import NOT_IN_SUDOERS, no_shell_reason
 from etcd_cluster.operations.state.desired import SshAccess
-from etcd_cluster.operations.state_home import state_home
+from etcd_cluster.operations.state_home import state_home, try_flock
 
 PROMPT = "etcd-cluster-password:"  # sudo-rs prints it within its own prompt
 READY = "etcd-cluster-root"
@@ -120,15 +119,7 @@ async def _refusal_file(access: SshAccess) -> AsyncIterator[IO[str]]:
             "Repair that, or set XDG_STATE_HOME to another folder"
         ) from None
     with file:
-        while not _try_lock(file):  # noqa: ASYNC110  the holder can be another process
+        while not try_flock(file):  # noqa: ASYNC110  the holder can be another process
             await asyncio.sleep(0.02)
         file.seek(0)
         yield file
-
-
-def _try_lock(file: IO[str]) -> bool:
-    try:
-        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
-        return False
-    return True

@@ -79,5 +79,5 @@ def _with_login(
         is_member = host.name in desired.names
         login = desired.target(host.name).host if is_member else host.login
         return copy_with(host, login=login)
-    login = host_access(spec.ssh, host.name, declared, str(declared.address))
+    login = host_access(spec.configuration.ssh, host.name, declared, str(declared.address))
     return copy_with(host, login=login)

@@ -27,7 +27,7 @@ class Folders:
 
     @property
     def recovery(self) -> Path:
-        """The directory for the recovery page and saved snapshots. It survives `pulumi destroy`."""
+        """The directory for the recovery sheet and snapshots. It survives `pulumi destroy`."""
         return RECOVERY / self._own_part
 
     @property

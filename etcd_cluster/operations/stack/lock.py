@@ -7,7 +7,6 @@ so commands cannot wait for each other:
 3. in each script, the lock of its host (`lock` in the shell library).
 """
 
-import fcntl
 import getpass
 import hashlib
 import os
@@ -22,7 +21,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from etcd_cluster.operations.errors import OperationError, RefusalError
 from etcd_cluster.operations.invocation import typed_command
 from etcd_cluster.operations.progress import print_progress
-from etcd_cluster.operations.state_home import state_home
+from etcd_cluster.operations.state_home import state_home, try_flock
 
 if TYPE_CHECKING:  # slow to import
     from etcd_cluster.operations.state.desired import Desired
@@ -129,7 +128,7 @@ def _wait_for_lock(
     """Acquire the lock. The timeout restarts whenever the holder changes."""
     deadline = time.monotonic() + seconds
     reported_holder = ""
-    while not _try_lock(descriptor):
+    while not try_flock(descriptor):
         holder = path.read_text() or "another run"
         if time.monotonic() > deadline and reported_holder in {"", holder}:
             # The fixes are slow to import.
@@ -142,14 +141,6 @@ def _wait_for_lock(
             deadline = time.monotonic() + seconds
             reported_holder = holder
         time.sleep(PAUSE)
-
-
-def _try_lock(descriptor: int) -> bool:
-    try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
-        return False
-    return True
 
 
 def file_advice() -> str:

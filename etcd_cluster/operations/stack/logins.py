@@ -97,8 +97,8 @@ def configured_login(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
         return _with_route_of_vm(member, spec)
     declared = spec.members.get(member.name)
     if declared is not None and declared.kind == "ssh" and declared.host_key == login.host_key:
-        return host_access(spec.ssh, member.name, declared, declared.login_address)
-    return removed_host_access(spec.ssh, member.name, login)
+        return host_access(spec.configuration.ssh, member.name, declared, declared.login_address)
+    return removed_host_access(spec.configuration.ssh, member.name, login)
 
 
 def _with_route_of_vm(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
@@ -107,7 +107,7 @@ def _with_route_of_vm(member: DesiredMember, spec: "ClusterSpec") -> SshAccess:
     if declared is None or str(declared.address) != str(member.address):
         return member.host
     hypervisor = spec.hypervisors[declared.hypervisor]
-    route = jump_route(spec.ssh, hypervisor.jump)
+    route = jump_route(spec.configuration.ssh, hypervisor.jump)
     jump = _access(route) if route else None
     return copy_with(member.host, jump=jump, proxy_command=hypervisor.proxy_command)
 

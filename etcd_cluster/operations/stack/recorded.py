@@ -59,7 +59,7 @@ class RecordedMember:
     address: str = ""
     host_identity: str = ""
     host: Mapping[str, Any] = field(default_factory=dict)  # an `SshAccess`, with plain secrets
-    revision: Mapping[str, str] = field(default_factory=dict)  # a `FileSet`
+    revision: Mapping[str, str] = field(default_factory=dict)  # a `FileSet`, under its recorded key
 
     @property
     def host_key(self) -> str:

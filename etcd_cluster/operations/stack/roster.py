@@ -64,7 +64,7 @@ def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNote
         return desired, notes
     returning = str(spec.version) if own in spec.members else ""
     return with_configuration(desired, own, spec), replace(
-        notes, returning=returning, skipped_checks=spec.preflight.skip
+        notes, returning=returning, skipped_checks=spec.configuration.preflight.skip
     )
 
 

@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
 from functools import cached_property
-from typing import Literal, Self
+from typing import Annotated, Literal, Self
 
 from pydantic import AliasChoices, BaseModel, ConfigDict, Field, SecretStr
 
@@ -15,9 +15,13 @@ from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.members import Member, Ports
 from etcd_cluster.operations.state.authorities import Rotation
 
-STORE_NAME = re.compile(r"[\w.+-]+")
+DIRECTORY_NAME = re.compile(r"[\w.+-]+")
 # Suffix of credentials that the host completes with an adopted member's own certificates.
 WITH_FORMER = "-former"
+# Stacks, hosts and JSON output call a file set `revision`.
+AS_REVISION = Field(
+    validation_alias=AliasChoices("revision", "file_set"), serialization_alias="revision"
+)
 
 
 class Record(BaseModel):
@@ -70,14 +74,16 @@ class FileSet(Record):
         return self.release.partition("-")[0]
 
     @property
-    def stores(self) -> tuple[str, ...]:
+    def directories(self) -> tuple[str, ...]:
         """The release, settings and credentials paths relative to /opt/etcd, if already known."""
         names = {
             "releases": self.release,
             "settings": self.settings,
             "credentials": self.credentials.removesuffix(WITH_FORMER),
         }
-        return tuple(f"{kind}/{name}" for kind, name in names.items() if STORE_NAME.fullmatch(name))
+        return tuple(
+            f"{kind}/{name}" for kind, name in names.items() if DIRECTORY_NAME.fullmatch(name)
+        )
 
     @property
     def variables(self) -> dict[str, str]:
@@ -103,13 +109,14 @@ UNDECIDED = FileSet(release="", settings="", credentials="", restart="")
 class DesiredMember(Record):
     """The desired state of one member."""
 
+    model_config = ConfigDict(serialize_by_alias=True)
+
     name: str
     address: str
     host: SshAccess
     host_identity: str  # changes when the machine was rebuilt
     data_volume: bool = False  # its data is on a separate volume, which outlives the VM
-    # Stacks have recorded the file set under this key. `shutdown` and `guard` get none.
-    revision: FileSet = UNDECIDED
+    file_set: Annotated[FileSet, AS_REVISION] = UNDECIDED  # `shutdown` and `guard` get none
     # Only on existing hosts: its `rebuild` now, and when its membership was created.
     rebuild: int = 0
     first_rebuild: int = 0

@@ -197,12 +197,12 @@ def is_restart_needed(host: ObservedHost, target: DesiredMember) -> bool:
     """
     if host.running is None:
         return host.status is not None
-    return host.running != target.revision.id and host.restart != target.revision.restart
+    return host.running != target.file_set.id and host.restart != target.file_set.restart
 
 
 def is_outdated(host: ObservedHost, target: DesiredMember) -> bool:
     """Return whether the member's current or running file set differs from the desired one."""
-    return host.current != target.revision.id or is_restart_needed(host, target)
+    return host.current != target.file_set.id or is_restart_needed(host, target)
 
 
 def has_unrecorded_file_set(host: ObservedHost, target: DesiredMember) -> bool:
@@ -330,6 +330,6 @@ def _list_text(members: set[_ListedMember]) -> str:
 
 def _version_problem(host: ObservedHost, status: EndpointStatus, target: DesiredMember) -> str:
     """Return a message if the desired file set runs but etcd reports another version, or ""."""
-    if host.running != target.revision.id or status.version == target.revision.version:
+    if host.running != target.file_set.id or status.version == target.file_set.version:
         return ""
-    return f"etcd {status.version} runs instead of etcd {target.revision.version}"
+    return f"etcd {status.version} runs instead of etcd {target.file_set.version}"

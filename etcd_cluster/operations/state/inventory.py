@@ -11,7 +11,7 @@ from etcd_cluster.operations.state.lines import values_by_word
 
 MISSING_USER = "the user etcd"
 MAX_NAMED = 4  # missing things that a message names
-NAMED_STORE = re.compile(rf"(?<= )(?:{paths.RELEASES}|{paths.SETTINGS})/[\w.+-]+")
+NAMED_DIRECTORY = re.compile(rf"(?<= )(?:{paths.RELEASES}|{paths.SETTINGS})/[\w.+-]+")
 CREDENTIALS = re.compile("^([0-9a-f]{16})\n==> ", re.MULTILINE)
 SET_PROBE = SetKey(key="probe", value="true")
 INSTALL_AGAIN = (
@@ -21,9 +21,9 @@ INSTALL_AGAIN = (
 
 
 class Inventory(Record):
-    """What is installed on one host. A store is a release, settings or credentials directory."""
+    """The release, settings and credentials directories and other files installed on one host."""
 
-    stores: frozenset[str]  # those that have all their files
+    directories: frozenset[str]  # those that have all their files
     missing_files: tuple[str, ...]  # of those in `paths.INSTALLED`
     has_list: bool  # `paths.INSTALLED` exists
     has_user: bool
@@ -37,7 +37,7 @@ class Inventory(Record):
         """Parse the output of inventory.sh."""
         values = values_by_word(printed)
         return cls(
-            stores=frozenset(values["store"]),
+            directories=frozenset(values["store"]),
             missing_files=tuple(values["missing"]),
             has_list=bool(values["list"]),
             has_user=bool(values["user"]),
@@ -51,9 +51,9 @@ class Inventory(Record):
         """Return whether the host's etcd cluster token starts with this stack's `token_prefix`."""
         return bool(self.token) and self.token.startswith(token_prefix)
 
-    def is_missing(self, store: str) -> bool:
-        """Return whether the directory `store` is absent or incomplete, and not just unmounted."""
-        return store not in self.stores and not is_installation_hidden(self.unmounted)
+    def is_missing(self, directory: str) -> bool:
+        """Return whether `directory` is absent or incomplete, and not just unmounted."""
+        return directory not in self.directories and not is_installation_hidden(self.unmounted)
 
     def missing(self, command: str, stdin: str) -> tuple[str, ...]:
         """Return what the install script with this command and stdin created that is now gone."""
@@ -61,9 +61,9 @@ class Inventory(Record):
             return ()
         # Before 0.4.0, the arguments were in the command line.
         arguments = stdin.partition("\n")[0] if stdin.startswith("set -- ") else command
-        stores = NAMED_STORE.findall(arguments)
-        stores += [str(paths.CREDENTIALS / name) for name in CREDENTIALS.findall(stdin)]
-        missing = [store for store in stores if self.is_missing(store)]
+        directories = NAMED_DIRECTORY.findall(arguments)
+        directories += [str(paths.CREDENTIALS / name) for name in CREDENTIALS.findall(stdin)]
+        missing = [directory for directory in directories if self.is_missing(directory)]
         had_list = str(paths.INSTALLED) in stdin  # earlier releases wrote none
         if had_list and not self.has_list:
             missing.append(str(paths.INSTALLED))

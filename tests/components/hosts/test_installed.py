@@ -30,7 +30,7 @@ COMMAND = f"bash -s -- '' '' {RELEASE} \"$HOME\"/upload '' {SETTINGS} '==> etcd.
 SCRIPT, DATA = "script >/opt/etcd/installed", "\n00000000000000bb\n==> peer.crt 0644\n"
 STDIN = shell_input(SCRIPT, DATA)
 COMPLETE = Inventory(
-    stores=frozenset({RELEASE, SETTINGS, CREDENTIALS}),
+    directories=frozenset({RELEASE, SETTINGS, CREDENTIALS}),
     missing_files=(),
     has_list=True,
     has_user=True,
@@ -39,7 +39,7 @@ COMPLETE = Inventory(
     unmounted="",
     login_shell="/bin/bash",
 )
-EMPTY = {"stores": frozenset(), "has_list": False, "has_user": False, "has_member": False}
+EMPTY = {"directories": frozenset(), "has_list": False, "has_user": False, "has_member": False}
 SAME, AGAIN = "machine", "machine (repeated 1)"
 
 
@@ -75,9 +75,9 @@ def triggers(of: installed.HostInstallation) -> list[str]:
     [
         ({}, [SAME, SAME, SAME]),
         (EMPTY, [AGAIN, AGAIN, AGAIN]),
-        ({"stores": {SETTINGS, CREDENTIALS}}, [SAME, AGAIN, AGAIN]),
-        ({"stores": {RELEASE, CREDENTIALS}}, [SAME, SAME, AGAIN]),
-        ({"stores": {RELEASE, SETTINGS}}, [SAME, SAME, AGAIN]),
+        ({"directories": {SETTINGS, CREDENTIALS}}, [SAME, AGAIN, AGAIN]),
+        ({"directories": {RELEASE, CREDENTIALS}}, [SAME, SAME, AGAIN]),
+        ({"directories": {RELEASE, SETTINGS}}, [SAME, SAME, AGAIN]),
         ({"missing_files": ("/etc/systemd/system/etcd-backup.timer",)}, [SAME, SAME, AGAIN]),
         ({"has_list": False}, [SAME, SAME, AGAIN]),
         ({"has_user": False}, [SAME, SAME, AGAIN]),
@@ -110,7 +110,7 @@ def test_a_host_of_an_earlier_release_needs_no_list_of_its_files(host_has) -> No
 
 
 def test_lost_files_are_found_if_the_recorded_script_is_not_compressed(host_has) -> None:
-    for lost in ({"has_list": False}, {"stores": {RELEASE, SETTINGS}}):
+    for lost in ({"has_list": False}, {"directories": {RELEASE, SETTINGS}}):
         host_has(**lost)
         assert triggers(recorded(stdin=f"{SCRIPT}\n{DATA}")) == [SAME, SAME, AGAIN]
 
@@ -138,7 +138,7 @@ def test_the_check_of_ownership_uses_the_look_for_lost_files_but_starts_none(hos
 
 def test_lost_stores_are_found_in_the_first_line_of_the_script() -> None:
     script = f"set -- '' {RELEASE} {SETTINGS}\nls /opt/etcd/releases/other\n{DATA}"
-    lost = copy_with(COMPLETE, stores=frozenset({RELEASE, CREDENTIALS}))
+    lost = copy_with(COMPLETE, directories=frozenset({RELEASE, CREDENTIALS}))
     assert lost.missing("bash -s", script) == (SETTINGS,)
 
 

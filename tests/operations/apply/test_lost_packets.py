@@ -12,7 +12,7 @@ from tests.operations.world import world
 @pytest.mark.parametrize("is_lost", [True, False])
 def test_a_bootstrap_that_fails_names_the_mtu_only_if_large_packets_are_lost(*, is_lost: bool) -> None:
     hosts = world(3)
-    hosts.bad_settings = {(one.name, one.revision.settings) for one in hosts.wanted.members}  # no member gets healthy
+    hosts.bad_settings = {(one.name, one.file_set.settings) for one in hosts.wanted.members}  # no member gets healthy
     hosts.loses_large_packets = is_lost
     with pytest.raises(NotHealthyError) as raised:
         asyncio.run(converge(hosts.wanted, hosts))

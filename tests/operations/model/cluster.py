@@ -77,7 +77,7 @@ class DesiredMember(NamedTuple):
     """The configuration, and the records of the stack."""
 
     members: tuple[int, ...]
-    revision: str = "plain"
+    file_set: str = "plain"
     known_cluster: int = 0  # the cluster that a successful run bootstrapped
     downgrade: bool = False  # `release.downgrade` allows the downgrade to that file set
     pause: int = 0  # a change that restarts members pauses after this number of them

@@ -49,7 +49,7 @@ def listed(step: Step, one: Cluster) -> Doing:
 def _started_learner(one: Cluster, number: int) -> Cluster:
     empty(one, number)
     initial = Initial("existing", one.token, tuple(entry.host for entry in one.listed))
-    return one.launch(number, initial=initial, current=one.target.revision)
+    return one.launch(number, initial=initial, current=one.target.file_set)
 
 
 def _archived(one: Cluster, number: int) -> Cluster:

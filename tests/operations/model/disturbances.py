@@ -51,8 +51,8 @@ def alarmed(one: Cluster) -> Iterator[Cluster]:
 def asked(one: Cluster, *file_sets: str) -> Iterator[Cluster]:
     """The configuration changes to another file set."""
     for file_set in file_sets:
-        if file_set != one.target.revision:
-            yield one._replace(target=one.target._replace(revision=file_set))
+        if file_set != one.target.file_set:
+            yield one._replace(target=one.target._replace(file_set=file_set))
 
 
 def paused(one: Cluster) -> Iterator[Cluster]:

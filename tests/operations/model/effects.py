@@ -23,7 +23,7 @@ def doing(step: Step, one: Cluster) -> Doing:  # noqa: C901
         case planned.SwitchFileSet():
             return side_by_side(one, numbers, lambda n: lambda c: _activated(c, n))
         case planned.RenewCertificates():
-            cut, done = side_by_side(one, numbers, lambda n: lambda c: c.put(n, current=one.target.revision))
+            cut, done = side_by_side(one, numbers, lambda n: lambda c: c.put(n, current=one.target.file_set))
             return (
                 Doing((*cut, done), done)
                 if done and whole(done, done.target.members)
@@ -108,7 +108,7 @@ def _bootstrapped(before: Cluster) -> Callable[[int], Change]:
             allowed = tuple((n, True) for n in members)
             stopped = {"wanted": False, "running": None, "opened": False}
             initial = Initial("new", fresh, members)
-            return one.put(number, initial=initial, current=one.target.revision, allowed=allowed, **stopped)
+            return one.put(number, initial=initial, current=one.target.file_set, allowed=allowed, **stopped)
 
         return change
 
@@ -118,8 +118,8 @@ def _bootstrapped(before: Cluster) -> Callable[[int], Change]:
 def _activated(one: Cluster, number: int) -> Cluster:
     reached(one, number)
     if one.hosts[number - 1].wanted:
-        return one.launch(number, current=one.target.revision)
-    return one.put(number, current=one.target.revision)
+        return one.launch(number, current=one.target.file_set)
+    return one.put(number, current=one.target.file_set)
 
 
 def _started(one: Cluster, number: int) -> Cluster:
@@ -132,7 +132,7 @@ def _started(one: Cluster, number: int) -> Cluster:
 def _rolled(one: Cluster, number: int, *, restarted: bool) -> Doing:
     """The member switches its file set, which is recorded as the last good one or rolled back."""
     reached(one, number)
-    before, wanted = one.hosts[number - 1], one.target.revision
+    before, wanted = one.hosts[number - 1], one.target.file_set
     switched = one.launch(number, current=wanted) if restarted else one.put(number, current=wanted)
     if whole(switched, switched.target.members) and not is_outdated(switched, number):
         return Doing((switched,), switched.put(number, last_good=wanted))

@@ -10,8 +10,8 @@ from tests.operations.model.judged import healthy, lost
 
 def healed(one: Cluster) -> Cluster:
     """The cluster without faults: all hosts answer, no alarm, no pause, and no setting that etcd refuses."""
-    if one.target.revision == REFUSED:
-        one = one._replace(target=one.target._replace(revision="plain"))
+    if one.target.file_set == REFUSED:
+        one = one._replace(target=one.target._replace(file_set="plain"))
     for number in range(1, len(one.hosts) + 1):
         one = one.put(number, power="on")
     return one._replace(alarm=False, target=one.target._replace(pause=0))
@@ -36,7 +36,7 @@ def hopeless(one: Cluster) -> Iterator[str]:
         if any(host.data is None and (entry := one.entry(n)) and entry.started for n, host in there.items()):
             yield "data were lost before the members were recorded"
     elif not any(healthy(one, n) for n in there) and any(
-        not h.wanted and h.current != one.target.revision for h in there.values()
+        not h.wanted and h.current != one.target.file_set for h in there.values()
     ):
         yield "a change without quorum, and a member is stopped"
     elif not one.quorum and _never_again(one):
@@ -59,7 +59,7 @@ def _never_again(one: Cluster) -> bool:
 
 def _illegal(one: Cluster) -> Iterator[str]:
     """Forbidden changes of the release."""
-    wanted = MINOR[one.target.revision]
+    wanted = MINOR[one.target.file_set]
     concerned = {entry.host for entry in one.listed} | set(one.target.members)
     hosts = [one.hosts[number - 1] for number in concerned]
     runs = {name for host in hosts if (host.data or host.identity) and (name := host.running or host.current)}

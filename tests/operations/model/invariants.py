@@ -93,7 +93,7 @@ def _roll(one: Cluster, step: Roll, numbers: list[int]) -> Iterator[str]:
         return
     [number] = numbers
     host = one.hosts[number - 1]
-    same = host.running and revised(host.running).restart == revised(one.target.revision).restart
+    same = host.running and revised(host.running).restart == revised(one.target.file_set).restart
     if same and healthy(one, number) and step.restarted:
         yield f"m{number} restarts without need"
     if healthy(one, number) and step.restarted:
@@ -110,7 +110,7 @@ def _roll(one: Cluster, step: Roll, numbers: list[int]) -> Iterator[str]:
 
 def _release(one: Cluster, number: int) -> Iterator[str]:
     """One minor version at a time, from a new enough release, and never to one that cannot read the data."""
-    wanted = MINOR[one.target.revision]
+    wanted = MINOR[one.target.file_set]
     seen = [entry.host for entry in one.listed if entry.host in one.target.members and one.hosts[entry.host - 1].data]
     runs = {other: one.hosts[other - 1].running or one.hosts[other - 1].current for other in seen}
     for other, name in runs.items():

@@ -39,6 +39,6 @@ def whole(one: Cluster, members: tuple[int, ...], *, leaving_urls: bool = False)
 
 def is_outdated(one: Cluster, number: int) -> bool:
     """Whether its current or running file set is not the desired one."""
-    host, wanted = one.hosts[number - 1], one.target.revision
+    host, wanted = one.hosts[number - 1], one.target.file_set
     runs = host.running or wanted
     return host.current != wanted or revised(runs).restart != revised(wanted).restart

@@ -67,7 +67,7 @@ def _with_file_sets(one: Cluster, seen: Observation, members: Desired) -> Desire
     last_good = {
         f"m{number}": LastGood(file_set=revised(host.last_good), configuration=everybody, expires=1)
         for number, host in enumerate(one.hosts, 1)
-        if host.last_good and host.last_good != one.target.revision
+        if host.last_good and host.last_good != one.target.file_set
     }
     return with_healthy_file_sets(seen, members, last_good, "") if last_good else members
 
@@ -75,12 +75,12 @@ def _with_file_sets(one: Cluster, seen: Observation, members: Desired) -> Desire
 @cache
 def _file_set(one: Cluster, number: int) -> str:
     """The name of the file set that the restore gives this member."""
-    if one.hosts[number - 1].last_good in {None, one.target.revision}:
-        return one.target.revision
+    if one.hosts[number - 1].last_good in {None, one.target.file_set}:
+        return one.target.file_set
     everybody = wanted(one.target)
     alone = copy_with(everybody, members=(everybody.target(f"m{number}"),))
     [target] = _with_file_sets(one, observation(look(one)), alone).members
-    return next(name for name, file_set in FILE_SETS.items() if file_set == target.revision)
+    return next(name for name, file_set in FILE_SETS.items() if file_set == target.file_set)
 
 
 def doing(step: Step, one: Cluster) -> Doing:

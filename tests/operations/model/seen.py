@@ -27,9 +27,9 @@ UNITS = {
 @cache
 def wanted(target: real.DesiredMember) -> Desired:
     """The desired state in the format of operations."""
-    everybody = desired(max(target.members), revised(target.revision))
+    everybody = desired(max(target.members), revised(target.file_set))
     members = tuple(everybody.target(f"m{number}") for number in target.members)
-    asked = f"3.{MINOR[target.revision]}" if target.downgrade else ""
+    asked = f"3.{MINOR[target.file_set]}" if target.downgrade else ""
     return copy_with(
         everybody,
         pause_after=target.pause,

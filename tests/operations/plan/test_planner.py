@@ -60,7 +60,7 @@ def assert_safe(step: Step, seen: Observation, wanted: Desired) -> None:
         case Start():
             assert not any(seen[name].identity and not seen[name].data for name in step.members)
         case RenewCertificates():
-            assert all(seen[name].restart == wanted.target(name).revision.restart for name in step.members)
+            assert all(seen[name].restart == wanted.target(name).file_set.restart for name in step.members)
             assert all(seen[name].unit.is_started for name in step.members)
         case Roll():
             assert identities

@@ -4,7 +4,7 @@ import pytest
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings
-from etcd_cluster.operations.preflight.facts import HostVisit, Reach
+from etcd_cluster.operations.preflight.facts import GatheredFacts, Reach
 from etcd_cluster.operations.preflight.finding import Finding
 from tests.operations.looks import bad, facts, look, wanted
 
@@ -27,8 +27,8 @@ def ufw(*rules: str) -> tuple[str, ...]:
     return ("ufw deny (incoming), allow (outgoing)", *(f"ufw_rule {rule}" for rule in rules))
 
 
-def found(visit: HostVisit, **keys: object) -> list[Finding]:
-    return [one for one in all_findings(copy_with(wanted(), **keys), visit) if one.level != "ok"]
+def found(gathered: GatheredFacts, **keys: object) -> list[Finding]:
+    return [one for one in all_findings(copy_with(wanted(), **keys), gathered) if one.level != "ok"]
 
 
 @pytest.mark.parametrize(
@@ -73,20 +73,20 @@ def test_each_usual_way_to_open_the_port_is_enough(lines: tuple[str, ...]) -> No
 
 
 def test_rules_only_for_members_leave_out_clients_and_metrics() -> None:
-    visit = look(*ufw(*(f"allow tcp 2379,2380 0.0.0.0/0 any 192.0.2.{number} in" for number in (2, 3))))
-    [finding] = found(visit)
+    gathered = look(*ufw(*(f"allow tcp 2379,2380 0.0.0.0/0 any 192.0.2.{number} in" for number in (2, 3))))
+    [finding] = found(gathered)
     assert (finding.level, finding.found) == ("warning", "ufw has no rule that lets clients reach port 2379")
-    [finding] = found(visit, client_networks=("10.1.0.0/16",), metrics_networks=("10.2.0.0/16",))
+    [finding] = found(gathered, client_networks=("10.1.0.0/16",), metrics_networks=("10.2.0.0/16",))
     assert finding.found.endswith("10.1.0.0/16 reach port 2379, or 10.2.0.0/16 reach port 2381")
     assert "2379,2380,2381/tcp" in finding.fix
 
 
 def test_a_connection_that_lacks_a_rule_is_reported_once_unless_the_run_adds_the_rule() -> None:
-    visit = look(*firewalld("ports: 2379/tcp"), reaches=BLOCKED)
-    [finding] = found(visit)
+    gathered = look(*firewalld("ports: 2379/tcp"), reaches=BLOCKED)
+    [finding] = found(gathered)
     assert (finding.level, finding.found) == ("error", "firewalld has no rule that lets m2, m3 reach port 2380")
-    assert [one.check for one in bad(visit, skip=("firewall",))] == ["reach"]
-    assert not found(visit, open_firewall=True)
+    assert [one.check for one in bad(gathered, skip=("firewall",))] == ["reach"]
+    assert not found(gathered, open_firewall=True)
 
 
 def test_a_connection_that_fails_despite_a_rule_names_the_firewall() -> None:
@@ -95,7 +95,7 @@ def test_a_connection_that_fails_despite_a_rule_names_the_firewall() -> None:
 
 
 def test_members_that_are_cut_off_get_the_command_also_with_the_key() -> None:
-    visit = look(*ufw(), "mark identity.json", reaches=BLOCKED)
-    visit.hosts["m2"] = facts("m2", "mark identity.json")
-    [finding] = found(visit, open_firewall=True)
+    gathered = look(*ufw(), "mark identity.json", reaches=BLOCKED)
+    gathered.hosts["m2"] = facts("m2", "mark identity.json")
+    [finding] = found(gathered, open_firewall=True)
     assert finding.fix.startswith("if the cluster has no quorum, on the host, run as root:\n  ufw allow")

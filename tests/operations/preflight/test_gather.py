@@ -10,7 +10,7 @@ import pytest
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import ScriptError, UnreachableError
 from etcd_cluster.operations.preflight.evaluate import all_findings
-from etcd_cluster.operations.preflight.gather import visit_hosts
+from etcd_cluster.operations.preflight.gather import gather_facts
 from etcd_cluster.operations.ssh.script import Script
 from tests.minimal_host import path_without
 from tests.operations.looks import PRINTED, wanted
@@ -59,8 +59,8 @@ def findings(url: str = "", **first: str):
             return Host(name, script, **(first if name == "m1" else {}))
 
     desired = copy_with(wanted(), preflight=copy_with(wanted().preflight, url=url))
-    visit = asyncio.run(visit_hosts(desired, Hosts()))
-    return [one for one in all_findings(desired, visit) if one.level != "ok"]
+    gathered = asyncio.run(gather_facts(desired, Hosts()))
+    return [one for one in all_findings(desired, gathered) if one.level != "ok"]
 
 
 @pytest.mark.parametrize("question", ["facts", "clock", "listen"])

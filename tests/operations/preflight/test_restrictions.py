@@ -4,19 +4,21 @@ import pytest
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings, blocking_errors
-from etcd_cluster.operations.preflight.facts import HostVisit, parse_failed_sandboxes
+from etcd_cluster.operations.preflight.facts import GatheredFacts, parse_failed_sandboxes
 from etcd_cluster.operations.preflight.gather import UNIT_FILE
 from etcd_cluster.operations.preflight.sandboxes import sandbox_settings, unknown_settings
 from etcd_cluster.operations.state.desired import Desired
 from tests.operations.looks import bad, facts, look, wanted
 
 
-def tried(printed: str, *more_facts: str) -> HostVisit:
+def tried(printed: str, *more_facts: str) -> GatheredFacts:
     return copy_with(look(*more_facts), failed_sandboxes={"m1": parse_failed_sandboxes(printed)})
 
 
-def blocking_checks(visit: HostVisit, desired: Desired) -> list[str]:
-    return [one.check for one in blocking_errors(all_findings(desired, visit), desired, visit, set(desired.names))]
+def blocking_checks(gathered: GatheredFacts, desired: Desired) -> list[str]:
+    return [
+        one.check for one in blocking_errors(all_findings(desired, gathered), desired, gathered, set(desired.names))
+    ]
 
 
 def test_the_trial_has_the_protections_of_the_unit_and_needs_no_installation() -> None:
@@ -51,14 +53,14 @@ def test_only_a_sandbox_in_which_etcd_cannot_start_is_an_error(printed: str, lev
 
 
 def test_restrictions_stop_a_new_cluster_but_no_adoption() -> None:
-    visit = tried("member trial 217", "read_only_hosts yes")
-    assert blocking_checks(visit, wanted()) == ["system", "sandbox"]
-    assert blocking_checks(visit, copy_with(wanted(), adopt="a1")) == []
+    gathered = tried("member trial 217", "read_only_hosts yes")
+    assert blocking_checks(gathered, wanted()) == ["system", "sandbox"]
+    assert blocking_checks(gathered, copy_with(wanted(), adopt="a1")) == []
 
 
 @pytest.mark.parametrize("member", ["m1", "m2"])
 @pytest.mark.parametrize("sign", ["ours 7", "mark identity.json"])
 def test_restrictions_are_warnings_in_a_cluster_that_runs_or_has_run(member: str, sign: str) -> None:
-    visit = tried("member trial 217")
-    visit = copy_with(visit, hosts=visit.hosts | {member: facts(member, sign, "read_only_hosts yes")})
-    assert [finding.level for finding in bad(visit)] == ["warning", "warning"]
+    gathered = tried("member trial 217")
+    gathered = copy_with(gathered, hosts=gathered.hosts | {member: facts(member, sign, "read_only_hosts yes")})
+    assert [finding.level for finding in bad(gathered)] == ["warning", "warning"]

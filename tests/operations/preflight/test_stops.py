@@ -2,11 +2,11 @@
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings, blocking_errors, preflight_refusal
-from etcd_cluster.operations.preflight.facts import HostVisit
+from etcd_cluster.operations.preflight.facts import GatheredFacts
 from tests.operations.looks import bad, facts, look, unreachable, wanted
 
 
-def stops(seen: HostVisit, member: str, existing: tuple[str, ...] = ("m1", "m2", "m3")) -> bool:
+def stops(seen: GatheredFacts, member: str, existing: tuple[str, ...] = ("m1", "m2", "m3")) -> bool:
     asked = wanted(existing=existing)
     return bool(blocking_errors(all_findings(asked, seen), asked, seen, {member}))
 
@@ -29,7 +29,7 @@ def test_an_unreachable_host_is_a_finding() -> None:
 
 
 def test_after_a_passed_preflight_only_a_rejected_login_stops_a_member() -> None:
-    def again(seen: HostVisit, member: str) -> bool:
+    def again(seen: GatheredFacts, member: str) -> bool:
         return bool(blocking_errors(all_findings(wanted(), seen), wanted(), seen, {member}, again=True))
 
     assert not again(unreachable(), "m1")
@@ -41,7 +41,7 @@ def test_after_a_passed_preflight_only_a_rejected_login_stops_a_member() -> None
 
 
 def test_only_the_member_that_gathered_the_facts_prints_the_list() -> None:
-    def printed(seen: HostVisit, member: str) -> str:
+    def printed(seen: GatheredFacts, member: str) -> str:
         return str(preflight_refusal(all_findings(wanted(), seen), wanted(), seen, member))
 
     new = look(lacks=("nft",))

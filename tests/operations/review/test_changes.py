@@ -274,7 +274,7 @@ def test_a_replaced_vm_and_an_outage_are_cautions() -> None:
 
 def test_each_step_has_its_reason() -> None:
     wanted = desired(3)
-    file_set = wanted.target("m1").revision.model_dump()
+    file_set = wanted.target("m1").file_set.model_dump()
     same = Changes(file_sets={"m1": file_set})
     roll = Roll(members=("m1",), restarted=True)
     both = edited({"settings": {"quota": "4GiB"}, "client_networks": ["10.20.0.0/16"]})

@@ -95,7 +95,7 @@ class AdoptionScripts:
         if kept is None:
             return
         machine.identity, machine.initial = kept.identity, kept.initial
-        machine.current = machine.last_good = kept.revision
+        machine.current = machine.last_good = kept.file_set
         machine.kept = replace(kept, stage="")  # its certificates are still in the former file set
-        if machine.running != kept.revision:
+        if machine.running != kept.file_set:
             machine.start()

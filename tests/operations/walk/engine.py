@@ -213,7 +213,7 @@ class Up:
         if not (is_same_host and resources.installed and machine.power == "on"):
             return False
         lines = [*(f"store /opt/etcd/{store}" for store in machine.installed), "user yes" if machine.has_user else ""]
-        command = "".join(f" /opt/etcd/{store}" for store in resources.installed[0].stores)
+        command = "".join(f" /opt/etcd/{store}" for store in resources.installed[0].directories)
         return bool(Inventory.read("\n".join(lines)).missing(command, ""))
 
     def _member(self, member: Declared) -> Iterator[Task]:
@@ -265,7 +265,7 @@ class Up:
         if error:
             raise OperationError(str(error), *self.warning)
         self.run.change()
-        machine.installed, machine.has_user = machine.installed | {*made.stores}, True
+        machine.installed, machine.has_user = machine.installed | {*made.directories}, True
         machine.backups, resources.installed = self.configuration.backup, inputs
         settle(self.world)
 

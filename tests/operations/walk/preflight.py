@@ -2,7 +2,7 @@
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.preflight.evaluate import all_findings, blocking_errors, preflight_refusal
-from etcd_cluster.operations.preflight.facts import HostVisit
+from etcd_cluster.operations.preflight.facts import GatheredFacts
 from etcd_cluster.operations.preflight.gather import _unreachable_host
 from etcd_cluster.operations.state.desired import Desired
 from tests.operations.looks import facts, look
@@ -11,18 +11,18 @@ from tests.operations.walk.hosts import Connections, Run
 
 def run_preflight(run: Run, desired: Desired, member: str) -> None:
     """RefusalError if an unreachable host stops the first run of this member."""
-    visit = _visit(run, desired)
-    if not visit.unreachable:
+    gathered = _gather(run, desired)
+    if not gathered.unreachable:
         return
     existing = tuple(one.name for one in desired.members if not one.data_volume)
     all_existing = copy_with(desired.preflight, existing=existing)
     desired = copy_with(desired, preflight=all_existing)
-    findings = all_findings(desired, copy_with(visit, hosts={}))
-    if blocking_errors(findings, desired, visit, {member}):
-        raise preflight_refusal(findings, desired, visit, member)
+    findings = all_findings(desired, copy_with(gathered, hosts={}))
+    if blocking_errors(findings, desired, gathered, {member}):
+        raise preflight_refusal(findings, desired, gathered, member)
 
 
-def _visit(run: Run, desired: Desired) -> HostVisit:
+def _gather(run: Run, desired: Desired) -> GatheredFacts:
     connections = Connections(run, desired.members)
     hosts, unreachable = {}, {}
     for name in connections.names:

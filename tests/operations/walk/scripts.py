@@ -107,7 +107,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
 
     def require_file_set(self) -> FileSet:
         file_set = FileSet(**{part: self[part.upper()] for part in FileSet.model_fields})
-        missing = {*file_set.stores} - self.machine.installed
+        missing = {*file_set.directories} - self.machine.installed
         self.check(not missing, "not_uploaded", path=f"/opt/etcd/{min(missing, default='')}")
         assert self.machine.kept or "-former" not in file_set.credentials, f"{self.name} has no former certificates"
         return file_set

@@ -52,7 +52,7 @@ class Kept:
     trusted: tuple[str, ...]
     identity: str
     initial: str
-    revision: FileSet
+    file_set: FileSet
 
 
 @dataclass

@@ -79,7 +79,7 @@ async def keep_former_snapshot(
     """Save a verified snapshot of the etcd to adopt on its host, and print the path."""
     variables = {
         **_variables(name, former, desired),
-        "RELEASE": desired.target(name).revision.release,
+        "RELEASE": desired.target(name).file_set.release,
         "NAME": SNAPSHOT,
         "SIZE": str(observation.statuses[name].db_size),
     }

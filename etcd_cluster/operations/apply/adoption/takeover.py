@@ -196,7 +196,7 @@ def _former_variables(former: FormerEtcd, desired: Desired) -> dict[str, str]:
         "MOVES_DISK": "yes" if process.moves_disk else "",
         "PROGRAM": process.program,
         "OWNER": process.owner,
-        "FORMER_REVISION": former.revision,
+        "FORMER_REVISION": former.file_set,
         "MANIFESTS": MANIFESTS,
         "STOP_SECONDS": str(min(STOP_SECONDS, int(desired.limits.step / 2))),
     }
@@ -232,7 +232,7 @@ def _take_over_script(name: str, former: FormerEtcd, desired: Desired, *, is_new
     }
     variables = {
         **shared,
-        **desired.target(name).revision.variables,
+        **desired.target(name).file_set.variables,
         "PID": str(former.process.pid) if is_new else "",
         "RECORD": former.model_dump_json(),
         "GIVE_BACK": Script("adoption_by_hand", by_hand).text,

@@ -137,7 +137,7 @@ def _start_learner_script(observation: Observation, desired: Desired, name: str)
     ]
     token = next(identity.token for identity in observation.identities.values())
     initial = render_initial([*others, learner], learner, state="existing", token=token)
-    variables = {"INITIAL": initial, **desired.target(name).revision.variables}
+    variables = {"INITIAL": initial, **desired.target(name).file_set.variables}
     return Script("start_learner", {**variables, "REBUILD": rebuild_mark(desired, name)})
 
 

@@ -54,14 +54,14 @@ async def roll_member(
     try:
         healthy = await wait_healthy(checked, hosts, "step", judge, tries_links=checked == desired)
     except NotHealthyError as error:
-        if (host.last_good or host.current) == target.revision.id:
+        if (host.last_good or host.current) == target.file_set.id:
             raise
         others = _describe_others(name, observation, desired)
         await _roll_back(step, host, checked, hosts, error, others=others)
-    await hosts.run(name, Script("mark_last_good", {"REVISION": target.revision.id}))
+    await hosts.run(name, Script("mark_last_good", {"REVISION": target.file_set.id}))
     if checked != desired:  # the observation does not cover all members
         return None
-    return healthy.with_hosts(copy_with(healthy[name], last_good=target.revision.id))
+    return healthy.with_hosts(copy_with(healthy[name], last_good=target.file_set.id))
 
 
 async def _record_running_file_set(host: ObservedHost, hosts: Hosts) -> ObservedHost:
@@ -158,7 +158,7 @@ async def _is_release_too_old(
     Its data is migrated a few seconds after the new release starts, healthy or not, and no other
     member can report that. Only a start shows whether the previous release can still read the data.
     """
-    if not is_minor_upgrade(release, desired.target(name).revision.version):
+    if not is_minor_upgrade(release, desired.target(name).file_set.version):
         return False
     observation = await observe(desired, hosts)
     # Only if etcd does not start: a member that starts slowly may have a long log to read.

@@ -140,7 +140,7 @@ async def _try_member(
         f"restart {name} without the previous CA, "
         f"then wait {seconds:.0f} s for clients that it refuses"
     )
-    await hosts.run(name, _trial_script("drop_previous", desired.target(name).revision))
+    await hosts.run(name, _trial_script("drop_previous", desired.target(name).file_set))
     await wait_healthy(desired, hosts, "step")
     await _test_journal(trial, desired, hosts)
     if not trial.has_journal:
@@ -226,7 +226,7 @@ async def _find_new_certificates(
     if not _undecided_clients(trial):
         return
     earlier = await read_connections(name, desired, hosts)
-    await hosts.run(name, _trial_script("serve_chain", desired.target(name).revision))
+    await hosts.run(name, _trial_script("serve_chain", desired.target(name).file_set))
     end = hosts.clock() + CHAIN
     async for lasting in _lasting_connections(trial, desired, hosts, interrupts):
         trial.with_certificate |= {client_name(source, name) for source in lasting - earlier}

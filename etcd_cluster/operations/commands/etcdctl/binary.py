@@ -105,7 +105,7 @@ def _etcdctl_of(release: ReleaseSpec) -> Path:
     """Return the path of the release's etcdctl, unpacked on first use, or raise OperationError."""
     if release.directory:
         return Path(release.etcdctl)
-    target = UNPACKED / release.store
+    target = UNPACKED / release.directory_name
     if target.exists():
         return target
     try:
@@ -133,7 +133,7 @@ def _unpack(release: ReleaseSpec, program: Path) -> None:
 
 
 def _open_archive(release: ReleaseSpec) -> AbstractContextManager[IO[bytes]]:
-    file = Path(release.archive or UPLOADS / release.store)
+    file = Path(release.archive or UPLOADS / release.directory_name)
     return open_url(release.url) if release.url and not file.exists() else file.open("rb")
 
 

@@ -59,8 +59,8 @@ class FoundCluster:
         `spec` lacks `backup`, because the credentials for the store are set later.
         """
         desired = desired_state(spec)
-        file_set = copy_with(UNDECIDED, release=spec.release.store)
-        members = tuple(copy_with(member, revision=file_set) for member in desired.members)
+        file_set = copy_with(UNDECIDED, release=spec.release.directory_name)
+        members = tuple(copy_with(member, file_set=file_set) for member in desired.members)
         desired = copy_with(desired, members=members, token_prefix=NO_PREFIX)
         state = replace(self.state, backups=None) if has_backup else self.state
         return judge_adoption(state, desired, replace(spec, profile=KUBERNETES))

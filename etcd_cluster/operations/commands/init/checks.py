@@ -12,7 +12,7 @@ from etcd_cluster.operations.errors import InvalidInputError
 from etcd_cluster.operations.invocation import manual_page
 from etcd_cluster.operations.preflight.evaluate import all_findings
 from etcd_cluster.operations.preflight.finding import Finding, error
-from etcd_cluster.operations.preflight.gather import visit_hosts
+from etcd_cluster.operations.preflight.gather import gather_facts
 from etcd_cluster.operations.preflight.uploads import Uploads
 from etcd_cluster.operations.stack.logins import host_access
 from etcd_cluster.operations.state.desired import (
@@ -37,16 +37,16 @@ async def preflight_findings(spec: ClusterSpec) -> list[Finding]:
     """Run the preflight on all hosts, using the SSH settings that the stack will contain."""
     desired = desired_state(spec)
     async with Uploads(desired.members, desired.limits, patience=0) as hosts:
-        visit = await visit_hosts(desired, hosts)
+        gathered = await gather_facts(desired, hosts)
         if spec.release.pushed:
-            visit = copy_with(visit, failed_uploads=await hosts.failed(visit.hosts))
-    findings = list(all_findings(desired, visit))
+            gathered = copy_with(gathered, failed_uploads=await hosts.failed(gathered.hosts))
+    findings = list(all_findings(desired, gathered))
     occupied = error(
         "leftovers",
         "this host has a member of another stack",
         f"use that stack, or destroy it. If its state is lost, read {manual_page('recovery')}",
     )
-    for name, facts in visit.hosts.items():
+    for name, facts in gathered.hosts.items():
         if (facts.is_running or facts.marks) and not spec.adopt:
             findings.append(copy_with(occupied, host=name))
     return findings
@@ -57,7 +57,7 @@ def desired_state(spec: ClusterSpec) -> Desired:
     members = []
     for name, member in spec.members.items():
         if isinstance(member, SshMember):
-            login = host_access(spec.ssh, name, member, member.login_address)
+            login = host_access(spec.configuration.ssh, name, member, member.login_address)
             address = str(member.address)
             members.append(DesiredMember(name=name, address=address, host=login, host_identity=""))
     preflight = DesiredPreflight(

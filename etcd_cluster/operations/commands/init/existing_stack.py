@@ -66,7 +66,7 @@ def read_stack(name: str) -> ExistingStack:
         addresses=_addresses(file),
         host_keys=host_keys,
         common=_mapping_at(file, "ssh"),
-        ssh=spec.ssh if spec else None,
+        ssh=spec.configuration.ssh if spec else None,
         hypervisors=_hypervisors(file),
     )
 

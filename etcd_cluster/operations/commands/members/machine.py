@@ -20,18 +20,15 @@ from etcd_cluster.operations.state.observed import Observation
 
 @dataclass(frozen=True)
 class OnMachine(HostsAction[MemberOptions]):
-    """An action that passes the roster and the notes about one member to its `work` function."""
+    """Calls `work` with all members in the stack's state, and notes about the named member."""
 
     work: Callable[[MemberOptions, Desired, Hosts, MemberNotes], Awaitable[Answer]]
     read: Callable[[Desired, str], tuple[Desired, MemberNotes]] = read_member_roster
 
-    async def _work(self, options: MemberOptions, desired: Desired) -> Answer:
+    async def _refresh_and_run(self, options: MemberOptions, desired: Desired) -> Answer:
         roster, notes = await asyncio.to_thread(self.read, desired, options.member)
-
-        def work(options: MemberOptions, desired: Desired, hosts: Hosts) -> Awaitable[Answer]:
-            return self.work(options, desired, hosts, notes)
-
-        return await self._with_connections(work, options, roster)
+        async with self._connect(options, roster) as (connected, hosts):
+            return await self.work(options, connected, hosts, notes)
 
 
 def require_all_members(notes: MemberNotes) -> None:

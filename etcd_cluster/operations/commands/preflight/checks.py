@@ -1,7 +1,6 @@
 """Checks hosts and reports warnings. The whole run waits for this, so it imports no planner."""
 
-import json
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 
 from etcd_cluster.etcd.text_layout import paragraphs
 from etcd_cluster.operations.commands.shared.diagnostics import warn
@@ -11,7 +10,11 @@ from etcd_cluster.operations.preflight.finding import (
     group_by_fix,
     problem_lines,
 )
-from etcd_cluster.operations.preflight.run import results_without_waiting, run_preflight
+from etcd_cluster.operations.preflight.run import (
+    findings_json,
+    results_without_waiting,
+    run_preflight,
+)
 from etcd_cluster.operations.stack import local_notes
 from etcd_cluster.operations.stack.cache import SharedResult
 from etcd_cluster.operations.stack.lock import lock_name
@@ -26,22 +29,19 @@ def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> st
     """
     findings = run_preflight(desired, member, again=again)
     _report_warnings(desired, findings, [member] if member else desired.names)
-    return findings
+    return findings_json(findings)
 
 
 def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict[str, SharedResult]:
     """Check the hosts without waiting for any to boot, and return the passed results by member."""
-    results = results_without_waiting(desired, member, again=again)
-    if results:
-        first = next(iter(results.values()))  # every result contains the findings of all hosts
-        _report_warnings(desired, first.text, results)
+    findings, results = results_without_waiting(desired, member, again=again)
+    _report_warnings(desired, findings, results)
     return results
 
 
-def _report_warnings(desired: Desired, findings: str, names: Collection[str]) -> None:
-    """Print the warnings in the JSON `findings` for the hosts in `names`, once per Pulumi run."""
-    parsed = map(Finding.model_validate, json.loads(findings))
-    problems = [one for one in parsed if one.level != "ok" and one.host in names]
+def _report_warnings(desired: Desired, findings: Iterable[Finding], names: Collection[str]) -> None:
+    """Print the warnings in `findings` for the hosts in `names`, once per Pulumi run."""
+    problems = [one for one in findings if one.level != "ok" and one.host in names]
     hosts = _unreported(desired, {one.host for one in problems})
     for group in group_by_fix(one for one in problems if one.host in hosts):
         fix = "".join(_unreported(desired, {group[0].fix}))

@@ -131,7 +131,7 @@ def untried_members(observation: Observation, restored: Desired) -> tuple[str, .
     return tuple(
         target.name
         for target in restored.members
-        if observation[target.name].last_good != target.revision.id
+        if observation[target.name].last_good != target.file_set.id
     )
 
 

@@ -1,7 +1,9 @@
 """Restores a snapshot next to the data of the running members, without affecting clients."""
 
 import secrets
-from contextlib import suppress
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
+from dataclasses import replace
 from datetime import UTC, datetime
 
 from etcd_cluster.etcd.copies import copy_with
@@ -72,11 +74,7 @@ async def prepare_restore(
     options: RestoreOptions, desired: Desired, observation: Observation, hosts: Hosts
 ) -> PreparedRestore | Answer:
     """Stage the snapshot on all hosts while etcd runs. Return an Answer if already restored."""
-    _check_hosts(observation, desired)
-    if options.disable_auth and (contradiction := refuse_disabling(desired)):
-        raise contradiction.error()
-    if copies := refuse_manifest_copies(observation, desired):
-        raise copies.error()
+    _check_request(options, observation, desired)
     servers = declared_servers(observation, desired)
     connected = await connected_clients(desired, hosts)
     await hosts.lock(desired.names)
@@ -91,7 +89,7 @@ async def prepare_restore(
     if is_restored(observation, source.sha256) and not options.again:
         source.close()
         return await confirm_earlier_restore(options, desired, observation, hosts)
-    try:
+    async with _abandoned_on_error(source, desired, hosts):
         await deliver_snapshot(source, desired.names, hosts, RESTORED)
         contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
         restored = await choose_file_sets(options, desired, observation, contents.minor, hosts)
@@ -110,6 +108,44 @@ async def prepare_restore(
             without_client_hosts(restored),
             hosts,
         )
+
+    [revision] = {host.restore.revision for host in ready.hosts if host.restore}
+    proposal = Proposal(
+        cluster=desired.cluster,
+        stack=desired.stack.rpartition("/")[2],
+        addresses={member.name: member.address for member in desired.members},
+        snapshot=snapshot,
+        revision=revision,
+        member_revisions={name: status.revision for name, status in ready.statuses.items()},
+        members=desired.names,
+        lost=options.lost,
+        reinstalled=reinstalled,
+        clients=tuple(lines_before(clients, desired, connected)),
+        patroni=patroni,
+        has_kubernetes=may_have_kubernetes(clients, desired),
+        servers=servers,
+        kept=not_as_configured(restored, desired),
+        untried=untried_members(observation, restored),
+        auth_limits=tuple(describe_limits(accounts, desired)) if accounts else None,
+        sets_users=bool(desired.authentication),
+        keeps_other_users=bool(desired.adopt),
+        quota_warning=quota_warning(contents.size, quota, desired),
+        corrupt=contents.corrupt,
+        releases=_changed_releases(observation, restored),
+    )
+    proposal = _with_source(proposal, source, observation)
+    return PreparedRestore(
+        observation=with_clients, desired=desired, restored=restored, proposal=proposal
+    )
+
+
+@asynccontextmanager
+async def _abandoned_on_error(
+    source: SnapshotSource, desired: Desired, hosts: Hosts
+) -> AsyncIterator[None]:
+    """Close `source` after this context. On an error, also delete the staged files on the hosts."""
+    try:
+        yield
     except BaseException as error:  # also an interrupt
         await abandon_restore(desired, hosts)
         if isinstance(error, ScriptError):
@@ -118,43 +154,20 @@ async def prepare_restore(
     finally:
         source.close()
 
-    [revision] = {host.restore.revision for host in ready.hosts if host.restore}
-    member_revisions = {name: status.revision for name, status in ready.statuses.items()}
+
+def _with_source(proposal: Proposal, source: SnapshotSource, observation: Observation) -> Proposal:
+    """Return `proposal` with the origin of the snapshot, and the backups that may be better."""
     disagreeing = _disagreeing_backup(source)
-    auth_limits = tuple(describe_limits(accounts, desired)) if accounts else None
-    proposal = Proposal(
-        cluster=desired.cluster,
-        stack=desired.stack.rpartition("/")[2],
-        addresses={member.name: member.address for member in desired.members},
-        snapshot=snapshot,
-        revision=revision,
-        member_revisions=member_revisions,
-        members=desired.names,
-        lost=options.lost,
-        reinstalled=reinstalled,
-        clients=tuple(lines_before(clients, desired, connected)),
-        patroni=patroni,
-        has_kubernetes=may_have_kubernetes(clients, desired),
-        servers=servers,
+    return replace(
+        proposal,
         rescued=source.rescued,
         from_file=source.file is not None and not source.member,
         other_cluster=source.other_cluster,
         shares_store=source.other_cluster and not is_store_read_only(observation),
         beside=source.beside,
-        newer=_newer_backup(observation, source, revision, disagreeing),
+        newer=_newer_backup(observation, source, proposal.revision, disagreeing),
         disagreeing=disagreeing,
-        kept=not_as_configured(restored, desired),
-        untried=untried_members(observation, restored),
-        auth_limits=auth_limits,
-        sets_users=bool(desired.authentication),
-        keeps_other_users=bool(desired.adopt),
-        quota_warning=quota_warning(contents.size, quota, desired),
-        corrupt=contents.corrupt,
-        blamed=_blamed_member(source, observation),
-        releases=_changed_releases(observation, restored),
-    )
-    return PreparedRestore(
-        observation=with_clients, desired=desired, restored=restored, proposal=proposal
+        blamed=source.member if source.member and is_corrupt(observation[source.member]) else "",
     )
 
 
@@ -213,12 +226,15 @@ def _starts_without_authentication(options: RestoreOptions, desired: Desired) ->
     return options.disable_auth or desired.authentication is not None
 
 
-def _check_hosts(observation: Observation, desired: Desired) -> None:
+def _check_request(options: RestoreOptions, observation: Observation, desired: Desired) -> None:
+    """Raise RefusalError if the hosts or the options rule out a restore from any snapshot."""
     without_user = [name for name in desired.names if observation[name].lacks_user]
     refusal = (
         refuse_foreign(observation, desired)
         or refuse_restore_without_files(observation, desired, without_user)
         or refuse_masked_units(observation, desired)
+        or (refuse_disabling(desired) if options.disable_auth else None)
+        or refuse_manifest_copies(observation, desired)
     )
     if refusal:
         raise refusal.error()
@@ -290,16 +306,11 @@ def _revision_of(backup: Backup) -> int:
     return backup.revision or 0
 
 
-def _blamed_member(source: SnapshotSource, observation: Observation) -> str:
-    """Return the member that saved the snapshot if it has a CORRUPT alarm, otherwise ""."""
-    return source.member if source.member and is_corrupt(observation[source.member]) else ""
-
-
 def _changed_releases(observation: Observation, restored: Desired) -> dict[str, tuple[str, str]]:
     """Return (current version, new version) for each member whose etcd version changes."""
     releases = {}
     for target in restored.members:
         version = (observation[target.name].release or "").partition("-")[0]
-        if version and version != target.revision.version:
-            releases[target.name] = (version, target.revision.version)
+        if version and version != target.file_set.version:
+            releases[target.name] = (version, target.file_set.version)
     return releases

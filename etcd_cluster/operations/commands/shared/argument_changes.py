@@ -17,38 +17,38 @@ from etcd_cluster.operations.state.fixes import Action, ByHand, RemoveKey, SetKe
 
 
 def argument_changes(
-    runs: Mapping[str, str], other_runs: Mapping[str, str], *, image: bool
+    running: Mapping[str, str], other_running: Mapping[str, str], *, image: bool
 ) -> list[Action]:
     """Return the configuration edits that make a cluster run the release and settings of another.
 
-    `runs` and `other_runs` are the values that the two clusters run, by configuration key.
+    `running` and `other_running` are the values that the two clusters run, by configuration key.
     """
-    keys = differing_keys(effective_values(runs), effective_values(other_runs))
-    actions = _release_changes(other_runs) if RELEASE in keys else []
-    wanted = promoted_values(other_runs, ())
+    keys = differing_keys(effective_values(running), effective_values(other_running))
+    actions = _release_changes(other_running) if RELEASE in keys else []
+    wanted = promoted_values(other_running, ())
     for key in keys:
         if not key.startswith(SETTINGS):
             continue
         if key in wanted:
             actions.append(SetKey(key=key, value=wanted[key]))
-        elif not _is_of_profile(key, runs):
+        elif not _is_of_profile(key, running):
             actions.append(RemoveKey(key=key))
     if image and any(key.startswith("image.") for key in keys):
         actions.append(ByHand(task="copy_image", words="copy `image` from the other cluster"))
     return actions
 
 
-def _release_changes(other_runs: Mapping[str, str]) -> list[Action]:
-    version = release_version(other_runs[RELEASE])
+def _release_changes(other_running: Mapping[str, str]) -> list[Action]:
+    version = release_version(other_running[RELEASE])
     actions: list[Action] = [SetKey(key="release.version", value=version)]
-    if sha256 := other_runs.get(RELEASE_SHA256):
+    if sha256 := other_running.get(RELEASE_SHA256):
         actions.append(SetKey(key=RELEASE_SHA256, value=sha256))
     words = "write the directory, archive or url of this release"
     return [*actions, ByHand(task="set_release_source", words=words)]
 
 
-def _is_of_profile(key: str, runs: Mapping[str, str]) -> bool:
+def _is_of_profile(key: str, running: Mapping[str, str]) -> bool:
     """Return whether the cluster's value for `key` equals the default that its `profile` sets."""
     if key not in PROFILE_KEYS:
         return False
-    return effective_values(runs)[key] == profile_value(key, runs.get(PROFILE))
+    return effective_values(running)[key] == profile_value(key, running.get(PROFILE))

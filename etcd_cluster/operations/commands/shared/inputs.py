@@ -50,7 +50,7 @@ def _configured_value(desired: Desired, key: str) -> str:
     """Return the value of a configuration key, or "" if this command cannot read it."""
     for member in desired.members:
         # Only an input with file sets has `rebuild`, and only for existing hosts.
-        has_rebuild = member.revision != UNDECIDED and not member.data_volume
+        has_rebuild = member.file_set != UNDECIDED and not member.data_volume
         if has_rebuild and key == rebuild_action(member.name).key:
             return str(member.rebuild)
     # Slow to import, and only advice needs them.

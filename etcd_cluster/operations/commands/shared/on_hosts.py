@@ -2,7 +2,8 @@
 
 import asyncio
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from typing import Generic
 
@@ -46,21 +47,23 @@ class HostsAction(ABC, Generic[Options]):
         if self.runs_on_delete and not options.stack:
             desired = with_current_stack(desired)
 
-        def run_work() -> Answer:
-            return asyncio.run(self._work(options, desired))
+        def run() -> Answer:
+            return asyncio.run(self._refresh_and_run(options, desired))
 
         if not self.locks_stack or options.dry_run:
-            return run_work()
+            return run()
         print_place(options, desired)
         seconds = _seconds_to_wait(options, desired)
-        return change_under_lock(lock_name(desired), options.command, seconds, run_work)
+        return change_under_lock(lock_name(desired), options.command, seconds, run)
 
     @abstractmethod
-    async def _work(self, options: Options, desired: Desired) -> Answer: ...
+    async def _refresh_and_run(self, options: Options, desired: Desired) -> Answer: ...
 
-    async def _with_connections(
-        self, work: Work[Options], options: Options, desired: Desired
-    ) -> Answer:
+    @asynccontextmanager
+    async def _connect(
+        self, options: Options, desired: Desired
+    ) -> AsyncIterator[tuple[Desired, Hosts]]:
+        """Yield `desired`, with client hosts only if the command needs them, and connections."""
         if not self.with_clients:
             desired = without_client_hosts(desired)
         connections = Connections(
@@ -73,7 +76,7 @@ class HostsAction(ABC, Generic[Options]):
         if self.runs_on_delete and isinstance(options, MemberOptions):
             _count_silence(options.member, desired, connections)
         async with connections as hosts:
-            return await work(options, desired, hosts)
+            yield desired, hosts
 
 
 @dataclass(frozen=True)
@@ -84,10 +87,11 @@ class OnHosts(HostsAction[Options]):
     # Updates a desired state that Pulumi recorded long ago.
     refresh: Callable[[Options, Desired], Desired] | None = None
 
-    async def _work(self, options: Options, desired: Desired) -> Answer:
+    async def _refresh_and_run(self, options: Options, desired: Desired) -> Answer:
         if self.refresh:
             desired = await asyncio.to_thread(self.refresh, options, desired)
-        return await self._with_connections(self.work, options, desired)
+        async with self._connect(options, desired) as (connected, hosts):
+            return await self.work(options, connected, hosts)
 
 
 def _count_silence(name: str, desired: Desired, connections: Connections) -> None:

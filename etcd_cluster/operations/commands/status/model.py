@@ -71,7 +71,7 @@ class MemberStatus(Record):
     quota: int | None = None
     alarms: tuple[str, ...] = ()
     alarms_in_health: tuple[str, ...] = Field(default=(), exclude=True)
-    revision: str = ""  # the file set that the next start uses
+    file_set: str = Field(default="", serialization_alias="revision")  # for the next start
     running: str = ""  # the file set that the process was started from
     wanted: str  # the configured file set; empty if the member is not configured
     outdated: bool | None = None  # whether one of these two file sets is not the configured one
@@ -248,7 +248,7 @@ def _member_status(
         evidence=issue.evidence if issue else (),
         alarms_in_health=issue.alarms if issue else (),
         fix=issue.fix if issue else next(iter(own), ()),
-        wanted=target.revision.id,
+        wanted=target.file_set.id,
     )
     host = observation.reached.get(target.name)
     if host is None:
@@ -279,7 +279,7 @@ def _with_host_values(
     return copy_with(
         member,
         unit=f"{host.unit.active}/{host.unit.sub}",
-        revision=host.current or "",
+        file_set=host.current or "",
         running=host.running or "",
         outdated=is_outdated(host, target),
         quota=inspection.quota,

@@ -86,7 +86,7 @@ def member_row(member: MemberStatus) -> tuple[str, ...]:
         _number_cell(member.term),
         _number_cell(member.lag),
         f"{size_text(member.db_size)} / {size_text(member.quota)}",
-        f"{member.revision[:8] or '-'}{outdated}",
+        f"{member.file_set[:8] or '-'}{outdated}",
         _date_text(min(expiries)) if expiries else "-",
     )
 

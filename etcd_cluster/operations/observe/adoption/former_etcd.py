@@ -59,7 +59,7 @@ async def with_former_etcd(
         cluster_id=status.cluster_id if status else "",
         member_id=status.member_id if status else "",
         version=status.version if status else "",
-        revision=host.running or "",
+        file_set=host.running or "",
         members=_listed_members(answers["members"]),
         has_authentication=bool(answers["authentication"]) or is_denial("".join(errors)),
         is_denied=is_denial("".join(errors)),
@@ -137,7 +137,7 @@ async def _read_process(host: ObservedHost, desired: Desired, hosts: Hosts) -> F
         "PEER_PORT": str(desired.peer_port),
         "CLIENT_PORT": str(desired.client_port),
         "MANIFESTS": MANIFESTS,
-        "RELEASE": desired.target(host.name).revision.release or "none",
+        "RELEASE": desired.target(host.name).file_set.release or "none",
     }
     values = await read_values(host.name, Script("adoption_process", variables), desired, hosts)
     if not values:

@@ -73,14 +73,15 @@ def refuse_lost_names(spec: ClusterSpec, cluster: FormerCluster) -> Refusal | No
 
 
 def _refuse(spec: ClusterSpec, found: Iterable[Loss]) -> Refusal | None:
-    losses = {one.name: one for one in found if one.name not in spec.adopt_without}
+    waived = spec.configuration.adopt_without
+    losses = {one.name: one for one in found if one.name not in waived}
     if not losses:
         return None
     lines = [
         "clients may use these features of the cluster, but the configuration does not keep them:",
         *map(str, losses.values()),
         f"This line gives up all of them ({PAGE}):",
-        f"  {NAMESPACE}:adopt_without: {json.dumps([*spec.adopt_without, *losses])}\n",
+        f"  {NAMESPACE}:adopt_without: {json.dumps([*waived, *losses])}\n",
     ]
     words = "keep what a client needs, write the other names into `adopt_without`"
     return refusal("\n".join(lines), fix_option(ByHand(task="keep_or_give_up", words=words), UP))

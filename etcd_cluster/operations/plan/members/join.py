@@ -224,7 +224,7 @@ def _join_steps(observation: Observation, desired: Desired, name: str) -> Plan:
         return _newcomer_steps(host)
     if reason := _why_join_begins_again(observation, desired, host, entry):
         return rejoin_steps(host, entry, reason)
-    has_desired_file_set = host.current == desired.target(name).revision.id
+    has_desired_file_set = host.current == desired.target(name).file_set.id
     is_starting = has_desired_file_set and has_started_to_join(observation, host)
     steps: list[Step] = []
     if not host.data and not is_starting:

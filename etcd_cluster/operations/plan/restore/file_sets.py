@@ -37,7 +37,7 @@ def with_healthy_file_sets(
             and _can_work(previous, host, desired.member(target.name), snapshot_minor)
             and not _is_serving_desired(host, target)
         ):
-            members.append(copy_with(target, revision=previous.file_set))
+            members.append(copy_with(target, file_set=previous.file_set))
         else:
             members.append(target)
     restored = copy_with(desired, members=tuple(members))
@@ -54,7 +54,7 @@ def _with_previous_tools(restored: Desired, last_good: Mapping[str, LastGood]) -
     tools = []
     for member in restored.members:
         previous = last_good.get(member.name)
-        if previous and previous.file_set == member.revision and not previous.has_root_tools:
+        if previous and previous.file_set == member.file_set and not previous.has_root_tools:
             tools.append(DesiredUser(name=tools_user(member.name), has_all=True))
     return copy_with(restored, users=(*restored.users, *tools))
 
@@ -64,7 +64,7 @@ def not_as_configured(restored: Desired, desired: Desired) -> tuple[str, ...]:
     return names_of(
         member
         for member in restored.members
-        if member.revision != desired.target(member.name).revision
+        if member.file_set != desired.target(member.name).file_set
     )
 
 

@@ -35,7 +35,7 @@ def refuse_expired_certificates(
     names = [
         name
         for name, previous in last_good.items()
-        if previous.file_set.credentials == restored.target(name).revision.credentials
+        if previous.file_set.credentials == restored.target(name).file_set.credentials
         and previous.expires <= observation[name].clock
     ]
     if not names:

@@ -31,7 +31,7 @@ def starting_quota(restored: Desired, last_good: Mapping[str, LastGood]) -> int:
     quotas = []
     for member in restored.members:
         previous = last_good.get(member.name)
-        kept = previous.configuration if previous and previous.file_set == member.revision else ""
+        kept = previous.configuration if previous and previous.file_set == member.file_set else ""
         line = QUOTA_LINE.search(kept)
         quotas.append(int(line[1]) if line else restored.preflight.quota)
     return min(quotas)

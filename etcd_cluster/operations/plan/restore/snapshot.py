@@ -25,9 +25,9 @@ from etcd_cluster.operations.state.observed import Observation
 def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool) -> Refusal | None:
     """Return a refusal if etcd is too old for the snapshot (3.6 cannot start on 3.7 data)."""
     versions = {
-        target.revision.version
+        target.file_set.version
         for target in desired.members
-        if not can_read(target.revision, snapshot_minor)
+        if not can_read(target.file_set, snapshot_minor)
     }
     if not versions:
         return None
@@ -61,7 +61,7 @@ def refuse_distant_minors(desired: Desired) -> Refusal | None:
 
     Members without a last good file set start a release that no upgrade has checked.
     """
-    versions = {target.revision.version for target in desired.members}
+    versions = {target.file_set.version for target in desired.members}
     minors = [version_numbers(version)[1] for version in versions]
     if max(minors) - min(minors) <= 1:
         return None

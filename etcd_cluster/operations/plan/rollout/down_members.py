@@ -134,7 +134,7 @@ def _has_untested_file_set(host: ObservedHost) -> bool:
 
 def _can_renew(host: ObservedHost, target: DesiredMember) -> bool:
     """Return whether the member is running and can switch file sets without a restart."""
-    return host.unit.is_started and host.restart == target.revision.restart
+    return host.unit.is_started and host.restart == target.file_set.restart
 
 
 def _is_rejected_by_clients(host: ObservedHost) -> bool:

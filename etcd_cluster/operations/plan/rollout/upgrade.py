@@ -104,7 +104,7 @@ def refuse_other_minor(
     running = [
         version for other, version in _running_versions(observation).items() if other != name
     ]
-    wanted = _parse_version(release or desired.target(name).revision.version)
+    wanted = _parse_version(release or desired.target(name).file_set.version)
     if wanted and running and all(version.minor != wanted.minor for version in running):
         return membership_refusals.joining_with_another_minor(name, wanted, running)
     return None
@@ -201,7 +201,7 @@ def _release_version(directory: str | None) -> Version | None:
 
 
 def _desired_version(target: DesiredMember) -> Version | None:
-    return _parse_version(target.revision.version)
+    return _parse_version(target.file_set.version)
 
 
 @lru_cache

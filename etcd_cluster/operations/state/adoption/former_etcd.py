@@ -2,10 +2,12 @@
 
 from collections.abc import Mapping
 from datetime import datetime
-from typing import Literal
+from typing import Annotated, Literal
+
+from pydantic import ConfigDict
 
 from etcd_cluster.etcd import paths
-from etcd_cluster.operations.state.desired import Record
+from etcd_cluster.operations.state.desired import AS_REVISION, Record
 
 KEPT = paths.ROOT / "former"  # the files of the former etcd
 ADOPTED = "-adopted-"  # marks an adopted cluster's token: its ID alone proves no ownership
@@ -70,6 +72,8 @@ class FormerCertificate(Record):
 class FormerEtcd(Record):
     """A former etcd on one host: its process, certificates and reported status."""
 
+    model_config = ConfigDict(serialize_by_alias=True)
+
     process: FormerProcess
     elsewhere: tuple[str, ...] = ()  # paths that it uses, but that do not exist on the host
     server: FormerCertificate | None = None
@@ -78,7 +82,7 @@ class FormerEtcd(Record):
     member_id: str = ""
     name: str = ""  # in the member list
     version: str = ""
-    revision: str = ""  # its file set, if another stack started it
+    file_set: Annotated[str, AS_REVISION] = ""  # only if another stack started it
     # Name, peer URLs and client URLs of all members.
     members: tuple[tuple[str, str, str], ...] = ()
     resolved: Mapping[str, tuple[str, ...]] = {}  # the addresses of the DNS names in these URLs

@@ -26,7 +26,7 @@ def unfinished_takeover(host: ObservedHost, desired: Desired) -> Takeover | None
 def is_former_running(host: ObservedHost, former: FormerEtcd) -> bool:
     """Return whether the etcd process from before the adoption still runs on the host."""
     if former.process.starter == "stack":
-        return host.running == former.revision
+        return host.running == former.file_set
     return host.has_other_etcd
 
 

@@ -125,6 +125,6 @@ def _served_names(member: str, observation: Observation) -> tuple[str, ...]:
 
 
 def _next_names(target: DesiredMember, observation: Observation) -> tuple[str, ...]:
-    if target.revision.credentials.endswith(WITH_FORMER):
+    if target.file_set.credentials.endswith(WITH_FORMER):
         return _served_names(target.name, observation)
     return ("localhost", target.name.lower(), *target.names)

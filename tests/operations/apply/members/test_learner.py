@@ -54,7 +54,7 @@ def test_the_progress_never_has_more_than_the_whole() -> None:
 
 def test_a_learner_that_crashes_is_reported_before_the_limit() -> None:
     place = slow({0: 0, 900: 800})
-    place.bad_settings.add(("m4", place.wanted.target("m4").revision.settings))
+    place.bad_settings.add(("m4", place.wanted.target("m4").file_set.settings))
     began = place.now
     with pytest.raises(NotHealthyError, match=r"m4 cannot be promoted to a voter: .* etcd does not run"):
         run(place)

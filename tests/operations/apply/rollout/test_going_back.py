@@ -29,7 +29,7 @@ def test_the_last_member_does_not_return_to_a_minor_that_cannot_read_its_data(si
     sleep = place.sleep
 
     async def refusing(seconds: float) -> None:
-        all_run = {machine.running for machine in place.machines.values()} == {place.wanted.members[0].revision.id}
+        all_run = {machine.running for machine in place.machines.values()} == {place.wanted.members[0].file_set.id}
         place.expired = {"odd"} if all_run else set()
         await sleep(seconds)
 
@@ -38,7 +38,7 @@ def test_the_last_member_does_not_return_to_a_minor_that_cannot_read_its_data(si
         asyncio.run(converge(place.wanted, place))
     place.sleep, place.expired = sleep, set()  # type: ignore[method-assign]
     asyncio.run(converge(place.wanted, place))
-    assert {machine.running for machine in place.machines.values()} == {place.wanted.members[0].revision.id}
+    assert {machine.running for machine in place.machines.values()} == {place.wanted.members[0].file_set.id}
 
 
 def test_an_only_member_tries_the_previous_minor_and_gets_the_later_one_again_if_that_fails() -> None:
@@ -52,7 +52,7 @@ def test_an_only_member_tries_the_previous_minor_and_gets_the_later_one_again_if
             asyncio.run(converge(place.wanted, place))
     place.bad_settings, place.expired = set(), set()
     asyncio.run(converge(place.wanted, place))
-    assert place.machines["m1"].running == place.wanted.members[0].revision.id
+    assert place.machines["m1"].running == place.wanted.members[0].file_set.id
 
 
 def test_an_only_member_keeps_its_previous_settings_even_if_they_are_unhealthy_too() -> None:
@@ -71,7 +71,7 @@ def test_an_only_member_keeps_the_previous_minor_while_it_reads_a_long_log() -> 
     sleep = place.sleep
 
     async def reading(seconds: float) -> None:
-        if place.machines["m1"].current == place.wanted.members[0].revision.id:
+        if place.machines["m1"].current == place.wanted.members[0].file_set.id:
             place.expired = {"leaf"}  # from then on it runs, but does not answer
         await sleep(seconds)
 

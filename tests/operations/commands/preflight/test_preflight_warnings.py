@@ -1,18 +1,18 @@
 """Warnings of the preflight are reported once, for all hosts together."""
 
-import json
 from functools import partial
 
 import pytest
 
 from etcd_cluster.operations.commands.preflight import checks
+from etcd_cluster.operations.preflight.finding import Finding
 from etcd_cluster.operations.stack.cache import SharedResult
 from etcd_cluster.operations.stack.pulumi_run import PulumiRun
 from etcd_cluster.operations.state.desired import Desired
 
-SLOW = {"check": "fdatasync", "level": "warning", "found": "p99 is 68 ms", "way_out": "use a faster disk"}
-FAST = {"check": "fdatasync", "level": "ok", "found": "p99 is 1 ms", "way_out": ""}
-FINDINGS = json.dumps([{"host": "m1"} | SLOW, {"host": "m2"} | SLOW, {"host": "m3"} | FAST])
+SLOW = {"check": "fdatasync", "level": "warning", "found": "p99 is 68 ms", "fix": "use a faster disk"}
+FAST = {"check": "fdatasync", "level": "ok", "found": "p99 is 1 ms", "fix": ""}
+FINDINGS = (Finding(host="m1", **SLOW), Finding(host="m2", **SLOW), Finding(host="m3", **FAST))
 
 
 @pytest.fixture
@@ -26,7 +26,7 @@ def test_members_that_share_one_look_report_all_warnings_once(monkeypatch, repor
     monkeypatch.setattr(
         checks,
         "results_without_waiting",
-        lambda *_, **__: {name: SharedResult("", FINDINGS) for name in ("m1", "m2", "m3")},
+        lambda *_, **__: (FINDINGS, {name: SharedResult("", "[]") for name in ("m1", "m2", "m3")}),
     )
     checks.check_without_waiting(None, "m1", again=False)
     assert reported == ["preflight of m1, m2: p99 is 68 ms.\nUse a faster disk."]

@@ -190,7 +190,7 @@ def test_the_newest_recorded_desired_state_is_used() -> None:
         cluster_id="c1",
     )
     told = newest(failed)
-    assert told.members[0].revision.settings == "new"
+    assert told.members[0].file_set.settings == "new"
     assert told.known_cluster == "c1"
 
 

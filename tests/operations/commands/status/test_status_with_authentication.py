@@ -33,7 +33,7 @@ def test_without_the_key_a_client_that_is_denied_is_reported_with_the_way_out(ro
 
 def test_denied_tools_come_before_a_change_that_would_fail_without_them() -> None:
     seen, desired = situation(None, authentication=None, complaint="etcdserver: permission denied")
-    members = tuple(copy_with(member, revision=file_set("other")) for member in desired.members)
+    members = tuple(copy_with(member, file_set=file_set("other")) for member in desired.members)
     status = status_of(seen, copy_with(desired, members=members), "authentication denied\n")
     assert (status.denied, status.preview.fix, status.authentication.enabled) == (("m1-tools",), UNLOCK, True)
 

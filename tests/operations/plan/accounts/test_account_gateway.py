@@ -28,7 +28,7 @@ def steps(seen, desired) -> list[str]:
 @pytest.mark.parametrize("served", [("m1", "m2", "m3"), ("node-1", "node-2", "node-3")])
 def test_the_user_of_one_member_is_deleted_before_the_restarts_that_turn_the_gateway_on(served) -> None:
     seen, desired = adopted(served)
-    members = tuple(copy_with(one, revision=file_set("gateway")) for one in desired.members)
+    members = tuple(copy_with(one, file_set=file_set("gateway")) for one in desired.members)
     first, *others = steps(seen, copy_with(desired, members=members))
     assert (first, bool(others)) == (f"delete the user {served[0]}, with all permissions", True)
     assert steps(*adopted(served, client=CALICO)) == []

@@ -17,7 +17,7 @@ def steps(seen, desired) -> list[str]:
 
 
 def with_new_certificates(desired: Desired) -> Desired:
-    members = tuple(copy_with(one, revision=file_set(credentials="new")) for one in desired.members)
+    members = tuple(copy_with(one, file_set=file_set(credentials="new")) for one in desired.members)
     return copy_with(desired, members=members)
 
 

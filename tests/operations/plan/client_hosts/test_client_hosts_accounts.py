@@ -72,7 +72,7 @@ def with_password(on_host: str, **observed: object):
         endpoints=[member.client_url for member in desired.voters],
         record=ClientRecord(files=digests, check=text_digest("")),
     )
-    members = tuple(copy_with(one, revision=file_set("other")) for one in desired.members)
+    members = tuple(copy_with(one, file_set=file_set("other")) for one in desired.members)
     desired = copy_with(desired, declared=(CLIENT,), members=members)
     return copy_with(seen, client_hosts=(host,)), desired
 

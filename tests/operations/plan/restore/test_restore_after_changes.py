@@ -16,7 +16,7 @@ MEMBERS = (1, 2, 3)
 
 
 def asking(one: Cluster, file_set: str, pause: int = 0) -> Cluster:
-    return one._replace(target=one.target._replace(revision=file_set, pause=pause))
+    return one._replace(target=one.target._replace(file_set=file_set, pause=pause))
 
 
 def changed(file_set: str, pause: int = 0) -> Cluster:

@@ -17,7 +17,7 @@ URLS = f"{etcd('m1').peer_url} {etcd('m1').client_url}"
 def chosen(snapshot_minor: str = "3.6", **changes: object) -> FileSet:
     last_good = copy_with(LastGood(file_set=file_set(), configuration=URLS, expires=1e12), **changes)
     [target] = with_healthy_file_sets(confirmed()[0], desired(1, CONFIGURED), {"m1": last_good}, snapshot_minor).members
-    return target.revision
+    return target.file_set
 
 
 @pytest.mark.parametrize("snapshot_minor", ["", "3.6"])

@@ -41,7 +41,7 @@ def _recorded_names(memory: Memory, other: str) -> Iterator[tuple[re.Match[str],
             yield name, certificate.outputs["certPem"]
 
 
-def has_guests(memory: Memory) -> bool:
+def has_cross_signed(memory: Memory) -> bool:
     """Return whether this cluster's CA has cross-signed another one, for `client_for_both`."""
     return any(_recorded_names(memory, memory.cluster))
 

@@ -8,7 +8,7 @@ import pytest
 
 from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.preflight.run import is_visit_outdated, run_preflight
+from etcd_cluster.operations.preflight.run import are_facts_outdated, run_preflight
 from etcd_cluster.operations.state.desired import DesiredLimits, SshAccess
 from tests.operations.looks import unreachable
 from tests.operations.targets import desired
@@ -36,11 +36,11 @@ def test_facts_are_gathered_only_once_if_hosts_stay_unreachable(
 
 def test_facts_are_outdated_if_an_unreachable_host_has_answered_since() -> None:
     seen = copy_with(unreachable(), began=10.0, ended=12.0)  # m1 was unreachable
-    assert not is_visit_outdated(seen, 9.0, {})
-    assert not is_visit_outdated(seen, 9.0, {"m1": 9.5})
-    assert not is_visit_outdated(seen, 9.0, {"m2": 11.0})
-    assert is_visit_outdated(seen, 9.0, {"m1": 11.0})
+    assert not are_facts_outdated(seen, 9.0, {})
+    assert not are_facts_outdated(seen, 9.0, {"m1": 9.5})
+    assert not are_facts_outdated(seen, 9.0, {"m2": 11.0})
+    assert are_facts_outdated(seen, 9.0, {"m1": 11.0})
 
 
 def test_facts_from_before_the_start_of_a_command_are_outdated() -> None:
-    assert is_visit_outdated(copy_with(unreachable(), began=10.0, ended=12.0), 13.0, {})
+    assert are_facts_outdated(copy_with(unreachable(), began=10.0, ended=12.0), 13.0, {})
