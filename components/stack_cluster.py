@@ -37,7 +37,7 @@ _stacks_with_cluster: WeakSet[pulumi.Resource] = WeakSet()
 
 
 class ComponentWithStackOutputs(Cluster):
-    """The `Cluster` behind `EtcdCluster`. It also exports its record for other stacks to read."""
+    """A `Cluster` that also exports its history and settings as stack outputs, for other stacks."""
 
     def __init__(self, late: LateSpec) -> None:
         name = late.spec.name

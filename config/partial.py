@@ -23,7 +23,7 @@ M = TypeVar("M", bound=BaseModel)
 
 @dataclass(frozen=True, kw_only=True)
 class Draft:
-    """The sections of a configuration that may contain errors.
+    """A partly valid configuration, on which the validation rules run despite other errors.
 
     An invalid value is missing from its section, so reading it raises AttributeError. A section
     that is not a mapping is None.

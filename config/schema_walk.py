@@ -36,7 +36,7 @@ def is_container(annotation: object) -> bool:
 
 
 def shorthand_of(annotation: object) -> str:
-    """Return the word that can replace `{WORD: true}` for this model, such as "all", or ""."""
+    """Return the word that users may write instead of a mapping, such as "all", or "" if none."""
     return getattr(annotation, "shorthand", "") if is_model(annotation) else ""
 
 

@@ -54,7 +54,7 @@ async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
 
 
 async def check_names(late: LateSpec, memory: Memory) -> None:
-    """Raise RunError if the new certificates would lack a name of the adopted cluster's ones."""
+    """Raise RunError if new certificates would lack a SAN that the adopted certificates have."""
     desired = await _desired(late, memory)
     if desired is None:
         return  # `pulumi up` will know the SSH credentials

@@ -58,7 +58,7 @@ def _json_value(value: object) -> object:
 
 @dataclass(frozen=True, kw_only=True)
 class FileSetInput(InputRecord):
-    """The input form of `FileSet`."""
+    """A member's file set in a command's JSON input. Its values can be Pulumi Outputs."""
 
     release: str
     settings: pulumi.Input[str]
@@ -68,7 +68,7 @@ class FileSetInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class MemberInput(InputRecord):
-    """The input form of `DesiredMember`."""
+    """One member in a command's JSON input: a `DesiredMember` that can contain Outputs."""
 
     name: str
     address: pulumi.Input[str]
@@ -88,7 +88,7 @@ class MemberInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class UserInput(InputRecord):
-    """The input form of `DesiredUser`."""
+    """One etcd user in a command's JSON input: a `DesiredUser` that can contain Outputs."""
 
     name: str
     has_all: bool
@@ -100,7 +100,7 @@ class UserInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class ClientHostInput(InputRecord):
-    """The input form of `DesiredClientHost`."""
+    """One client host in a command's JSON input, where it becomes a `DesiredClientHost`."""
 
     name: str
     login: SshLogin
@@ -109,7 +109,7 @@ class ClientHostInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class ClientInput(InputRecord):
-    """The input form of `DesiredClient`."""
+    """One client in a command's JSON input: a `DesiredClient` that can contain Outputs."""
 
     name: str
     kind: str
@@ -135,7 +135,7 @@ class ClientHostsInput:
 
 @dataclass(frozen=True, kw_only=True)
 class LimitsInput(InputRecord):
-    """The input form of `DesiredLimits`."""
+    """The timeouts in a command's JSON input, in seconds. They become `DesiredLimits`."""
 
     connect: float
     observe: float
@@ -146,7 +146,7 @@ class LimitsInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class PreflightInput(InputRecord):
-    """The input form of `DesiredPreflight`."""
+    """The preflight settings in a command's JSON input. They become `DesiredPreflight`."""
 
     quota: int
     max_wals: int
@@ -161,7 +161,7 @@ class PreflightInput(InputRecord):
 
 @dataclass(frozen=True, kw_only=True)
 class DesiredInput(InputRecord):
-    """The input form of `Desired`, which documents the fields."""
+    """The desired state as a command's JSON input, with Outputs. `Desired` documents the fields."""
 
     cluster: str
     stack: str

@@ -29,7 +29,7 @@ STAYS_ON = (
 
 
 def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
-    """Return the spec with `root_tools` on if the hosts' scripts have certificates for root.
+    """Return the spec with `root_tools` set if hosts already run etcdctl as the etcd user root.
 
     Authentication can still be enabled after the key `authentication` is removed, and it would lock
     out any other user name.
@@ -102,7 +102,7 @@ def with_users(desired: DesiredInput, spec: ClusterSpec, passwords: Passwords) -
 
 
 def with_unused_password(desired: DesiredInput, ca_key: pulumi.Output[str]) -> DesiredInput:
-    """Return `desired` plus a password that no client gets, if authentication is on.
+    """Add a secret password that replaces revoked ones, because etcd cannot remove a password.
 
     Member hosts can see this password, so it changes with the CA, like their private keys.
     """

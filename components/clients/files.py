@@ -36,7 +36,7 @@ def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
 def files_of_all_runs(
     folders: Folders, signer: KeyPair, memory: Memory, places: tuple[str, ...] = ()
 ) -> pulumi.Output[ClientFiles]:
-    """Return the stack names and CA digests under which client files were ever written.
+    """Return all past stack names and CA digests, which identify this cluster's client files.
 
     `places` lists the directories on client hosts.
     """
@@ -92,7 +92,7 @@ def write_after_gate(
     adopted: pulumi.Input[Sequence[str]] = (),
     shared: Collection[str] = (),
 ) -> dict[str, Path]:
-    """Write client credentials locally when `gate` allows it, and return their directories.
+    """Write client credentials locally, now or after the rollout, and return their directories.
 
     Every `pulumi up` writes them, so that other checkouts get them too. `previous_ca` is the
     `ca_certificate` of the last run. It and the current CA bundle can contain `adopted` CAs and a

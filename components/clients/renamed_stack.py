@@ -24,7 +24,7 @@ def clear_previous_folders(
     password: pulumi.Output[str],
     gate: private_files.WriteGate,
 ) -> None:
-    """Clear the local credential folders of this stack's previous names, when `gate` allows it.
+    """Clear the local credential folders of this stack's previous names, after the rollout.
 
     Every `pulumi up` does this, because each team member has their own copy of these folders.
     """

@@ -17,7 +17,7 @@ OUTPUT = "authorities"
 
 @dataclass(frozen=True, kw_only=True)
 class RolloutResult:
-    """The resolved attributes of `BootstrapAndRollout` that decide whether a phase is complete."""
+    """The outcome of a rollout, which decides whether a phase of a CA rotation is complete."""
 
     applied: bool = True
     waiting: Sequence[str] = ()

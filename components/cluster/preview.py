@@ -106,7 +106,7 @@ class ClusterCheck:
         show_review(review.with_changes(changes, find_cautions(changes, recreated)))
 
     def finish_run(self, output: RolloutOutput) -> RolloutOutput:
-        """Return `output`, with its health data updated or cleared if the rollout did not run."""
+        """Return the rollout's output. If it did not run, replace its outdated health data."""
         if self.has_rolled_out:
             return output
         output = replace(output, done=None, state=None, warnings=None, problems=None)

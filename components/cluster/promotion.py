@@ -154,7 +154,7 @@ def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> l
 
 
 def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memory) -> bool:
-    """Return whether this is the run that accepts the cluster named in `restored_cluster`.
+    """Return whether `restored_cluster` gives a new cluster ID that this run will record.
 
     The key may remain in the configuration. After a later `restore`, it names a cluster that no
     longer exists.

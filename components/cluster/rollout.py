@@ -180,7 +180,7 @@ class BootstrapAndRollout(Component):
         )
 
     def _first_join(self, member: str, join: str) -> str:
-        """Return the command line `join`, with `--now` if the member must not wait to join.
+        """Return the `join` command line, adding `--now` if it cannot wait for the rollout.
 
         A member that leaves before the rollout may have to wait until another one has joined. In
         such a run, members on existing hosts join at once instead of during the rollout.

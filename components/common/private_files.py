@@ -21,7 +21,10 @@ from etcd_cluster.operations.stack.recovery_files import create_private_folder
 
 @dataclass(frozen=True, kw_only=True)
 class WriteGate:
-    """Delays writing local files until they cannot belong to a lost stack of the same name."""
+    """Delays writing local secrets until the rollout has succeeded, if they could replace others.
+
+    The existing files may be the only copy of the secrets of a lost stack with the same name.
+    """
 
     has_cluster: bool  # since an earlier run
     cluster_id: pulumi.Output[str]  # known when the rollout of this run has succeeded

@@ -24,7 +24,10 @@ AWAITED_ALONE = "machine_id"
 
 @dataclass(kw_only=True)
 class LateSpec:
-    """A configuration with Outputs. `spec` has a LateValue for each, and `value` resolves them."""
+    """A cluster configuration in which some values are Pulumi Outputs that resolve later.
+
+    `spec` has a LateValue placeholder for each Output, and `value` resolves them.
+    """
 
     spec: ClusterSpec
     title: str = ""  # names the source of the arguments in error messages
@@ -68,7 +71,10 @@ class LateSpec:
         return [("members", name, "address") for name in self.spec.members]
 
     async def checked(self) -> ClusterSpec:
-        """Return the spec with known Outputs except `machine_id`. Raise RunError if invalid."""
+        """Return the validated spec with known Outputs filled in, or raise RunError.
+
+        It does not wait for any `machine_id`.
+        """
         _, spec = await self._check_once()
         return spec
 

@@ -56,7 +56,11 @@ class Departures:
         return name in self._inputs and name not in self.replaced - self.leaving
 
     async def check(self) -> None:
-        """Set `replaced` and `leaving`. Raise RunError if a member cannot safely leave its host."""
+        """Find the members whose hosts are replaced or removed. Raise RunError if that is unsafe.
+
+        Set `replaced` to the members that get another host, and `leaving` to those of them that
+        must leave etcd first. A preview skips this without `probe` or known SSH credentials.
+        """
         spec = self._late.spec
         probe = spec.configuration.probe
         if pulumi.runtime.is_dry_run() and not (probe and await self._are_logins_known()):

@@ -72,7 +72,7 @@ class HostInstallation:
         return stdin if isinstance(stdin, str) else ""
 
     def reusable_input(self, trigger: pulumi.Output[str]) -> pulumi.Output[str]:
-        """Return `recorded_input`, or "" if this trigger makes `install` run again anyway."""
+        """Return the last stdin of `install`, or "" if a changed `trigger` reruns it anyway."""
         recorded = self._outputs(self._install_resource).get("triggers")
         return trigger.apply(
             lambda value: self.recorded_input if [value] == recorded else "",
@@ -116,8 +116,9 @@ class HostInstallation:
     def register(
         self, resource: str, create: Callable[[bool], pulumi.Resource]
     ) -> pulumi.Input[pulumi.Resource]:
-        """Register an upload or install resource by calling `create(use_relay)`.
+        """Register an upload or install resource by calling `create`, and return it.
 
+        The argument of `create` says whether our SSH client must replace that of pulumi-command.
         For a host that is skipped as unreachable, Pulumi must not create a new resource or change
         the type of an existing one.
         """
@@ -135,7 +136,7 @@ class HostInstallation:
         return create(needs_relay)
 
     def is_new_on_known_host(self, resource: str) -> bool:
-        """Return whether `probe` is on and `resource` is new on an already installed host."""
+        """Return whether `resource` is new on a host that has etcd. False with `probe: false`."""
         return self._probe and bool(self.recorded_input) and not self._outputs(resource)
 
     async def is_left_out(self) -> bool:

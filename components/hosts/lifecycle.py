@@ -18,7 +18,7 @@ from etcd_cluster.remote.host import SshTarget
 
 
 class Lifecycle(Component):
-    """The commands `shutdown` and `guard` of one host.
+    """The commands that stop a member before its machine is replaced, and wait for it afterwards.
 
     `shutdown` runs before the machine is deleted. `guard` delays the next machine until this member
     is healthy. Their input has only this host, so that a change of another host does not run them.

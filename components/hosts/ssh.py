@@ -26,7 +26,7 @@ LOGIN_KEYS = ("address", "ssh_address", "host_key")
 
 
 class ExistingHost(Component):
-    """The host, and the resource `vacate`, whose `delete` uninstalls etcd as the last step."""
+    """A user-provided host, with the resource that uninstalls etcd from it when it is deleted."""
 
     host: SshTarget
 

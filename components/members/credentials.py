@@ -28,7 +28,7 @@ MODES = {paths.TOOLS_KEY: "0640"}  # of keys that the group etcd can read
 
 
 class Credentials(Component):
-    """A server, a peer and a tools certificate.
+    """A member's three certificates: for its client port, its peer port and its local etcdctl.
 
     The name of their directory is the fingerprint of all public files.
     """

@@ -145,7 +145,7 @@ def file_set_input(
     fingerprint: pulumi.Input[str],
     trust: pulumi.Output[dict[str, str]],
 ) -> FileSetInput:
-    """Return the IDs of a member's release, settings and credentials, and its restart digest."""
+    """Return a member's file set: its directory names, and a digest of what needs a restart."""
     release = spec.release.directory_name
     served = served_name(member)
     alias = served if spec.gateway_clients and served != member else ""

@@ -30,8 +30,9 @@ AS_ARGUMENT = "Pass the password above as the argument `backup.password`, from a
 def write_after_gate(
     late: LateSpec, password: pulumi.Output[str], gate: private_files.WriteGate
 ) -> None:
-    """Write the recovery sheet when `gate` allows it, except in previews or without `backup`.
+    """Write the backup recovery sheet now or after the rollout, unless this is a preview.
 
+    It does nothing without `backup`.
     `pulumi destroy` keeps the sheet, because it also keeps the backups.
     """
     if late.spec.backup is None or pulumi.runtime.is_dry_run():

@@ -30,7 +30,7 @@ MIB = 1024**2
 
 
 class Software(Component):
-    """The upload of a release, or nothing if the host downloads it."""
+    """Uploads etcd or restic to one host, unless the host downloads it itself."""
 
     uploaded: str  # the file on the host; empty if the host downloads the release
     sha256: str  # of the file that the host gets; empty if each binary in it has its own
@@ -136,7 +136,7 @@ async def _remove_failed_upload(target: DesiredMember, file: Path, size: int, up
 
 
 def missing_space_text(space: str, size: int) -> str:
-    """Return an error if the host's report `space` shows under `size` free bytes, or "". Pure."""
+    """Return an error message if the disk report `space` shows under `size` free bytes, or ""."""
     _, _, place, free, mount = space.strip().split(" ", 4)
     if int(free) >= size:
         return ""

@@ -110,7 +110,7 @@ def _chain(
 
 
 def _unread_issuers(chain: CompanyChain, plane: Plane) -> tuple[str, ...]:
-    """Return the company's certificates that members neither trust nor send.
+    """Return the company CA certificates that etcd never parses: it neither trusts nor sends them.
 
     A cluster works even if Go cannot parse them, and releases before 0.8.0 accepted them.
     """

@@ -42,7 +42,7 @@ def _recorded_names(memory: Memory, other: str) -> Iterator[tuple[re.Match[str],
 
 
 def has_cross_signed(memory: Memory) -> bool:
-    """Return whether this cluster's CA has cross-signed another one, for `client_for_both`."""
+    """Return whether this cluster's CA has cross-signed the client CA of another cluster."""
     return any(_recorded_names(memory, memory.cluster))
 
 

@@ -40,7 +40,7 @@ class ExpectedPki:
         return self.adopted(plane).apply(lambda adopted: bundle(adopted + own))
 
     def keeps(self, suffix: str, holder: CertificateHolder, plane: Plane) -> bool:
-        """Return whether this run keeps the certificate `<cluster><suffix>` and all CA trust."""
+        """Return whether this run changes neither the certificate `suffix` nor the trusted CAs."""
         request = self.memory.recorded(recorded_keys.REQUEST, f"{suffix}-request").outputs
         leaf = self.memory.recorded(recorded_keys.CERTIFICATE, f"{suffix}-certificate").outputs
         subject, lifetime = request.get("subject") or {}, self.configured.leaf

@@ -58,7 +58,10 @@ def _kept_owners(memory: Memory, generation: int) -> list[str]:
 
 
 def keys_to_check(resources: Resources, authority: str) -> list[str]:
-    """Return the URNs of keys that have a certificate from this CA, but no `-gN` name suffix."""
+    """Return the URNs of private keys that this CA certified, but that may predate the CA.
+
+    Their names lack the generation suffix `-gN`.
+    """
     public_keys = {
         key.urn: key.outputs["publicKeyPem"]
         for key in of_type(resources, recorded_keys.KEY)

@@ -57,7 +57,7 @@ def known_changes(late: LateSpec, memory: Memory) -> Changes:
 
 
 def plain_changes(spec: ClusterSpec, memory: Memory) -> Changes:
-    """Return the changes for a decision. Secrets are not marked, so do not print their values."""
+    """Return the configuration changes since the last run. They show secrets: never print them."""
     return _changes_to(configured_values(spec), memory)
 
 

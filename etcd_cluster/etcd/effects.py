@@ -5,7 +5,10 @@ from enum import Enum
 
 
 class Effect(Enum):
-    """The most disruptive effect of an edit. A mapping declares it if all its keys share it."""
+    """The most disruptive effect that editing a configuration key has on a running cluster.
+
+    A mapping declares it if all its keys share it.
+    """
 
     RUNS = "tool only"
     LIVE = "no restart"

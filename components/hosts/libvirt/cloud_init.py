@@ -32,7 +32,7 @@ class HostKey:
 
 
 class Naming(Enum):
-    """How the network configuration names the interface. Changing it changes the instance ID."""
+    """How cloud-init names a VM's network interface. Changing it changes the instance ID."""
 
     # The entry is `eth0`. Without netplan, cloud-init before 22.2 takes that for the name of the
     # device, which it is in the images of Enterprise Linux 8.

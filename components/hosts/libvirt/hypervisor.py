@@ -18,7 +18,7 @@ from etcd_cluster.operations.stack.vms import SHORT, VOLUME, uploads_of
 
 @dataclass(frozen=True, kw_only=True)
 class BaseVolumes:
-    """The volume IDs that VMs start from. Without a kernel, the image has a boot loader."""
+    """The IDs of the volumes that VMs boot from: the image, and an optional kernel and initrd."""
 
     image: pulumi.Output[str]
     kernel: pulumi.Output[str] | None

@@ -65,7 +65,7 @@ async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
 
 
 def _refuse_deleted_uploads(vms: Readings, memory: Memory) -> Iterator[RefusalError]:
-    """Yield a refusal if volumes are gone that Pulumi does not know it has to upload again."""
+    """Yield a refusal if image or seed volumes in Pulumi's state were deleted in libvirt."""
     live = (vm for vm in vms.values() if isinstance(vm, LiveVm))
     deleted = {upload for vm in live for upload in vm.deleted_uploads}
     if recorded := deleted & {one.outputs.get("id") for one in of_type(memory.resources, VOLUME)}:

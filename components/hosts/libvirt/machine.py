@@ -34,7 +34,7 @@ CPU_MODE = {"kvm": "host-passthrough", "qemu": "maximum"}
 
 
 def _ignored_inputs(*, is_new: bool) -> list[str]:
-    """Return the `ignore_changes` of a disk. One that stays may have been enlarged by hand."""
+    """Return a volume's `ignore_changes`, with the size unless it is new: it may have grown."""
     return ["xml"] if is_new else ["xml", "size"]
 
 
@@ -199,7 +199,7 @@ class Machine(Component):
     def _keep_previous_seed(
         self, domain: libvirt.Domain, documents: seed.SeedDocuments
     ) -> pulumi.Output[str]:
-        """Keep an earlier release's cloud-init disk. Return the member name, or "" if unused."""
+        """Keep the VM's old CloudInitDisk if it is attached. Return the member's name, else ""."""
 
         def keep_if_read(cloudinit: str | None) -> str:
             if seed.is_attached(cloudinit or ""):

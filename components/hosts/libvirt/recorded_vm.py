@@ -176,7 +176,7 @@ class RecordedVm:
         )
 
     def _keeps_root_size(self, size: int) -> bool:
-        """Return whether the size is as configured, or was enlarged since the member joined."""
+        """Return whether a root volume of `size` bytes is as configured, or grown by hand."""
         wanted = self.spec.machine.root_disk
         triggers = self.memory.command(f"-{self.member}{MEMBERSHIP}").outputs.get("triggers") or ()
         is_unedited = any(

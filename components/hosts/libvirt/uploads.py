@@ -19,7 +19,7 @@ STALLED = 4  # checks without progress
 
 
 class VolumeSource(NamedTuple):
-    """The input `source` of a volume, and the inputs whose changes are ignored for it."""
+    """The file to upload as a libvirt volume, and the volume's `ignore_changes`."""
 
     path: str
     ignored: list[str]

@@ -18,7 +18,7 @@ WORSE = "the state of a host got worse during this run, so no more members are i
 
 
 class PortWatch:
-    """Compares the client ports before each interruption with those before the first one."""
+    """Detects members whose client port becomes unreachable during a rolling change."""
 
     def __init__(self, desired: Desired, hosts: Hosts) -> None:
         self._desired = desired

@@ -169,8 +169,9 @@ def _existing_file(stack: str) -> Path:
 def _advise_on_arguments(
     options: PromoteOptions, stack: str, own: RecordedCluster, source_history: History
 ) -> Answer:
-    """Raise RefusalError listing the Pulumi program's arguments to edit by hand for the promotion.
+    """Raise RefusalError with the edits that a promotion needs in the Pulumi program's code.
 
+    This is for a cluster that is configured by arguments, so that no stack file can be edited.
     If there are none, return the answer that there is nothing to promote.
     """
     running = running_values(required_history(stack, own))

@@ -72,7 +72,7 @@ def settings_changes(
 
 
 def with_written_options(changes: ConfigChanges, settings: object) -> ConfigChanges:
-    """Return `changes` plus edits that rename the affected `settings.extra` options.
+    """Return `changes` plus edits that give changed `settings.extra` options their usual spelling.
 
     `settings` is the raw section of the stack file. If it spells a changed option differently, that
     key is removed and the option is written under its canonical name.
@@ -130,7 +130,7 @@ def release_changes(
 def with_inherited(
     changes: ConfigChanges, configuration: Mapping[str, object], own_keys: Container[str]
 ) -> ConfigChanges:
-    """Extend `changes` with the inherited Pulumi.yaml values that they would hide.
+    """Add to `changes` the Pulumi.yaml values that new keys in the stack file would override.
 
     A top-level key in the stack's file replaces everything below that key in Pulumi.yaml.
     `configuration` merges both files, and `own_keys` lists the keys of the stack's file.

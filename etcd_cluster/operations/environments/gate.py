@@ -36,7 +36,7 @@ ALMOST_A_MINUTE = timedelta(seconds=59)  # times are printed without seconds
 
 @dataclass(frozen=True)
 class Change:
-    """A value that this run changes."""
+    """A changed configuration value, which may have to run in another stack first."""
 
     key: str
     previous: str
@@ -183,7 +183,7 @@ def _periods_that_count(all_periods: Sequence[Period], value: str) -> list[Perio
 
 
 def _is_taken_back(all_periods: Sequence[Period], index: int) -> bool:
-    """Return whether the period after `index` went back to a value from before `index`."""
+    """Return whether the value at `index` in a key's history was reverted to an earlier one."""
     if index + 1 == len(all_periods):
         return False
     next_value = all_periods[index + 1].value

@@ -20,7 +20,7 @@ TIME_FORMAT = "%Y-%m-%dT%H:%M:%SZ"  # sorts chronologically as text
 
 
 class Period(NamedTuple):
-    """A value, and the time in which the cluster ran it."""
+    """A configuration value, and the time span in which the cluster ran with it."""
 
     value: str
     start: datetime

@@ -141,7 +141,7 @@ def _above(disk: Disk, path: str) -> tuple[str, ...]:
 
 
 def _refuse_orphaned_overlays(vm: LiveVm) -> RefusalError | None:
-    """Return a refusal if a deleted domain left snapshot overlays, going by their default names."""
+    """Return a refusal if the pool has snapshot overlays of a deleted VM, which may hold writes."""
     # Our names are ASCII, so they match even if virsh lacks its locale and garbles the directory.
     starts = tuple(f"{volume.name}." for volume in vm.paths)
     overlays = [file for file in vm.pool_volumes if PurePosixPath(file).name.startswith(starts)]

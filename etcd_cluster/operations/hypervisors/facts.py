@@ -28,7 +28,7 @@ class StoragePool(NamedTuple):
 
 
 class DhcpHost(NamedTuple):
-    """A lease or a reservation. It can lack the MAC address or the name."""
+    """A DHCP lease or reservation. It can lack the MAC address or the name."""
 
     address: Address
     mac: str

@@ -18,7 +18,7 @@ Reading = HypervisorFacts | HypervisorError
 
 
 class Interest(NamedTuple):
-    """The parts of a hypervisor that are read only on request."""
+    """The storage pools and bridges of a hypervisor whose details the caller needs."""
 
     pools: Collection[str] = ()  # these are refreshed, to update their free space
     bridges: Collection[str] = ()

@@ -13,7 +13,7 @@ from etcd_cluster.operations.virsh import virsh_line
 
 @dataclass(frozen=True, kw_only=True)
 class VmWork:
-    """What a run creates for one member. The defaults are those of a new stack."""
+    """Which parts of a member's VM this run creates. By default all, as for a new stack."""
 
     domain: bool = True
     image: bool = True  # on its hypervisor
@@ -26,7 +26,7 @@ class VmWork:
 
 @dataclass(frozen=True, kw_only=True)
 class HypervisorWork:
-    """One hypervisor, and the work for each of its members."""
+    """One hypervisor, with its facts and the parts of VMs that this run creates on it."""
 
     name: str
     cluster: ClusterSpec

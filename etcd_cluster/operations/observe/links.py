@@ -94,7 +94,7 @@ async def do_all_links_work(observation: Observation, desired: Desired, hosts: H
 async def _with_departed_voters(
     observation: Observation, desired: Desired, hosts: Hosts
 ) -> tuple[Observation, Desired]:
-    """Add members that left the configuration, but not the cluster, to both returned values."""
+    """Return the observation and `desired`, plus members that etcd lists but are unconfigured."""
     names = {
         entry.name for entry in observation.member_list if entry.peer_url not in observation.failed
     }

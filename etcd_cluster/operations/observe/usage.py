@@ -18,7 +18,7 @@ SECONDS = 60.0
 
 @dataclass
 class Share:
-    """The keys with one prefix."""
+    """The number and size of the etcd keys that share one prefix."""
 
     read: int = 0
     read_bytes: int = 0  # of keys and current values

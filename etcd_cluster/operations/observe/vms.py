@@ -9,7 +9,7 @@ from etcd_cluster.operations.state.observed import BrokenLink, Observation, Unre
 
 
 async def without_stopped_vms(observation: Observation, desired: Desired) -> Observation:
-    """List each VM as unreachable whose inspection failed for a cause that libvirt reports.
+    """Return the observation with VMs marked as unreachable if they stopped during inspection.
 
     A VM can stop after its health check. With a full pool, the check's own writes can pause it.
     """

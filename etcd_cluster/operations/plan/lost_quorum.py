@@ -132,7 +132,7 @@ def _majority_text(desired: Desired) -> str:
 
 
 def restore_from_damaged(observation: Observation, desired: Desired) -> Fix:
-    """Return the option to restore a damaged member's database, or () if any has intact data."""
+    """Return the fix that restores from a damaged database, or () if a member has intact data."""
     damaged = [
         name
         for name in members_with_data(observation)

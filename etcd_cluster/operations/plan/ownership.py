@@ -46,7 +46,7 @@ def refuse_other_stack(
 
 
 def _after_repairs(theirs: Observation, desired: Desired, move_data: FixOption) -> Fix:
-    """Return `move_data`, after any options that give the cluster `theirs` its quorum back.
+    """Return the options that give another stack's cluster quorum, followed by `move_data`.
 
     Without quorum, there is no way to tell which member has the newest data.
     """

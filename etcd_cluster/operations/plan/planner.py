@@ -92,7 +92,7 @@ def plan_early_joins(observation: Observation, desired: Desired, *names: str) ->
 def _with_quorum_advice(
     planned: Plan | Refusal, observation: Observation, desired: Desired
 ) -> Plan | Refusal:
-    """Return `planned`, with the cause of a lost quorum or its repair if `planned` lacks them."""
+    """Return the plan, or a refusal that explains a lost quorum and how to regain it."""
     if refusal := refuse_unstarted_voters(observation, desired):
         return refusal
     if isinstance(planned, Refusal):

@@ -34,7 +34,7 @@ class Step(Record):
 
 
 class Interruption(Step):
-    """A step during which its first member may be unavailable."""
+    """A step during which the first member in `members` may be unavailable."""
 
 
 class UpdateFirewall(Step):
@@ -87,7 +87,7 @@ class RestartFrozen(Start):
 
 
 class RecordMembers(Step):
-    """Waits until all members are healthy, then writes their identity.
+    """Waits until all members are healthy, then writes the member and cluster IDs to their hosts.
 
     From then on, their initial cluster state is `existing`.
     """
@@ -208,7 +208,7 @@ class PromoteLearner(Step):
 
 
 class RecordNewMember(Step):
-    """Waits until the cluster with the new voter is healthy, then writes its identity."""
+    """Waits until the cluster with the new voter is healthy, then writes its IDs to its host."""
 
     template = "wait until {names_are} healthy"
 

@@ -13,7 +13,7 @@ FAILED_SANDBOX = re.compile(r"^(member|copy) (\S+) (\d+) ?(.*)", re.MULTILINE)
 
 
 class PortHolder(Strict):
-    """A process that listens on one of the ports."""
+    """A process that listens on one of the ports that etcd needs."""
 
     port: int
     process: str  # as ss prints it
@@ -21,7 +21,7 @@ class PortHolder(Strict):
 
 
 class DiskRoom(Strict):
-    """The free space for the upload or the release."""
+    """The free disk space on a host for uploading or unpacking the etcd release."""
 
     use: str  # "upload" or "release"
     place: str  # the directory

@@ -18,7 +18,7 @@ Lines = Mapping[str, list[str]]
 
 
 class Allowance(Strict):
-    """TCP ports that a source can reach."""
+    """A firewall rule that allows one source to reach some TCP ports."""
 
     source: str  # an address or a network. Any other text, such as a set, can mean every address
     ports: str  # ports and ranges, with commas between

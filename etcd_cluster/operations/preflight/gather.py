@@ -44,7 +44,7 @@ class _Destination(NamedTuple):
 
 
 class _Questions:
-    """A session for follow-up checks. It records script failures, so the host's facts survive."""
+    """Sends follow-up requests to a host's preflight script, and records errors without raising."""
 
     def __init__(self, session: Session) -> None:
         self._session = session

@@ -18,7 +18,7 @@ SHOWN = 100  # characters
 
 
 class Uploads(Connections):
-    """Connections that can test uploads."""
+    """SSH connections that can test whether a host accepts SFTP uploads."""
 
     async def failed(self, names: Iterable[str]) -> dict[str, str]:
         """Return the hosts where SFTP fails, each with the text that its login shell printed."""

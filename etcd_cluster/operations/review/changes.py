@@ -160,7 +160,7 @@ def _edit_row(edit: Edit, changes: Changes) -> ChangeRow:
 
 
 def _is_listed(place: Place, listed: str) -> bool:
-    """Return whether `place` is the admin client or one in `listed` (certificates.clients)."""
+    """Return whether the key path `place` is a client that exists anyway: admin, or in `listed`."""
     return place[:-1] == ("clients",) and place[-1] in {ADMIN, *listed.split(", ")}
 
 

@@ -130,7 +130,7 @@ class Connections:
             self._open = {}
 
     def count_silence(self, name: str, seconds: float) -> None:
-        """Wait `seconds` less for a host that has already been unreachable for that long."""
+        """Shorten a host's connection timeout by the `seconds` it has already been unreachable."""
         dialer = self._dialers[self._access[name]]
         dialer.patience = max(0, dialer.patience - int(seconds))
         dialer.was_silent = True

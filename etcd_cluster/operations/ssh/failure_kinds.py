@@ -4,7 +4,7 @@ from enum import StrEnum, auto
 
 
 class FailureKind(StrEnum):
-    """A cause that has its own advice or handling."""
+    """A cause of a failed SSH connection that has its own advice or handling."""
 
     JUMP_HOST = auto()
     OTHER_HOST_KEY = auto()

@@ -37,7 +37,7 @@ class TooLargeError(OperationError):
 
 
 class TransientError(OperationError):
-    """etcd reported an error that passes, such as an election."""
+    """etcd reported a temporary error, such as a leader election."""
 
 
 class NoRevisionError(OperationError):

@@ -23,7 +23,7 @@ WAIT_SECONDS = 3600.0
 
 
 class SharedResult(NamedTuple):
-    """The complete output of a command for one member, if no other work is needed."""
+    """The cached output of a command for one member, which saves it from connecting to hosts."""
 
     words: str  # progress lines
     text: str  # standard output

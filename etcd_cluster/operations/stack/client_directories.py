@@ -22,7 +22,7 @@ ARCHIVE = "clients"  # dated directories in `.recovery`, for keys that another s
 
 
 class ClientFiles(Record):
-    """The input of `pre-destroy`: where a team's machines may hold a cluster's client keys.
+    """Identifies a cluster's local client credentials, so that `pulumi destroy` can delete them.
 
     It keeps the values of earlier runs, because a colleague's files can be of any age.
     """

@@ -134,7 +134,7 @@ class RolloutOutput:
 
 @dataclass(frozen=True, kw_only=True)
 class LastRun:
-    """The outputs of a cluster's last finished run, which carry its memory between runs."""
+    """The outputs in which a cluster's last finished run stored what the next run needs to know."""
 
     name: str = ""
     cluster_id: str = ""  # before 0.3.0, a user's own program may not have exported it

@@ -55,7 +55,7 @@ def read_stack_names() -> list[str]:
 
 
 def _operator_key_urn(stack: str, desired: Desired) -> str:
-    """Return the URN of the cluster's operator key in `stack`, or "" if it is not there.
+    """Return the URN of the SSH key that `stack` generated for this cluster, or "" if absent.
 
     Pulumi deletes that key only after all commands.
     """

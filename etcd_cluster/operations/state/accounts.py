@@ -174,7 +174,7 @@ def desired_passwords(desired: Desired) -> dict[str, str]:
 
 
 def tools_user(member: str) -> str:
-    """Return the common name of a member's certificate for etcdctl, if that name is not root."""
+    """Return `MEMBER-tools`, the etcd user of the scripts on its host if they are not root."""
     return f"{member}-tools"
 
 

@@ -16,7 +16,7 @@ Phase = Literal["trust", "sign", "check", "done"]
 
 
 class Trust(BaseModel):
-    """The generation that signs certificates, and all generations that members trust."""
+    """The CA generation that signs certificates, and all CA generations that members trust."""
 
     model_config = ConfigDict(frozen=True)
 
@@ -25,7 +25,7 @@ class Trust(BaseModel):
 
 
 class Rotation(BaseModel):
-    """The phase of the rotation in one run.
+    """The phase of a CA rotation in one run.
 
     The output `authorities` of a stack has the last phase that was completed.
     """
@@ -83,7 +83,7 @@ class Rotation(BaseModel):
 
 @dataclass(frozen=True, kw_only=True)
 class RotationPhases:
-    """The last phase that a stack has completed, and the phase of this run."""
+    """The last completed phase of a CA rotation, and the phase of this run."""
 
     completed: Rotation
     now: Rotation

@@ -145,7 +145,10 @@ class DesiredClientHost(Record):
 
 
 class DesiredClient(Record):
-    """A client whose files are kept current on its hosts. config/clients.py has the meanings."""
+    """A client whose credentials and endpoints `pulumi up` keeps up to date on its hosts.
+
+    config/clients.py describes the fields.
+    """
 
     name: str
     kind: Literal["plain", "kubeadm"]
@@ -161,7 +164,7 @@ class DesiredClient(Record):
 
 
 class Delivered(Record):
-    """The state of a client host when a rollout last read it."""
+    """The endpoints and certificate that a client host had when a rollout last read it."""
 
     machine: str
     endpoints: tuple[str, ...]
@@ -194,7 +197,7 @@ class DesiredLimits(Record):
 
 
 class DesiredPreflight(Record):
-    """Additional inputs of the preflight checks."""
+    """The configured values that the preflight checks hosts against, such as the quota."""
 
     quota: int = 0  # bytes
     max_wals: int = 0

@@ -13,7 +13,7 @@ SAMPLE_LINES = 10  # of a list that shares the screen with a table
 
 @dataclass(frozen=True, kw_only=True)
 class KeyValue:
-    """A key as etcd returns it."""
+    """An etcd key with its value and revisions."""
 
     key: bytes
     value: bytes = field(default=b"", repr=False)  # a secret
@@ -32,7 +32,7 @@ class KeyWrite:
 
 
 class KeyRange(NamedTuple):
-    """The keys from `start` on, and before `end`."""
+    """The etcd keys from `start` (inclusive) to `end` (exclusive)."""
 
     start: bytes
     end: bytes

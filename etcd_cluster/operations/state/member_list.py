@@ -82,7 +82,7 @@ def without_members(observation: Observation, desired: Desired, away: frozenset[
 
 
 def _has_joined(observation: Observation, desired: Desired, name: str) -> bool:
-    """Return whether the member is listed and has not lost its data, which forces a replacement."""
+    """Return whether etcd lists the member, and its host is not known to have lost its data."""
     entry = listed_entry(observation, desired, name)
     if entry is None:
         return False
@@ -105,7 +105,7 @@ def initial_members(initial: InitialSettings) -> dict[str, str]:
 
 
 def has_started_to_join(observation: Observation, host: ObservedHost) -> bool:
-    """Return whether etcd was started for this cluster with the current member list.
+    """Return whether etcd on this host was started to join the cluster's current members.
 
     It may have no data yet.
     """

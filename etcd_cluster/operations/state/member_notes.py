@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True)
 class MemberNotes:
-    """What has happened since Pulumi recorded the input of the command."""
+    """Changes in the stack since Pulumi recorded the input of a command for one member."""
 
     vm_deleted: bool = False  # the stack has no VM for the member any more
     export_error: str = ""  # why the other members could not be read from the stack

@@ -24,7 +24,7 @@ class LastGood(Record):
 
 
 class Origin(Record):
-    """Where the data of a restored cluster come from."""
+    """The snapshot that a cluster was restored from, and the cluster's previous IDs."""
 
     # The IDs of the clusters before it: a stack that knows one of them accepts this one.
     former: tuple[str, ...]

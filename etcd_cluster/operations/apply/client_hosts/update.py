@@ -115,7 +115,7 @@ def _start_script(step: StartApiServers, target: ClientTarget, host: ObservedCli
 
 @dataclass(frozen=True)
 class _ClientChange:
-    """One UpdateClient step in progress. `before` is the host as observed before it."""
+    """An update of one client host in progress. `before` is the host's state before the update."""
 
     step: UpdateClient
     target: ClientTarget
@@ -277,7 +277,7 @@ class _ClientChange:
         return with_flags(server.manifest, flags)
 
     def _record(self) -> ClientRecord:
-        """Return the ClientRecord to write, with the digests of the files after this step."""
+        """Return the record to store on the client host: its files' digests after this update."""
         changed = set(changed_texts(self.before, self.target)).difference(self.step.files)
         texts = {name: text for name, text in self.target.texts.items() if name not in changed}
         digests = {name: text_digest(text) for name, text in texts.items()}
@@ -293,7 +293,7 @@ class _ClientChange:
         )
 
     def _missing_files(self) -> list[str]:
-        """Return the files that this step adds and a rollback keeps, so the client can start.
+        """Return the files that the client lacks but needs to start, which a rollback keeps.
 
         For an API server or a client of another etcd, only files that this stack wrote earlier
         count.

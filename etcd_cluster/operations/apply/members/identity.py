@@ -21,7 +21,7 @@ from etcd_cluster.operations.state.restores import Origin
 
 
 class _Recording(NamedTuple):
-    """The script that records a member, and the host's expected state afterwards."""
+    """The script that writes a member's IDs to its host, and the host's expected state after it."""
 
     script: Script
     host: ObservedHost

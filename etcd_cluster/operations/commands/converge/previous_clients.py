@@ -155,7 +155,7 @@ async def _try_member(
 
 
 def _undecided_clients(trial: Trial) -> set[str]:
-    """Return the clients that rejected the member's certificate without presenting their own."""
+    """Return the clients that distrust the member's certificate, and whose own is not known yet."""
     distrusting = set()
     for client, rejections in trial.rejections_by_client().items():
         if all(rejection.is_distrust for rejection in rejections):

@@ -26,7 +26,7 @@ Keys = dict[str, Any]  # a part of the configuration
 
 @dataclass(frozen=True, kw_only=True)
 class HostDescription:
-    """What a host says about itself."""
+    """The name, addresses and other facts that `init` reads from a host."""
 
     hostname: str
     architecture: str

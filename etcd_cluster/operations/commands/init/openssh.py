@@ -27,7 +27,7 @@ Settings = Mapping[str, Sequence[str]]  # the lines of `ssh -G`, by their first 
 
 @dataclass(frozen=True, kw_only=True)
 class Destination:
-    """Where and how `ssh` would log in."""
+    """The host, port, user and other settings with which `ssh` would connect."""
 
     typed: str
     alias: str  # the host in `typed`

@@ -141,7 +141,7 @@ class Survey:
         return described[host]
 
     def login(self, host: Destination) -> SshAccess:
-        """Return the host's SSH settings, with the SSH key and sudo password tried last."""
+        """Return the host's SSH settings, with the SSH key and sudo password last attempted."""
         password = self.passwords.get(host, self.sudo_password)
         return copy_with(
             bare_access(host),

@@ -11,7 +11,7 @@ from etcd_cluster.operations.state.keys import KeyRange, KeyValue
 
 
 class Roots:
-    """The Kubernetes root prefixes found so far. A prefix is a root if it contains a namespace."""
+    """Finds and caches the etcd prefixes, such as /registry/, that hold Kubernetes objects."""
 
     def __init__(self, store: KeyStore) -> None:
         self.store = store

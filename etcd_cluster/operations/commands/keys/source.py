@@ -44,7 +44,7 @@ LONGEST = 24 * 3600  # the maximum lifetime of a sandbox, in seconds
 
 @dataclass(frozen=True, kw_only=True)
 class OpenSource:
-    """The two sides of a comparison: the keys of the source and the live keys."""
+    """Access to the etcd keys of a backup or earlier revision, and to the live keys."""
 
     words: str
     keys: KeyStore

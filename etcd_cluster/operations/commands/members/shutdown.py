@@ -124,7 +124,7 @@ async def _with_links_of(
 
 
 def _why_not_this_member(name: str, observation: Observation, desired: Desired) -> str:
-    """Return a message if the host runs another member or cluster than `name`'s, otherwise ""."""
+    """Return a message if `name`'s host now runs a different member or cluster, otherwise ""."""
     if name in observation.foreign_hosts(desired.token_prefix, desired.known_cluster):
         return f"{name} {FOREIGN}"
     current = _current_name(name, observation, desired)

@@ -45,7 +45,7 @@ OTHER_COMPONENTS = "restart kube-scheduler, kube-controller-manager and every ku
 
 @dataclass(frozen=True, kw_only=True)
 class DeclaredServers:
-    """The configured API servers, grouped by what a restore can do with them."""
+    """The configured Kubernetes API servers: using this cluster, unreachable, or using another."""
 
     own: tuple[str, ...] = ()  # the restore stops and starts these
     unreachable: tuple[str, ...] = ()

@@ -294,7 +294,10 @@ def _disagreeing_backup(source: SnapshotSource) -> Backup | None:
 def _newer_backup(
     observation: Observation, source: SnapshotSource, revision: int, disagreeing: Backup | None
 ) -> Backup | None:
-    """Return the newest backup if it is past `revision` and is not `disagreeing`, else None."""
+    """Return the newest backup if its revision exceeds `revision`, else None.
+
+    Also return None if it is `disagreeing`, which is reported separately.
+    """
     reported = observation.backups.newest if observation.backups else None
     last = source.store[0] if source.store else reported
     if last and last != disagreeing and _revision_of(last) > revision:

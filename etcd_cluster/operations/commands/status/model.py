@@ -211,7 +211,10 @@ def _first_line(observation: Observation, desired: Desired) -> str:
 
 
 def _with_findings(planned: Preview, found: Sequence[ClusterFinding]) -> Preview:
-    """Return `planned` with a serious finding's advice, if it has none or `pulumi up` is denied."""
+    """Return the preview `planned`, with the fix of a serious finding if it has no usable fix.
+
+    The advice to run `pulumi up` is not usable if etcd would deny that run access.
+    """
     troubles = [finding for finding in found if is_trouble(finding) and finding.fix]
     denial = next((finding for finding in troubles if finding.kind == "denied"), None)
     if denial and planned.fix in {

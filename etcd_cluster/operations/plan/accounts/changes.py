@@ -48,7 +48,7 @@ def plan_renewal(user: DesiredUser) -> GiveRights:
 def plan_passwords(
     observed: ObservedAccounts, desired: Desired
 ) -> list[ChangePassword | DropPassword]:
-    """Plan the steps after which only the desired passwords work.
+    """Plan to set the configured passwords of etcd users, and to invalidate all others.
 
     Each step is a single request, so the user never disappears.
     """

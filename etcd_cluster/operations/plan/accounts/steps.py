@@ -66,6 +66,9 @@ class DisableAuthentication(AccountStep):
 
 
 class CompareAccounts(AccountStep):
-    """A placeholder for steps that are known only once etcd responds. Never the first step."""
+    """Stands in a plan for changes to etcd's users, which are unknown until etcd responds.
+
+    It is never the first step.
+    """
 
     template = "make authentication and the users match the configuration"

@@ -4,7 +4,7 @@ from etcd_cluster.operations.plan.steps import Interruption, Step
 
 
 class TakeOver(Interruption):
-    """Restarts one member with this program's release, systemd unit and user.
+    """Adopts one member: restarts it with this program's release, systemd unit and user.
 
     The member keeps its data and certificates. If its health check fails, the former etcd is
     started again.
@@ -21,7 +21,7 @@ class TakeOver(Interruption):
 
 
 class GiveBack(Step):
-    """Starts the former etcd of a member again, with the current data."""
+    """Undoes a member's adoption: starts its original etcd again, with the current data."""
 
     template = "give {names} back to its former etcd"
 

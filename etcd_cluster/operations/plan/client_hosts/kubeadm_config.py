@@ -34,7 +34,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 @dataclass(frozen=True, kw_only=True)
 class ComparedConfig:
-    """The ConfigMap as read on one node, and the values that this node needs in it."""
+    """kubeadm's ConfigMap as read on one Kubernetes node, and the etcd settings it should have."""
 
     target: ClientTarget
     config: KubeadmConfig

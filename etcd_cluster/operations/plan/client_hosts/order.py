@@ -208,7 +208,7 @@ def _users_of(entries: Sequence[Entry], observation: Observation, desired: Desir
 
 
 def _split_steps(steps: Plan, urgent: Collection[str], desired: Desired) -> tuple[Plan, Plan]:
-    """Split the steps into those for clients with an `urgent` host and all others.
+    """Return the steps of clients that have a host in `urgent`, and then the remaining steps.
 
     The hosts of one client keep their order, because one API server must be ready at all times.
     """
@@ -281,7 +281,7 @@ def _refuse_removal(
     observation: Observation,
     desired: Desired,
 ) -> Refusal | None:
-    """Return a refusal if a client host that cannot be updated knows only `leaving` members."""
+    """Return a refusal if removing `leaving` would leave a client host with no working endpoint."""
     if desired.revokes_clients:
         return None
     for problem in problems:

@@ -108,7 +108,10 @@ def _updates_of(client: str, steps: Plan, desired: Desired) -> list[UpdateClient
 
 
 def _without(step: Step, steps: Plan, desired: Desired) -> Plan:
-    """Return `steps` without `step`, its password deliveries and any later steps on members."""
+    """Return the plan without `step` and the steps that depend on it.
+
+    These are the deliveries of its password, and everything from the next step on a member onward.
+    """
     held: Collection[Step] = [step]
     if isinstance(step, ChangePassword):
         held = [step, *filter(_has_password, _updates_of(step.user, steps, desired))]

@@ -33,7 +33,7 @@ def describe_leaving(
 def with_steps_after_leaving(
     planned: Plan, observation: Observation, desired: Desired, joining: Collection[str]
 ) -> Plan | Refusal:
-    """Add client updates to the plan, as if no client had a `joining` member as an endpoint.
+    """Add the client updates that are needed after the `joining` members have left and rejoined.
 
     Return a refusal instead if losing such an endpoint would lock out a client.
     """

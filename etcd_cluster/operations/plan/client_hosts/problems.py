@@ -150,7 +150,7 @@ def not_mounted(target: ClientTarget) -> ClientProblem:
 
 
 def manifest_copies(target: ClientTarget, host: ObservedClientHost) -> ClientProblem:
-    """Return the problem for an API server that the kubelet can start from a manifest copy."""
+    """Return the problem for an API server with a stray copy of its static pod manifest."""
     note = "The API server can restart then, so do this on one node at a time."
     return ClientProblem(
         name=target.name,
@@ -228,7 +228,7 @@ def last_ready(
 
 
 def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal:
-    """Return the refusal to remove the only members that a non-updatable client host knows."""
+    """Return the refusal to remove members that are the only endpoints of a client host."""
     return refusal(
         f"{comma_list(leaving)} cannot leave: {problem.name} knows no other member, "
         f"and cannot get new endpoints now.\n{problem.headline}",

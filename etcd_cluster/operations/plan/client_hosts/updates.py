@@ -182,7 +182,7 @@ def _endpoint_files(
 def _why_check_is_hopeless(
     target: ClientTarget, host: ObservedClientHost, files: Collection[str]
 ) -> str:
-    """Return why the client's check is bound to fail, or "". Only new files can fix a client."""
+    """Return why the client's health check would fail even after writing `files`, or ""."""
     if target.texts and (files or host.is_unchecked):
         return ""
     if host.api_server and not host.api_server.is_ready:

@@ -31,7 +31,10 @@ def is_reported(finding: ClusterFinding, issues: Collection[HealthIssue], fix: F
 
 
 def refuse_reboots(observation: Observation, names: Collection[str]) -> Refusal | None:
-    """Return a refusal if one of `names` would not survive a reboot, or others block clients."""
+    """Return a refusal if rebooting the hosts `names` could make etcd unavailable to clients.
+
+    One of them may not start again, or another member's client port may be unreachable.
+    """
     found = [one for one in boot_findings(observation) if one.members[0] in names]
     found += [one for one in client_port_findings(observation) if set(one.members) != set(names)]
     return refuse_findings("a reboot would make a member unavailable to its clients.", found)

@@ -19,7 +19,7 @@ Item = TypeVar("Item")
 
 
 class KeyGroup(NamedTuple):
-    """A row of the summary."""
+    """A group of etcd keys that are counted together: one prefix, or a namespace and kind."""
 
     namespace: str  # empty unless the keys belong to a Kubernetes namespace
     prefix: str  # for Kubernetes, the kind
@@ -30,7 +30,7 @@ GroupCounts = dict[KeyGroup, Counts]
 
 
 def no_counts() -> Counts:
-    """Return a count of zero for each state."""
+    """Return a count of zero for each result of comparing a key, such as missing or changed."""
     return dict.fromkeys(STATES, 0)
 
 
@@ -66,7 +66,7 @@ class KeyComparison:
     _position: int = 0
 
     def skip(self) -> None:
-        """Note a gap of uncompared etcd keys, so that its neighbors do not count as adjacent."""
+        """Record that etcd keys were skipped here, so that no key range is merged across them."""
         self._position += 1
 
     def add(

@@ -68,7 +68,7 @@ class ObjectKey(NamedTuple):
 
     @property
     def home(self) -> bytes:
-        """The object's namespace, or its own name if it is a namespace."""
+        """The Kubernetes object's namespace, or its own name if it is a namespace."""
         return self.name if self.kind == NAMESPACES else self.namespace
 
     @property
@@ -81,7 +81,10 @@ class ObjectKey(NamedTuple):
 
 
 class StoredForm(NamedTuple):
-    """The storage format of objects. One that an API server cannot read fails the whole list."""
+    """How Kubernetes stores objects of one kind in etcd: their encryption and API version.
+
+    A single object in a form that the API server cannot read makes listing that kind fail.
+    """
 
     resource: bytes
     encryption: bytes  # the provider and the name of the key; empty: they are not encrypted
@@ -90,7 +93,7 @@ class StoredForm(NamedTuple):
 
 
 class StoredObject(NamedTuple):
-    """The facts that a restore needs about one object in the source."""
+    """The facts that `restore-keys` needs about one Kubernetes object in a backup."""
 
     parts: ObjectKey
     form: StoredForm

@@ -72,7 +72,7 @@ def _owner_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
 
 
 def _claim_races(objects: Objects, turns: Turns) -> Races:
-    """Yield the StatefulSets and volumes that would be restored before their claims.
+    """Yield StatefulSets and volumes that would be restored before their PersistentVolumeClaims.
 
     A StatefulSet creates missing claims, and a volume without its claim is released.
     """

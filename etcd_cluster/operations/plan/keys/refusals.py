@@ -43,7 +43,7 @@ NEW_CLAIMS_OPTION = fix_option(
 
 @dataclass(frozen=True, kw_only=True)
 class LiveObjects:
-    """The state that the cluster will have after the write, as far as the checks need it."""
+    """The encryption keys, namespaces and CRDs that will exist after etcd keys are restored."""
 
     # The encryption prefixes of each resource's live values, as far as they were needed.
     encryptions: Mapping[bytes, Collection[bytes]]

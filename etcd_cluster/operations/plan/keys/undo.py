@@ -25,7 +25,7 @@ NEED_KUBERNETES = (
 
 
 class CreatedObject(NamedTuple):
-    """An object that a run has created, and that still exists."""
+    """A Kubernetes object that `restore-keys` created, and that still exists."""
 
     key: bytes
     parts: kubernetes.ObjectKey

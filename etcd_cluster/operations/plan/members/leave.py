@@ -91,7 +91,7 @@ def _is_cluster_seen(observation: Observation, name: str) -> bool:
 
 
 def _was_removed(observation: Observation, name: str) -> bool:
-    """Return whether a host outside etcd's member list has this cluster's bootstrap token."""
+    """Return whether a member that etcd does not list was once in this cluster, by its token."""
     host = observation.reached.get(name)
     if host is None or host.token is None:
         return False

@@ -112,5 +112,5 @@ def refuse_minority(observation: Observation, desired: Desired) -> Refusal | Non
 
 
 def _may_be_learner(host: ObservedHost) -> bool:
-    """Return whether etcd reports a learner, or is silent on a host without a member identity."""
+    """Return whether the member is a learner or, if etcd is silent, never finished joining."""
     return host.status.learner if host.status else host.identity is None

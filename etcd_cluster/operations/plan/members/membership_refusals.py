@@ -220,7 +220,7 @@ def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: 
 def _without_quorum(
     problem: str, issues: Iterable[HealthIssue], *fix_options: FixOption
 ) -> Refusal:
-    """Build a refusal with these fix options, preceded by member repairs if they can help."""
+    """Build a refusal for a lost quorum. Its fix starts with member repairs, if they can help."""
     if repairable := tuple(filter(_can_bring_vote, issues)):
         return after_repair(problem, repairable, *fix_options)
     return refusal(problem, *fix_options)

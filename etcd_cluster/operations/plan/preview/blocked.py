@@ -141,7 +141,7 @@ def _refuse_first_leave(
 def _refuse_first_join(
     observation: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Refusal | None:
-    """Return a refusal if a new member may not join before the plan repairs unhealthy members."""
+    """Return a refusal if the cluster is too unhealthy for the first new member to join."""
     newcomers = unlisted_members(observation, desired, joining)
     if not newcomers or not observation.has_quorum:
         return None

@@ -45,7 +45,7 @@ def with_healthy_file_sets(
 
 
 def _with_previous_tools(restored: Desired, last_good: Mapping[str, LastGood]) -> Desired:
-    """Add etcd users with full access for members that restart with older tool certificates.
+    """Add full-access etcd users for hosts that return to an etcdctl certificate other than root.
 
     Those certificates do not identify as root. The next `pulumi up` replaces them.
     """

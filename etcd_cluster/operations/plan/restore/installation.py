@@ -47,6 +47,6 @@ def refuse_restore_without_files(
 
 
 def upload_option(*changes: Action, when: str = "") -> FixOption:
-    """Return the fix option that makes `changes`, uploads the configured files and retries."""
+    """Return the fix option: apply `changes`, install files with `pulumi up`, then retry."""
     note = "Without quorum, Pulumi uploads the files and then refuses to continue."
     return fix_option(*changes, UP_WITHOUT_PREVIEW, AGAIN, when=when, note=note)

@@ -6,7 +6,7 @@ from etcd_cluster.operations.state.restores import Origin, SnapshotClients
 
 
 class Snapshot(Record):
-    """A snapshot that is on every host, and the cluster that is made from it."""
+    """A snapshot that was copied to every host, with the settings for restoring it."""
 
     token: str  # of the new cluster
     origin: Origin
@@ -38,7 +38,7 @@ class ReplaceData(Step):
 
 
 class SwitchRestored(Step):
-    """Stops members with the restored data and a wrong file set, and switches the file set."""
+    """Stops restored members that have the wrong file set, and switches them to the right one."""
 
     template = "stop {names}, and switch to another file set"
 
@@ -50,13 +50,13 @@ class StartRestored(Step):
 
 
 class CheckRestored(Step):
-    """Waits until all members are healthy, disarms the alarms of the snapshot, and records all."""
+    """Waits for healthy members, disarms the snapshot's alarms, and saves their IDs on hosts."""
 
     template = "wait until {names_are} healthy"
 
 
 class FinishRestore(Step):
-    """Deletes the snapshot's stale locks, and records on all hosts that abort is impossible.
+    """Deletes the snapshot's stale locks, and marks the restore as final on all hosts.
 
     Then opens each client port, and deletes the files of the restore.
     """

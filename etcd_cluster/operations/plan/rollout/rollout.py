@@ -211,7 +211,10 @@ def _plan_new_ids(observation: Observation, desired: Desired) -> Plan:
 
 
 def _plan_file_sets(observation: Observation, desired: Desired) -> Plan:
-    """Plan the steps that leave all started members healthy and on the desired file set."""
+    """Plan to switch outdated members to the desired file set, and to restart failing ones.
+
+    Members that `pause_after` holds back keep their file set.
+    """
     all_members = desired.names
     reached = names_of(reached_members(observation, desired))
     unhealthy = unhealthy_members(observation, desired)

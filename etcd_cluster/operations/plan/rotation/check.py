@@ -15,7 +15,7 @@ RefusedClient = tuple[str, str]  # a client, and the reason
 
 @dataclass(kw_only=True)
 class Trial:
-    """What one member reported while it ran without the previous CA."""
+    """The clients that one member accepted or rejected in a test run without the previous CA."""
 
     member: str
     expected: set[str]  # clients that were connected to it before

@@ -31,8 +31,9 @@ def next_phase(
 
 
 def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
-    """Return the CA rotation state to continue from, given `last`, a completed `trust` phase.
+    """Return the phase from which a CA rotation continues: `last`, unless it was being cancelled.
 
+    `last` is a completed `trust` phase.
     `begun` is the phase that the last run started. If that was a cancellation, some members may
     trust only the previous CA, so the result is the state before `trust`. It has a new attempt
     number, so `trust` counts again only once that attempt is complete.

@@ -9,7 +9,7 @@ from etcd_cluster.operations.state.observed import Observation
 
 @dataclass(frozen=True, kw_only=True)
 class FormerBackups:
-    """The backups that the hosts make for another stack."""
+    """The backups that the hosts of a cluster to adopt already make for another stack."""
 
     cluster: str  # their name in the store
     store: str

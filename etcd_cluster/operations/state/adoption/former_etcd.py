@@ -97,7 +97,7 @@ class FormerEtcd(Record):
 
     @property
     def tools(self) -> FormerCertificate | None:
-        """The server or else the peer certificate, if it allows client authentication."""
+        """A certificate of this etcd that etcdctl can use as a client, or None if there is none."""
         usable = (one for one in (self.server, self.peer) if one and one.is_for_clients)
         return next(usable, None)
 

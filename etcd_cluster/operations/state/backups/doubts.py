@@ -12,7 +12,7 @@ FORMER_PATH = (
 
 
 def is_in_doubt(observation: Observation, name: str) -> bool:
-    """Return whether the host's last backup attempt does not show that it can open the store."""
+    """Return whether the host's access to the backup store is unproven and must be tested."""
     report, inspection = observation[name].backups, observation.inspections.get(name)
     attempt = report.backup if report else None
     was_postponed = attempt is not None and attempt.ended == "skipped" and attempt.reason != ""
@@ -20,7 +20,7 @@ def is_in_doubt(observation: Observation, name: str) -> bool:
 
 
 def store_warnings(observation: Observation) -> dict[str, str]:
-    """Return the problems that a host can have although it reads the store, by member."""
+    """Return warnings by member for a backup store that is readable, but unwritable or moved."""
     warnings = {}
     for name, inspection in observation.inspections.items():
         report = observation[name].backups

@@ -16,7 +16,7 @@ BIN = paths.ROOT / "backup/bin"
 
 @dataclass(frozen=True)
 class StoreCause:
-    """One way in which a store fails."""
+    """A known failure of the backup store, with its fix."""
 
     name: str
     # A POSIX extended regular expression for the error of restic 0.14 to 0.18, or of ssh.

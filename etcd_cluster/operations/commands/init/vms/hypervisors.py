@@ -27,7 +27,7 @@ DEFAULT = "default"  # the pool and the network that libvirt's tools create
 
 @dataclass(frozen=True, kw_only=True)
 class NamedHypervisor:
-    """A hypervisor with its entry in `hypervisors`, which may still lack the subnet."""
+    """A hypervisor given to `init`, with its proposed configuration, which may lack the subnet."""
 
     name: str
     keys: Keys
