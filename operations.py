@@ -2,6 +2,6 @@
 
 import sys
 
-from etcd_cluster.operations.__main__ import main
+from etcd_cluster.cli.main import main
 
 sys.exit(main())

@@ -14,7 +14,7 @@ from typing import Any
 from bench.command import time_work
 from etcd_cluster.components.artifacts import artifacts
 from tests.engine.conftest import VERSION, Machines
-from tests.engine.stack import PROJECT
+from tests.engine.helpers.stack import PROJECT
 
 BINARIES = ("etcd", "etcdctl", "etcdutl")
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 from bench.keep import store_figures
 from tests.engine.conftest import PULUMI_LOGS, VERSION, Machines, lab
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.helpers.stack import PROJECT, Stack
 
 if TYPE_CHECKING:
     from _typeshed import DataclassInstance

@@ -20,7 +20,7 @@ from bench.bare import time_bare_bootstrap
 from bench.command import ROUNDS, SIZES, config_for_all, run_benchmark, spread, stack_on, time_work
 from bench.console import CONSOLE
 from tests.engine.conftest import Machines, made
-from tests.engine.stack import Stack
+from tests.engine.helpers.stack import Stack
 
 GOALS = (
     "goals for the medians: at most 2.5 times the shell script, "

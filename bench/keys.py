@@ -19,8 +19,8 @@ from bench.command import ROUNDS, run_benchmark, spread
 from bench.console import CONSOLE
 from bench.restore import cluster_with_store, write_values
 from tests.engine.conftest import Machines
-from tests.engine.stack import Stack
-from tests.engine.writes import writing
+from tests.engine.helpers.stack import Stack
+from tests.engine.helpers.writes import writing
 
 GOAL = "goal for the median: at most 1.5 times the drill, the same memory, and no failed write"
 LARGE_VALUES = 480  # of 1 MB. The 10,000 keys have 2 kB each

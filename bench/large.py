@@ -24,9 +24,9 @@ from bench.console import CONSOLE
 from bench.restore import write_values
 from bench.roll import time_roll
 from tests.engine.conftest import Machines, lab, made
-from tests.engine.members import etcdctl
-from tests.engine.releases import LAST, release
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.helpers.members import etcdctl
+from tests.engine.helpers.releases import LAST, release
+from tests.engine.helpers.stack import PROJECT, Stack
 
 CLIENTS = 50
 MEGABYTES = 2000

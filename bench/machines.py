@@ -23,7 +23,7 @@ from bench.members import BARE, print_table, worse_changes
 from bench.writes import measure_change
 from etcd_cluster.components.artifacts.artifacts import file_sha256
 from tests.engine.conftest import lab
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.helpers.stack import PROJECT, Stack
 
 PREFIX = "etcd-cluster:"
 RATE = 2  # writes a second for each client: emulated machines are slow

@@ -21,8 +21,8 @@ from bench.command import ROUNDS, run_benchmark, stack_on, time_work
 from bench.compare import ChangeFigures
 from bench.console import CONSOLE
 from tests.engine.conftest import Machines, lab, made
-from tests.engine.members import etcdctl, fresh, listed, named, set_members
-from tests.engine.stack import Stack
+from tests.engine.helpers.members import etcdctl, fresh, listed, named, set_members
+from tests.engine.helpers.stack import Stack
 
 AWAY = 20.0  # seconds; longer than etcd lets any request wait
 BARE = "bare restarts"

@@ -24,8 +24,8 @@ from rich.table import Table
 from bench.command import ROUNDS, run_benchmark, spread, stack_on
 from bench.console import CONSOLE
 from tests.engine.conftest import Machines, lab, made
-from tests.engine.sftp_store import CREATE_USER, STORE
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.helpers.sftp_store import CREATE_USER, STORE
+from tests.engine.helpers.stack import PROJECT, Stack
 
 VALUES = 500  # of 1 MB each
 AT_ONCE = 50  # so many values are written by one command

@@ -23,7 +23,7 @@ from bench.console import CONSOLE
 from bench.hosts import time_no_op
 from bench.writes import measure_change
 from tests.engine.conftest import made
-from tests.engine.stack import Stack
+from tests.engine.helpers.stack import Stack
 
 WRITES = 80  # a second, of all clients together
 GOALS = (

@@ -3,8 +3,8 @@
 from collections.abc import Callable, Collection
 
 from bench.compare import ChangeFigures
-from tests.engine.stack import Stack
-from tests.engine.writes import writing
+from tests.engine.helpers.stack import Stack
+from tests.engine.helpers.writes import writing
 
 
 def measure_change(

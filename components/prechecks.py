@@ -25,7 +25,7 @@ from etcd_cluster.components.stack.default_profile import with_default_profile
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.review import reviewed_refusals
 from etcd_cluster.config.rules.risks import risk_warnings
-from etcd_cluster.operations.state.authorities import RotationPhases
+from etcd_cluster.state.authorities import RotationPhases
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -5,6 +5,7 @@ from typing import Any, Unpack
 import pulumi
 
 import etcd_cluster
+from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.components.arguments import ClusterArgs
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec, read_arguments
@@ -16,8 +17,7 @@ from etcd_cluster.components.prechecks import options_after_checks, prepare_run
 from etcd_cluster.components.stack.memory import Memory, read_memory
 from etcd_cluster.components.stack.neighbours import advice_for_configuration
 from etcd_cluster.components.stages import ClusterStages
-from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.stack.recorded import COMPONENT
+from etcd_cluster.state.recorded import COMPONENT
 
 OUTPUTS_AS_ARGUMENTS = (
     "Create the cluster outside of apply, and pass the Outputs to Cluster as they are: "

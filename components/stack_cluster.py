@@ -6,6 +6,9 @@ from weakref import WeakSet
 
 import pulumi
 
+from etcd_cluster.common.imports import without_garbage_collection
+from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.arguments import EtcdClusterArgs
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.spec_with_outputs import LateSpec, read_arguments
@@ -24,10 +27,7 @@ from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.load import READ_PLAIN, hidden_keys, load_spec
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.schema_walk import key_path
-from etcd_cluster.etcd.text_layout import with_commands
-from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
-from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.stack.recorded import LastRun
+from etcd_cluster.state.recorded import LastRun
 
 TITLE = "EtcdCluster"
 USE_CLUSTER = f"from etcd_cluster import Cluster ({manual_page('component')})"

@@ -78,7 +78,7 @@ class ClusterStages:
     def install_files_and_systemd_units(self) -> None:
         """Issue each member's certificates, and install them with its release, settings and units.
 
-        etcd_cluster/remote/commands.py creates the resources that write to the hosts.
+        remote/commands.py creates the resources that write to the hosts.
         """
         self._backup_password = backup_password(
             self._late, self._hosts.operator.private_key_pem, self._run.adoption.backup_password

@@ -5,8 +5,8 @@ from typing import Annotated, ClassVar
 
 from pydantic import AfterValidator, Field, SecretStr
 
+from etcd_cluster.common.config_model import Kind, Malformed, Strict
 from etcd_cluster.config.types import Secret, pattern_check
-from etcd_cluster.etcd.model import Kind, Malformed, Strict
 
 LONGEST_PASSWORD = 72  # etcd hashes it with bcrypt
 

@@ -5,7 +5,7 @@ import ipaddress
 import re
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 
-from etcd_cluster.etcd.model import Malformed
+from etcd_cluster.common.config_model import Malformed
 
 Address = IPv4Address | IPv6Address
 Subnet = IPv4Network | IPv6Network

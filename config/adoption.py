@@ -5,7 +5,7 @@ from typing import Annotated
 
 from pydantic import AfterValidator
 
-from etcd_cluster.etcd.model import Malformed
+from etcd_cluster.common.config_model import Malformed
 
 
 def parse_cluster_id(text: str) -> str:

@@ -6,6 +6,8 @@ from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field, SecretStr
 
+from etcd_cluster.common.config_model import Kind, Malformed, Strict
+from etcd_cluster.common.quantities import Duration
 from etcd_cluster.config.types import (
     HostKey,
     Secret,
@@ -15,8 +17,6 @@ from etcd_cluster.config.types import (
     pattern_check,
     with_last_newline,
 )
-from etcd_cluster.etcd.model import Kind, Malformed, Strict
-from etcd_cluster.etcd.quantities import Duration
 
 HOST = r"[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\]"
 PATH = r"/[^\s/:][^\s:]*"

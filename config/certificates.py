@@ -7,12 +7,12 @@ from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field
 
+from etcd_cluster.common.config_model import Kind, Malformed, Strict
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.common.quantities import Days
 from etcd_cluster.config.served_names import ServedName
 from etcd_cluster.config.types import ClientName
-from etcd_cluster.etcd.copies import copy_with
 from etcd_cluster.etcd.effects import Caution, Effect
-from etcd_cluster.etcd.model import Kind, Malformed, Strict
-from etcd_cluster.etcd.quantities import Days
 
 ADMIN = "admin"
 MONTHS = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")

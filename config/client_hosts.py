@@ -5,6 +5,7 @@ from typing import Annotated
 
 from pydantic import AfterValidator, Field
 
+from etcd_cluster.common.config_model import Kind, Malformed, Strict, file_validator
 from etcd_cluster.config.logins import (
     EXAMPLE_KEY,
     IDENTITY_HELP,
@@ -17,7 +18,6 @@ from etcd_cluster.config.logins import (
     ProxyCommand,
 )
 from etcd_cluster.config.types import Label, SshHostKey, Text, pattern_check
-from etcd_cluster.etcd.model import Kind, Malformed, Strict, file_validator
 
 
 def parse_client_directory(text: str) -> str:

@@ -4,6 +4,8 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field
 
+from etcd_cluster.common.config_model import Strict
+from etcd_cluster.common.quantities import Seconds
 from etcd_cluster.config.accounts import ClientAccess, ClientPassword
 from etcd_cluster.config.adoption import ClusterId
 from etcd_cluster.config.client_hosts import (
@@ -15,8 +17,6 @@ from etcd_cluster.config.client_hosts import (
 )
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.etcd.effects import Effect
-from etcd_cluster.etcd.model import Strict
-from etcd_cluster.etcd.quantities import Seconds
 
 # After crashes, the kubelet waits up to five minutes before it starts an API server again.
 TIMEOUTS = {"plain": 60.0, "kubeadm": 360.0}

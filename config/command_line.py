@@ -4,10 +4,10 @@ import re
 import shlex
 from collections.abc import Collection, Iterator, Mapping
 
+from etcd_cluster.common.urls import hide_url_secrets
 from etcd_cluster.config.errors import Violation
 from etcd_cluster.config.namespace import NAMESPACE, quote_key, set_secret_command
 from etcd_cluster.config.schema import Configuration
-from etcd_cluster.config.urls import hide_url_secrets
 
 KEYS = frozenset(field.alias or name for name, field in Configuration.model_fields.items())
 SECRET_KEY = re.compile(r"password|private_key|credentials")

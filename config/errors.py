@@ -5,8 +5,7 @@ import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from etcd_cluster.config.urls import HIDDEN, hide_secrets_in_text, hide_url_secrets
-from etcd_cluster.etcd.text_layout import (
+from etcd_cluster.common.text_layout import (
     PULUMI_MARGIN,
     output_width,
     paragraphs,
@@ -14,6 +13,7 @@ from etcd_cluster.etcd.text_layout import (
     with_period,
     wrap_line,
 )
+from etcd_cluster.common.urls import HIDDEN, hide_secrets_in_text, hide_url_secrets
 
 __all__ = ["HIDDEN", "LONGEST_VALUE", "InvalidConfigError", "Violation", "format_value"]
 

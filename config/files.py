@@ -9,8 +9,8 @@ from functools import cache
 from pathlib import Path, PurePosixPath
 from typing import Protocol
 
+from etcd_cluster.common.decoding import read_user_text
 from etcd_cluster.config.types import SHA256_DIGITS
-from etcd_cluster.etcd.decoding import read_user_text
 
 CHECKSUMS = "SHA256SUMS"
 CHECKSUM_FILE = re.compile(r"(.+[.-])?(sha(256|512)(sums?)?|checksums?)(\.txt)?", re.IGNORECASE)

@@ -2,7 +2,7 @@
 
 import base64
 
-from etcd_cluster.etcd.model import Malformed
+from etcd_cluster.common.config_model import Malformed
 
 LENGTHS = {  # the length of the raw public key in bytes
     "ssh-ed25519": 32,

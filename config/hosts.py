@@ -4,6 +4,8 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from etcd_cluster.common.config_model import Strict
+from etcd_cluster.common.quantities import Gibibytes, Mebibytes
 from etcd_cluster.config.addresses import default_mac
 from etcd_cluster.config.logins import (
     EXAMPLE_KEY,
@@ -30,8 +32,6 @@ from etcd_cluster.config.types import (
     User,
 )
 from etcd_cluster.etcd.effects import Caution, Effect, RefusedIf
-from etcd_cluster.etcd.model import Strict
-from etcd_cluster.etcd.quantities import Gibibytes, Mebibytes
 
 MOVES_NO_VM = Caution(
     "changing `uri` does not move any VM. If it points to another machine, "

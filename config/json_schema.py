@@ -12,6 +12,7 @@ from typing import Any, Literal, get_args, get_origin
 from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
+from etcd_cluster.common.quantities import BOOLEANS, WHOLE_NUMBER
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.schema_walk import (
@@ -24,7 +25,6 @@ from etcd_cluster.config.schema_walk import (
     tag_field,
     variants,
 )
-from etcd_cluster.etcd.quantities import BOOLEANS, WHOLE_NUMBER
 
 Schema = dict[str, Any]
 

@@ -7,12 +7,12 @@ from typing import Any
 
 from pydantic import BaseModel
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.hosts import LibvirtMember, SshMember
 from etcd_cluster.config.parse import ALWAYS_HIDDEN, parse
 from etcd_cluster.config.schema_walk import Place
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.copies import copy_with
 
 # These keys may be Outputs, because none of them determines which resources exist.
 MEMBER_KEYS = ("address", "ssh_address", "host_key", "machine_id")

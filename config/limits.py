@@ -2,8 +2,8 @@
 
 from pydantic import Field
 
-from etcd_cluster.etcd.model import Strict
-from etcd_cluster.etcd.quantities import Seconds
+from etcd_cluster.common.config_model import Strict
+from etcd_cluster.common.quantities import Seconds
 
 
 class Limits(Strict):

@@ -5,6 +5,7 @@ from collections.abc import Callable, Mapping
 import pulumi
 from pulumi.runtime import config as source
 
+from etcd_cluster.common.text_layout import wrap_for_pulumi
 from etcd_cluster.config.command_line import misplaced_key_warnings
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.namespace import NAMESPACE
@@ -12,7 +13,6 @@ from etcd_cluster.config.parse import decode_config, decode_value, parse
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.spelling import normalize_mapping
-from etcd_cluster.etcd.text_layout import wrap_for_pulumi
 
 READ_PLAIN = "read it with pulumi.Config().require(KEY), also if it is a secret"
 

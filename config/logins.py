@@ -6,6 +6,8 @@ from typing import Annotated, Protocol
 
 from pydantic import AfterValidator, Field, SecretStr
 
+from etcd_cluster.common.config_model import Kind, Malformed, Strict, file_validator
+from etcd_cluster.common.decoding import UNDECODABLE
 from etcd_cluster.config.addresses import Address, parse_login_address
 from etcd_cluster.config.types import (
     ADDRESS_KIND,
@@ -17,8 +19,6 @@ from etcd_cluster.config.types import (
     Text,
     pattern_check,
 )
-from etcd_cluster.etcd.decoding import UNDECODABLE
-from etcd_cluster.etcd.model import Kind, Malformed, Strict, file_validator
 
 EXAMPLE_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBG4dkYYbxd8TkYYBXb8RRW8yYZ+XkUhpGVBzxvBlpV9"
 USER_HELP = "The SSH user: root, or a user that can use sudo."

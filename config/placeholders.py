@@ -2,7 +2,7 @@
 
 import re
 
-from etcd_cluster.etcd.text_layout import with_commands
+from etcd_cluster.common.text_layout import with_commands
 
 PROBLEM = "is a placeholder"
 # Matches <text in brackets>, or text cut off with an ellipsis. No key with a format accepts these.

@@ -4,7 +4,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from etcd_cluster.etcd.model import Strict
+from etcd_cluster.common.config_model import Strict
 
 Check = Literal[
     "ssh",

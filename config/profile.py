@@ -3,7 +3,7 @@
 from datetime import timedelta
 from typing import Any, Literal
 
-from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.etcd.settings import Settings
 
 Profile = Literal["kubernetes", "etcd"]

@@ -5,12 +5,12 @@ from typing import Annotated
 
 from pydantic import AfterValidator, Field
 
+from etcd_cluster.common.config_model import Kind, Malformed, Strict
+from etcd_cluster.common.quantities import Duration
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.types import Text
-from etcd_cluster.etcd.model import Kind, Malformed, Strict
 from etcd_cluster.etcd.options.extra import OPTIONS
 from etcd_cluster.etcd.options.names import option_name
-from etcd_cluster.etcd.quantities import Duration
 from etcd_cluster.etcd.settings import Settings
 
 # Values of `override` that mean "off" and are not a reason.

@@ -11,6 +11,7 @@ from typing import Literal, get_args, get_origin
 from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
+from etcd_cluster.common.config_model import Kind
 from etcd_cluster.config.lengths import (
     LONGEST,
     LONGEST_KEY,
@@ -31,7 +32,6 @@ from etcd_cluster.config.schema_walk import (
 )
 from etcd_cluster.config.types import CHECKSUM_HELP, HOST_KEY_HELP
 from etcd_cluster.etcd.effects import Effect, RefusedIf
-from etcd_cluster.etcd.model import Kind
 
 INTRODUCTION = f"""\
 # Configuration

@@ -4,9 +4,9 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from etcd_cluster.common.config_model import Strict
 from etcd_cluster.config.types import Release, Sha256, Text, WebUrl
 from etcd_cluster.etcd.effects import Effect, RefusedIf
-from etcd_cluster.etcd.model import Strict
 
 
 class ReleaseSource(Strict):

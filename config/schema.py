@@ -4,6 +4,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from etcd_cluster.common.config_model import Strict
 from etcd_cluster.config.adoption import ClusterId
 from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.certificates import Certificates
@@ -26,7 +27,6 @@ from etcd_cluster.config.types import (
     Text,
 )
 from etcd_cluster.etcd.effects import Caution, Effect, RefusedIf
-from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.settings import Settings
 
 Consent = Literal[

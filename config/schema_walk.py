@@ -8,7 +8,7 @@ from typing import Annotated, Literal, NamedTuple, TypeGuard, TypeVar, Union, ge
 from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
-from etcd_cluster.etcd.model import Kind
+from etcd_cluster.common.config_model import Kind
 
 Place = tuple[str | int, ...]
 Mark = TypeVar("Mark")

@@ -6,7 +6,7 @@ from typing import Annotated
 
 from pydantic import AfterValidator
 
-from etcd_cluster.etcd.model import Kind, Malformed
+from etcd_cluster.common.config_model import Kind, Malformed
 
 PART = "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 DNS_NAME = rf"(?=.{{1,253}}$){PART}(\.{PART})*"

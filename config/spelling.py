@@ -6,6 +6,8 @@ from typing import Literal, get_args, get_origin
 
 from pydantic import SecretStr
 
+from etcd_cluster.common.decoding import restore_text
+from etcd_cluster.common.quantities import BOOLEANS, WHOLE_NUMBER
 from etcd_cluster.config.schema_walk import (
     bare_type,
     field_below,
@@ -15,8 +17,6 @@ from etcd_cluster.config.schema_walk import (
     tag_field,
     variants,
 )
-from etcd_cluster.etcd.decoding import restore_text
-from etcd_cluster.etcd.quantities import BOOLEANS, WHOLE_NUMBER
 
 
 def normalize_mapping(mapping: Mapping[str, object], annotation: object) -> Mapping[str, object]:

@@ -6,11 +6,11 @@ from typing import Annotated
 
 from pydantic import AfterValidator, SecretStr
 
+from etcd_cluster.common.config_model import Kind, Malformed, file_validator
+from etcd_cluster.common.decoding import restore_text
 from etcd_cluster.config import placeholders
 from etcd_cluster.config.addresses import Address, Subnet, parse_address, parse_mac, parse_subnet
 from etcd_cluster.config.host_keys import parse_host_key
-from etcd_cluster.etcd.decoding import restore_text
-from etcd_cluster.etcd.model import Kind, Malformed, file_validator
 from etcd_cluster.etcd.versions import Version
 
 # Valid for Python, Go and curl.

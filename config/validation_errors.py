@@ -8,6 +8,7 @@ from typing import get_args
 from pydantic import BaseModel, SecretStr, ValidationError
 from pydantic_core import ErrorDetails
 
+from etcd_cluster.common.config_model import Malformed
 from etcd_cluster.config import placeholders
 from etcd_cluster.config.command_line import unknown_key_hint
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
@@ -22,7 +23,6 @@ from etcd_cluster.config.schema_walk import (
     shorthand_of,
     variants,
 )
-from etcd_cluster.etcd.model import Malformed
 from etcd_cluster.etcd.options.extra import OPTIONS
 from etcd_cluster.etcd.options.names import GATES, option_name
 from etcd_cluster.etcd.options.reserved import reservation

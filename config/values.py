@@ -11,10 +11,10 @@ from dataclasses import dataclass
 from pydantic import BaseModel, SecretStr
 from pydantic.fields import FieldInfo
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.schema_walk import Place, key_path, kind_of
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.copies import copy_with
 
 ORDERED_LISTS = {"cipher_suites", "nameservers", "servers"}
 

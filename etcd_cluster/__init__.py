@@ -4,7 +4,7 @@ from contextlib import nullcontext
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from etcd_cluster.operations.commands.shared.imports import without_garbage_collection
+from etcd_cluster.common.imports import without_garbage_collection
 from etcd_cluster.version import VERSION
 
 if TYPE_CHECKING:

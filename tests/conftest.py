@@ -9,8 +9,9 @@ import pytest
 from xdist.remote import Producer
 from xdist.scheduler import LoadFileScheduling
 
-from etcd_cluster.operations.invocation import SUBJECT, Subject
-from tests.needs import require_programs, require_root
+from etcd_cluster.common.invocation import SUBJECT, Subject
+from etcd_cluster.local import progress
+from tests.helpers.needs import require_programs, require_root
 
 SHARED_CLUSTER = "tests/engine/running/"
 
@@ -45,6 +46,12 @@ def _no_subject() -> Iterator[None]:
     previous = SUBJECT.set(Subject())
     yield
     SUBJECT.reset(previous)
+
+
+@pytest.fixture(autouse=True)
+def _new_command() -> None:
+    """Let each test print as many progress lines as a command, although all tests share one process."""
+    progress._printed = 0
 
 
 @pytest.hookimpl(tryfirst=True)

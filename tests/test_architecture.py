@@ -10,78 +10,45 @@ from pathlib import Path
 
 import pytest
 
-from tests.sources import PROJECT, parse_file, source_files
+from tests.engine.conftest import LONGEST, default_set_name
+from tests.helpers.sources import PROJECT, parse_file, source_files
 
 PACKAGE = "etcd_cluster"
 LINKED = {"components", "config"}  # folders of the top level, which are imported by their links in the package
-OPERATIONS_FOLDER = PROJECT / PACKAGE / "operations"
-LAYERS = {"components", "config", "etcd", "operations", "remote", "shell"}
-OURS = LAYERS | {"lab", "toolchain", "tests", "bench"}
-MAY_IMPORT = {
-    "shell": {"shell"},
-    "etcd": {"etcd", "shell"},
-    "config": {"config", "etcd", "pulumi"},
-    "remote": {"remote", "shell", "pulumi", "pulumi_command"},
-    "operations": {"operations", "etcd", "config", "shell"},
-    "components": {
-        "components",
-        "config",
-        "etcd",
-        "operations",
-        "remote",
-        "shell",
-        "pulumi",
-        "pulumi_command",
-        "pulumi_tls",
-        "pulumi_libvirt",
-    },
+PULUMI = {"pulumi", "pulumi_command", "pulumi_tls", "pulumi_libvirt"}
+BASICS = {"advice", "common", "config", "etcd", "state"}
+MAY_IMPORT = {  # package -> the others that it may import. Each imports only those of earlier lines.
+    "common": set(),
+    "shell": set(),
+    "etcd": {"common", "shell"},
+    "config": {"common", "etcd", "pulumi"},
+    "advice": {"common", "config"},
+    "local": {"advice", "common"},
+    "state": BASICS,
+    "plan": BASICS,
+    "environments": BASICS,
+    "keys": BASICS | {"plan"},
+    "review": BASICS | {"environments", "plan"},
+    "ssh": BASICS | {"local", "shell"},
+    "stack": BASICS | {"environments", "local"},
+    "snapshot": BASICS | {"local", "ssh"},
+    "preflight": BASICS | {"local", "ssh", "stack"},
+    "hypervisors": BASICS | {"local", "preflight", "stack"},
+    "observe": BASICS | {"hypervisors", "local", "ssh"},
+    "apply": BASICS | {"local", "observe", "plan", "preflight", "ssh", "stack"},
+    "project": BASICS | {"hypervisors", "local", "observe", "plan", "preflight", "shell", "ssh", "stack"},
 }
-EVERYBODYS = {
-    "detach",
-    "downloads",
-    "errors",
-    "invocation",
-    "packages",
-    "processes",
-    "progress",
-    "sentences",
-    "state_home",
-    "virsh",
-    "web_trust",
-}  # modules of operations/
-OPERATIONS = {  # folder of operations/ -> the other folders of operations/ that it may import
-    "state": set(),
-    "plan": {"state"},
-    "environments": set(),
-    "review": {"environments", "plan", "state"},
-    "stack": {"state"},
-    "ssh": {"state"},
-    "observe": {"hypervisors", "ssh", "state"},
-    "snapshot": {"ssh", "state"},
-    "apply": {"observe", "plan", "ssh", "state"},
-    "preflight": {"ssh", "stack", "state"},
-    "hypervisors": {"preflight", "stack", "state"},
-    "commands": {
-        "apply",
-        "environments",
-        "hypervisors",
-        "observe",
-        "plan",
-        "preflight",
-        "review",
-        "snapshot",
-        "ssh",
-        "stack",
-        "state",
-    },
+MAY_IMPORT |= {
+    "components": (MAY_IMPORT.keys() - {"project"}) | PULUMI,
+    "cli": {*MAY_IMPORT},
+    "operations": {"cli"},
 }
-PURE = ("state", "plan", "environments", "review")
+PURE = ("advice", "state", "plan", "environments", "keys", "review")
 EFFECTS = {"asyncio", "os", "pathlib", "socket", "subprocess", "time"}
-WATCHED = OURS | {"pulumi", "pulumi_command", "pulumi_tls", "pulumi_libvirt"}
-CONNECTIONS = {"etcd_cluster/remote/commands.py"}
-ENGINE = "etcd_cluster/operations/stack/pulumi_run.py"  # reports to Pulumi's engine, with the SDK
-PLUGIN = "etcd_cluster/operations/hypervisors/plugin.py"  # calls the libvirt plugin, with the SDK
-RECORDS = "operations.stack.recorded"  # pure, so every folder may import it
+WATCHED = {*MAY_IMPORT, *PULUMI, "lab", "toolchain", "tests", "bench"}
+CONNECTIONS = {"components/remote/commands.py"}
+ENGINE = "etcd_cluster/stack/pulumi_run.py"  # reports to Pulumi's engine, with the SDK
+PLUGIN = "etcd_cluster/hypervisors/plugin.py"  # calls the libvirt plugin, with the SDK
 # The folders and modules of components/. Each imports only those of later lines.
 FLOORS = [
     {"plugin", "stack_cluster"},
@@ -95,7 +62,7 @@ FLOORS = [
     {"hosts", "pki"},
     {"bridge"},
     {"stack"},
-    {"artifacts", "common", "arguments", "arguments_source"},
+    {"artifacts", "common", "remote", "arguments", "arguments_source"},
     {"engine"},
 ]
 # What the SDK does not document. tests/toolchain/test_assumptions.py runs each use of it.
@@ -152,24 +119,31 @@ def imported(path: Path) -> Iterator[str]:
     return (name.removeprefix(f"{PACKAGE}.") for name in modules(path))
 
 
-@pytest.mark.parametrize("layer", sorted(MAY_IMPORT))
-def test_a_layer_imports_only_what_it_may(layer: str) -> None:
-    sources = [path for path in tracked(".py") if path.is_relative_to((PROJECT / PACKAGE / layer).resolve())]
-    assert sources
-    for path in sources:
-        roots = {name.split(".")[0] for name in imported(path)} & WATCHED
-        may = MAY_IMPORT[layer] | ({"pulumi"} if path in (PROJECT / ENGINE, PROJECT / PLUGIN) else set())
-        assert roots <= may, f"{path.relative_to(PROJECT)} imports {roots - may}"
+def sources_of(package: str) -> list[Path]:
+    folder = (PROJECT / PACKAGE / package).resolve()
+    return [path for path in tracked(".py") if path.is_relative_to(folder)]
 
 
-@pytest.mark.parametrize("folder", sorted(OPERATIONS))
-def test_a_folder_of_operations_imports_only_what_it_may(folder: str) -> None:
-    assert {path.name for path in OPERATIONS_FOLDER.iterdir() if path.is_dir()} - {"__pycache__"} == {*OPERATIONS}
-    for path in (OPERATIONS_FOLDER / folder).rglob("*.py"):
-        own = {name for name in imported(path) if "operations." in name} - {RECORDS}
-        names = {name.removeprefix("operations.").split(".")[0] for name in own}
-        strange = names - OPERATIONS[folder] - EVERYBODYS - {folder}
-        assert not strange, f"{path.relative_to(PROJECT)} imports {strange}"
+@pytest.mark.parametrize("package", MAY_IMPORT)
+def test_a_package_imports_only_what_it_may(package: str) -> None:
+    assert sources_of(package)
+    for path in sources_of(package):
+        names = {*imported(path), *(name.removeprefix(f"{PACKAGE}.") for name in imported_from(parsed(path)))}
+        may = {package, *MAY_IMPORT[package]} | ({"pulumi"} if path in (PROJECT / ENGINE, PROJECT / PLUGIN) else set())
+        forbidden = ({name.split(".")[0] for name in names} & WATCHED) - may
+        assert not forbidden, f"{path.relative_to(PROJECT)} imports {forbidden}"
+
+
+def test_no_packages_may_import_each_other_in_a_circle() -> None:
+    order = list(MAY_IMPORT)
+    for position, package in enumerate(order):
+        assert MAY_IMPORT[package].isdisjoint(order[position + 1 :]), package
+
+
+def test_every_module_is_in_a_package_with_a_rule() -> None:
+    """version.py stays outside: `init` of any release imports it, to see whether a project has the package."""
+    assert {name.split(".")[1] for name in package_modules() if name != PACKAGE} == {*MAY_IMPORT, "version"}
+    assert {path.name for path in sources_of("operations")} == {"__init__.py", "__main__.py"}
 
 
 def test_a_folder_of_components_imports_only_those_below_it() -> None:
@@ -204,9 +178,9 @@ def test_the_inside_of_pulumi_is_used_only_in_its_places() -> None:
 
 
 def test_advice_of_commands_that_pulumi_can_start_asks_what_was_typed() -> None:
-    only_typed = re.compile(r"commands\.(init|bundle|maintenance|shared\.arguments)")
+    only_typed = re.compile(r"project\.(init|bundle)|cli\.(init|bundle|maintenance|shared\.arguments)")
     for module, tree in package_modules().items():
-        if ".operations." in module and not only_typed.search(module):
+        if not re.match(rf"{PACKAGE}\.(components|config|etcd)\.", module) and not only_typed.search(module):
             docstrings = {id(node.value) for node in ast.walk(tree) if isinstance(node, ast.Expr)}
             texts = [
                 node.value for node in ast.walk(tree) if isinstance(node, ast.Constant) and id(node) not in docstrings
@@ -216,7 +190,7 @@ def test_advice_of_commands_that_pulumi_can_start_asks_what_was_typed() -> None:
 
 @pytest.mark.parametrize("folder", PURE)
 def test_what_decides_has_no_effects(folder: str) -> None:
-    for path in [*(OPERATIONS_FOLDER / folder).rglob("*.py"), OPERATIONS_FOLDER / "stack/recorded.py"]:
+    for path in sources_of(folder):
         effects = {name.split(".")[0] for name in imported(path)} & EFFECTS
         assert not effects, f"{path.relative_to(PROJECT)} imports {effects}"
 
@@ -224,7 +198,7 @@ def test_what_decides_has_no_effects(folder: str) -> None:
 def test_a_layer_is_imported_by_the_name_of_the_package_alone() -> None:
     """By another name Python makes a second copy of every class."""
     for path in tracked(".py"):
-        short = {name for name in modules(path) if name.split(".")[0] in LAYERS}
+        short = {name for name in modules(path) if name.split(".")[0] in MAY_IMPORT}
         assert not short, f"{path.relative_to(PROJECT)} imports {short}: begin with {PACKAGE}."
     assert {link.name for link in (PROJECT / PACKAGE).iterdir() if link.is_symlink()} == {*LINKED, "CHANGELOG.md"}
 
@@ -288,23 +262,41 @@ def test_no_file_imports_a_test_file() -> None:
 
 def test_no_two_test_files_name_the_same_set_of_machines() -> None:
     """Files run at the same time, and a new set deletes the one with its name."""
-    files = (PROJECT / "tests/engine").glob("*.py")
-    names = Counter(name for path in files for name in set(re.findall(r'\bmade\("(\w+)"', path.read_text())))
+    names: Counter[str] = Counter()
+    for path in (PROJECT / "tests/engine").rglob("*.py"):
+        sets = set(re.findall(r'\bmade\("(\w+)"', path.read_text()))
+        has_default = path.stem.startswith("test_") and "def machines(" not in path.read_text()
+        names.update(sets | ({default_set_name(path)} if has_default and uses_machines(path) else set()))
     assert [name for name, count in names.items() if count > 1] == []
 
 
+def uses_machines(path: Path) -> bool:
+    """Return whether a test or fixture in the file asks for the machines of tests/engine/conftest.py."""
+    functions = [node for node in parsed(path).body if isinstance(node, ast.FunctionDef)]
+    users = [node for node in functions if node.name.startswith("test_") or node.decorator_list]
+    arguments = {argument.arg for node in users for argument in node.args.args}
+    return path.parent.name != "running" and bool(arguments & {"machines", "stack"})
+
+
+def test_engine_tests_are_grouped_by_feature_and_the_longest_exist() -> None:
+    folder = PROJECT / "tests/engine"
+    assert [path.name for path in folder.glob("*.py")] == ["conftest.py"]
+    assert list(folder.glob("helpers/**/test_*.py")) == []
+    assert {path.stem for path in folder.glob("*/test_*.py")} >= {*LONGEST}
+
+
 def test_the_name_of_a_script_finds_one_file() -> None:
-    names = Counter(path.stem for path in (OPERATIONS_FOLDER / "ssh/scripts").rglob("*.sh"))
+    names = Counter(path.stem for path in (PROJECT / PACKAGE / "ssh/scripts").rglob("*.sh"))
     assert set(names.values()) == {1}
 
 
 def test_changed_copies_are_made_where_mypy_checks_them() -> None:
     unchecked = [name for name, tree in package_modules().items() if ".model_copy(" in code_of(tree)]
-    assert unchecked == ["etcd_cluster.etcd.copies"]
+    assert unchecked == ["etcd_cluster.common.copies"]
 
 
 def test_the_core_of_the_planner_imports_no_feature() -> None:
-    plan = OPERATIONS_FOLDER / "plan"
+    plan = PROJECT / PACKAGE / "plan"
     core = {*plan.glob("*.py"), *plan.glob("members/*.py"), *plan.glob("rollout/*.py")} - {plan / "planner.py"}
     features = {path.name for path in plan.iterdir() if path.is_dir()} - {"members", "rollout"}
     for path in core:
@@ -312,10 +304,12 @@ def test_the_core_of_the_planner_imports_no_feature() -> None:
         assert not names & {*features, "planner"}, path.relative_to(PROJECT)
 
 
-@pytest.mark.parametrize(("text", "module"), [("['pulumi', ", "stack.pulumi_cli"), ("build_opener(", "downloads")])
+@pytest.mark.parametrize(
+    ("text", "module"), [("['pulumi', ", "stack.pulumi_cli"), ("build_opener(", "local.downloads")]
+)
 def test_one_module_runs_pulumi_and_one_downloads(text: str, module: str) -> None:
     found = [name for name, tree in package_modules().items() if text in code_of(tree)]
-    assert found == [f"{PACKAGE}.operations.{module}"]
+    assert found == [f"{PACKAGE}.{module}"]
 
 
 def test_no_download_goes_around_the_trust_of_this_program() -> None:

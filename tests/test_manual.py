@@ -36,8 +36,8 @@ def test_every_link_that_make_docs_does_not_check_leads_to_a_file_and_a_heading(
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
 def test_every_source_file_that_a_page_names_exists(page: Path) -> None:
-    """Paths begin at the top level, in the package, or in its folder operations/."""
-    starts = [PROJECT, PROJECT / "etcd_cluster", PROJECT / "etcd_cluster/operations"]
+    """Paths begin at the top level, or in the package."""
+    starts = [PROJECT, PROJECT / "etcd_cluster"]
     paths = re.findall(r"`([a-z_]+/[a-z_/]+\.(?:py|sh))`", page.read_text())
     assert [path for path in paths if not any((start / path).exists() for start in starts)] == []
 
@@ -58,7 +58,7 @@ def test_the_examples_of_clusters_are_accepted_with_their_checksums_and_keys() -
 
 def test_the_words_by_which_people_find_their_trouble_are_those_of_the_program() -> None:
     index = (PROJECT / "docs/troubleshooting.md").read_text().partition("\n## ")[0]
-    source = "".join(path.read_text() for path in (PROJECT / "etcd_cluster/operations").rglob("*.py"))
+    source = "".join(path.read_text() for path in (PROJECT / "etcd_cluster").rglob("*.py"))
     quoted = re.findall(r'"([^"]+)"', index)
     assert quoted
     assert [words for words in quoted if words not in source] == []

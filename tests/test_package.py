@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands.shared.own_package import wheel_content
-from tests.sources import PROJECT, source_files
+from etcd_cluster.project.own_package import wheel_content
+from tests.helpers.sources import PROJECT, source_files
 
 SOURCES = ("components", "config", "docs", "etcd_cluster")
 pytestmark = pytest.mark.slow

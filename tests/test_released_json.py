@@ -12,20 +12,27 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.operations.apply.reconcile import converge
-from tests import released
-from tests.operations.commands.calls import answer_on
-from tests.operations.world import world
-from tests.sources import parse_file
+from etcd_cluster.apply.reconcile import converge
+from tests.cli.calls import answer_on
+from tests.helpers import released
+from tests.helpers.sources import parse_file
+from tests.helpers.world import world
 
 MODELS = {  # command -> the model that it prints
+    "observe": "etcd_cluster.state.observed:Observation",
+    "status": "etcd_cluster.cli.status.model:ClusterStatus",
+    "preflight": "etcd_cluster.preflight.finding:Finding",
+    "backups": "etcd_cluster.state.backups.reports:Backup",
+    "drill": "etcd_cluster.state.backups.reports:Drill",
+}
+FIX = {"fix": "etcd_cluster.advice.fixes:FixOption"}  # a part of every error, and of `status`
+MODELS_IN_OPERATIONS = {  # from 0.4.0 to 0.7.0
     "observe": "etcd_cluster.operations.state.observed:Observation",
     "status": "etcd_cluster.operations.commands.status.model:ClusterStatus",
     "preflight": "etcd_cluster.operations.preflight.finding:Finding",
     "backups": "etcd_cluster.operations.state.backups.reports:Backup",
     "drill": "etcd_cluster.operations.state.backups.reports:Drill",
 }
-FIX = {"fix": "etcd_cluster.operations.state.fixes:FixOption"}  # a part of every error, and of `status`
 RELEASED_FIX = {"fix": "etcd_cluster.operations.state.fixes:Way"}
 RELEASED_MODELS = {
     released.FIRST: {
@@ -47,10 +54,10 @@ RELEASED_MODELS = {
         "backups": "etcd_cluster.operations.state.backups:Backup",
         "drill": "etcd_cluster.operations.state.backups:Drill",
     },
-    released.FOURTH: MODELS | RELEASED_FIX,
-    released.FIFTH: MODELS | RELEASED_FIX,
-    released.SIXTH: MODELS | RELEASED_FIX,
-    released.SEVENTH: MODELS | FIX,
+    released.FOURTH: MODELS_IN_OPERATIONS | RELEASED_FIX,
+    released.FIFTH: MODELS_IN_OPERATIONS | RELEASED_FIX,
+    released.SIXTH: MODELS_IN_OPERATIONS | RELEASED_FIX,
+    released.SEVENTH: MODELS_IN_OPERATIONS | {"fix": "etcd_cluster.operations.state.fixes:FixOption"},
 }
 PRINT_SCHEMAS = """
 import json, pkgutil, sys
@@ -63,11 +70,16 @@ from etcd_cluster.config.json_schema import SCHEMA_FILE, schema_text
 json.dump([SCHEMA_FILE, json.loads(schema_text())], sys.stdout)
 """
 PRINT_ERRORS = """
-import json, sys
-from etcd_cluster.operations import errors
-from etcd_cluster.operations.plan.steps import error_json
-from etcd_cluster.operations.state import fixes
-from etcd_cluster.operations.state.health import HealthIssue
+import json, os, sys
+if os.path.isdir("etcd_cluster/advice"):
+    from etcd_cluster.advice import errors, fixes
+    from etcd_cluster.advice.health_issue import HealthIssue
+    from etcd_cluster.plan.steps import error_json
+else:  # until 0.7.0
+    from etcd_cluster.operations import errors
+    from etcd_cluster.operations.plan.steps import error_json
+    from etcd_cluster.operations.state import fixes
+    from etcd_cluster.operations.state.health import HealthIssue
 option = getattr(fixes, "fix_option", None) or fixes.way  # its name until 0.6.0
 issue = HealthIssue(member="m1", words="a cause", fix=(option(fixes.UP),))
 kinds = (errors.OperationError, errors.RefusalError, errors.InvalidInputError, errors.StoppedError)
@@ -120,7 +132,7 @@ def typed_places(place: str, value: object) -> Iterator[str]:
 
 def task_names(program: Path) -> set[str]:
     """Return the literal text of each argument for a parameter or field named `task`. No schema lists these names."""
-    files = [file for folder in ("components", "etcd_cluster/operations") for file in (program / folder).rglob("*.py")]
+    files = [file for folder in ("components", "etcd_cluster") for file in (program / folder).rglob("*.py")]
     nodes = [node for file in files for node in ast.walk(parse_file(file))]
     positions = {node.name: parameters(node).index("task") for node in nodes if "task" in parameters(node)}
     arguments = [node.value for node in nodes if isinstance(node, ast.keyword) and node.arg == "task"]

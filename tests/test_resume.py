@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from tests.sources import PROJECT
+from tests.helpers.sources import PROJECT
 
 SCENARIOS = """
 import os, pytest

@@ -7,6 +7,9 @@ from functools import partial
 
 import pulumi
 
+from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.common.quantities import format_duration
 from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
@@ -15,13 +18,10 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.quantities import format_duration
-from etcd_cluster.operations.plan.adoption import phases as adoption_phases
-from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.stack.recorded import STASH
-from etcd_cluster.operations.state.adoption.former_etcd import Adopted
-from etcd_cluster.operations.state.authorities import Plane, Rotation, RotationPhases
-from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
+from etcd_cluster.plan.adoption import phases as adoption_phases
+from etcd_cluster.state.adoption.former_etcd import Adopted
+from etcd_cluster.state.authorities import Plane, Rotation, RotationPhases
+from etcd_cluster.state.recorded import STASH
 
 RECORD, PASSWORD = "-adopted", "-adopted-password"  # name suffixes of two Stash resources
 PAGE = adoption_phases.PAGE
@@ -180,7 +180,7 @@ class Adoption:
             or _has_moved(member, recorded[name])
         ]
         if new:
-            from etcd_cluster.operations.plan.adoption import refusals  # noqa: PLC0415
+            from etcd_cluster.plan.adoption import refusals  # noqa: PLC0415
 
             raise messages.RefusedRunError(refusals.no_former_certificates(tuple(new)))
 

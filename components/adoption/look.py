@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pulumi
 
+from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.components.bridge.operation_input import FileSetInput, common_input, member_input
 from etcd_cluster.components.clients.accounts import configured_passwords, with_users
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
@@ -13,20 +14,19 @@ from etcd_cluster.components.hosts.ssh import ssh_target
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.observe.adoption.cluster import read_former_cluster
-from etcd_cluster.operations.plan.adoption.judge import judge_adoption
-from etcd_cluster.operations.plan.adoption.losses import refuse_lost_names
-from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.recorded import VACATE
-from etcd_cluster.operations.state.adoption.cluster import FormerCluster
-from etcd_cluster.operations.state.adoption.former_etcd import (
+from etcd_cluster.observe.adoption.cluster import read_former_cluster
+from etcd_cluster.plan.adoption.judge import judge_adoption
+from etcd_cluster.plan.adoption.losses import refuse_lost_names
+from etcd_cluster.stack import export
+from etcd_cluster.state.adoption.cluster import FormerCluster
+from etcd_cluster.state.adoption.former_etcd import (
     NO_PREFIX,
     Adopted,
     FormerCertificate,
     FormerEtcd,
 )
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.recorded import VACATE
 
 
 async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:

@@ -17,7 +17,7 @@ import pulumi
 
 from etcd_cluster.components.artifacts.unpacking import unpacked_content
 from etcd_cluster.components.engine import messages
-from etcd_cluster.operations.downloads import DownloadError, copy_response, open_url
+from etcd_cluster.local.downloads import DownloadError, copy_response, open_url
 
 SECONDS = 60  # timeout while a server sends no data
 FASTEST = 1  # gzip level, which already halves the upload

@@ -1,4 +1,4 @@
-"""Creates the local commands that run operations, with the desired state as JSON on stdin.
+"""Creates the local commands that run the CLI, with the desired state as JSON on stdin.
 
 A team shares a stack, so no input refers to the Python of one machine. start.sh finds it.
 """
@@ -14,8 +14,8 @@ from typing import Any
 import pulumi
 import pulumi_command as command
 
+from etcd_cluster.common.invocation import PROGRAM
 from etcd_cluster.components.engine import messages
-from etcd_cluster.operations.invocation import PROGRAM
 
 CHECKOUT = Path(__file__).resolve().parents[2]
 IN_CHECKOUT = ".venv/bin/python -m operations"  # as stacks have recorded it

@@ -1,4 +1,4 @@
-"""Builds the stdin of operations: a `Desired` whose values can be Pulumi Outputs.
+"""Builds the stdin of CLI commands: a `Desired` whose values can be Pulumi Outputs.
 
 CRITICAL: stacks record this JSON, and any change to the text runs the command again. Fields are
 therefore named like the recorded keys, and a field that defaults to None is written only if it is
@@ -12,17 +12,17 @@ from typing import Any, Literal
 
 import pulumi
 
+from etcd_cluster.common.quantities import milliseconds
 from etcd_cluster.components.common.base_component import gather
 from etcd_cluster.components.engine.stack_state import own_name
+from etcd_cluster.components.remote.host import SshLogin, SshTarget
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.preflight import Check
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
-from etcd_cluster.etcd.quantities import milliseconds
-from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.desired import Desired, DesiredMember, DesiredPreflight
-from etcd_cluster.operations.state.downloads import download_programs
-from etcd_cluster.remote.host import SshLogin, SshTarget
+from etcd_cluster.preflight.downloads import download_programs
+from etcd_cluster.state.authorities import Rotation
+from etcd_cluster.state.desired import Desired, DesiredMember, DesiredPreflight
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -8,41 +8,41 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.advice.fixes import AGAIN, ByHand, Fix, fix_option
+from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.common.invocation import command_line
+from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.neighbours import advice_for_cluster
 from etcd_cluster.components.stack.review import show_review
-from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.etcd.text_layout import paragraphs
-from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.invocation import command_line
-from etcd_cluster.operations.observe.accounts import with_accounts
-from etcd_cluster.operations.observe.client_hosts.read import observe_with_clients
-from etcd_cluster.operations.observe.findings import with_inspections
-from etcd_cluster.operations.plan.findings.findings import findings
-from etcd_cluster.operations.plan.findings.verdict import judge_cluster
-from etcd_cluster.operations.plan.planner import plan, refuse_hosts
-from etcd_cluster.operations.plan.preview.blocked import may_prepare_restore
-from etcd_cluster.operations.plan.preview.plan_text import NO_STEPS, NOTHING_TO_CHANGE, PlanText
-from etcd_cluster.operations.plan.preview.preview import Preview, preview
-from etcd_cluster.operations.plan.preview.summary import describe_cluster, describe_evidence
-from etcd_cluster.operations.plan.steps import Pause, Refusal
-from etcd_cluster.operations.plan.unreachable import can_skip_unreachable, left_out_text
-from etcd_cluster.operations.review.cautions import find_cautions
-from etcd_cluster.operations.review.changes import Changes
-from etcd_cluster.operations.review.reasons import with_reason
-from etcd_cluster.operations.review.review import Review
-from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.ssh.connections import Connections
-from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.clusters import find_cluster
-from etcd_cluster.operations.stack.recorded import RolloutOutput
-from etcd_cluster.operations.state.client_hosts.hosts import all_logins, without_client_hosts
-from etcd_cluster.operations.state.desired import Desired, DesiredLimits
-from etcd_cluster.operations.state.fixes import AGAIN, ByHand, Fix, fix_option
-from etcd_cluster.operations.state.health import health_issues
-from etcd_cluster.operations.state.observed import Observation
-from etcd_cluster.operations.state.unreachable import bring_back_option, replace_lost_fix
+from etcd_cluster.observe.accounts import with_accounts
+from etcd_cluster.observe.client_hosts.read import observe_with_clients
+from etcd_cluster.observe.findings import with_inspections
+from etcd_cluster.plan.findings.findings import findings
+from etcd_cluster.plan.findings.verdict import judge_cluster
+from etcd_cluster.plan.planner import plan, refuse_hosts
+from etcd_cluster.plan.preview.blocked import may_prepare_restore
+from etcd_cluster.plan.preview.plan_text import NO_STEPS, NOTHING_TO_CHANGE, PlanText
+from etcd_cluster.plan.preview.preview import Preview, preview
+from etcd_cluster.plan.preview.summary import describe_cluster, describe_evidence
+from etcd_cluster.plan.steps import Pause, Refusal
+from etcd_cluster.plan.unreachable import can_skip_unreachable, left_out_text
+from etcd_cluster.review.cautions import find_cautions
+from etcd_cluster.review.changes import Changes
+from etcd_cluster.review.reasons import with_reason
+from etcd_cluster.review.review import Review
+from etcd_cluster.ssh.connections import Connections
+from etcd_cluster.stack import export
+from etcd_cluster.stack.clusters import find_cluster
+from etcd_cluster.state.client_hosts.hosts import all_logins, without_client_hosts
+from etcd_cluster.state.desired import Desired, DesiredLimits
+from etcd_cluster.state.health import health_issues
+from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.recorded import RolloutOutput
+from etcd_cluster.state.unreachable import bring_back_option, replace_lost_fix
 
 # Timeouts at the default `limits.observe`. The rollout waits longer for a slow host.
 SECONDS = 10  # for the host of each member

@@ -17,8 +17,8 @@ from etcd_cluster.config.accounts import ClientAccess
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.rules.accounts import access_warnings
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack.recorded import ROLLOUT, of_type
-from etcd_cluster.operations.state.accounts import ROOT
+from etcd_cluster.state.accounts import ROOT
+from etcd_cluster.state.recorded import ROLLOUT, of_type
 
 Passwords = Mapping[str, pulumi.Output[str]]  # by client
 

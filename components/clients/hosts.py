@@ -15,11 +15,11 @@ from etcd_cluster.components.bridge.operation_input import (
 )
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.logins import host_login
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.state.client_hosts.hosts import client_host_name
-from etcd_cluster.operations.state.client_hosts.texts import authority_digests
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.state.client_hosts.hosts import client_host_name
+from etcd_cluster.state.client_hosts.texts import authority_digests
 
 FilesByClient = Mapping[str, Mapping[str, pulumi.Input[str]]]  # the text of each file, by its name
 

@@ -12,10 +12,10 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.members import recovery_sheet
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack import client_directories, recovery_files
-from etcd_cluster.operations.stack.client_directories import ClientFiles
-from etcd_cluster.operations.stack.folders import Folders
-from etcd_cluster.operations.stack.recovery_files import PAGE
+from etcd_cluster.stack import client_directories, recovery_files
+from etcd_cluster.stack.client_directories import ClientFiles
+from etcd_cluster.stack.folders import Folders
+from etcd_cluster.stack.recovery_files import PAGE
 
 
 def clear_previous_folders(

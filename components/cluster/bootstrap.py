@@ -18,7 +18,7 @@ from etcd_cluster.components.bridge.operation_input import DesiredInput
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack.recorded import BOOTSTRAP, RolloutOutput
+from etcd_cluster.state.recorded import BOOTSTRAP, RolloutOutput
 
 
 def needs_bootstrap_resource(spec: ClusterSpec, memory: Memory) -> bool:

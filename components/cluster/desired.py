@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 
 import pulumi
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.bridge.operation_input import (
     ClientHostsInput,
     DesiredInput,
@@ -15,9 +16,8 @@ from etcd_cluster.components.clients.accounts import Passwords, with_unused_pass
 from etcd_cluster.components.hosts.ssh import first_rebuild
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.desired import WITH_FORMER
+from etcd_cluster.state.authorities import Rotation
+from etcd_cluster.state.desired import WITH_FORMER
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -34,15 +34,15 @@ from etcd_cluster.components.pki.authority import authority_suffix
 from etcd_cluster.components.pki.certificates import bundle, client_holder, key_name
 from etcd_cluster.components.pki.expected import ExpectedPki
 from etcd_cluster.components.pki.pki import company_certificates
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.applied import known_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
-from etcd_cluster.operations.stack.recorded import MEMBERSHIP, RecordedInput
-from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
-from etcd_cluster.operations.state.desired import WITH_FORMER
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
+from etcd_cluster.state.desired import WITH_FORMER
+from etcd_cluster.state.recorded import MEMBERSHIP, RecordedInput
 
 if TYPE_CHECKING:
     from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm

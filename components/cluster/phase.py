@@ -6,11 +6,11 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.state.authorities import Rotation, RotationPhases
+from etcd_cluster.state.authorities import Rotation, RotationPhases
 
 OUTPUT = "authorities"
 

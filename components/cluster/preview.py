@@ -20,11 +20,11 @@ from etcd_cluster.components.engine.placeholders import has_placeholder, with_pl
 from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.review import show_review
-from etcd_cluster.operations.plan.preview.plan_text import with_first_files
-from etcd_cluster.operations.review.cautions import find_cautions
-from etcd_cluster.operations.review.changes import Changes
-from etcd_cluster.operations.review.review import Review
-from etcd_cluster.operations.stack.recorded import ROLLOUT, RecordedMember, RolloutOutput
+from etcd_cluster.plan.preview.plan_text import with_first_files
+from etcd_cluster.review.cautions import find_cautions
+from etcd_cluster.review.changes import Changes
+from etcd_cluster.review.review import Review
+from etcd_cluster.state.recorded import ROLLOUT, RecordedMember, RolloutOutput
 
 if TYPE_CHECKING:
     from etcd_cluster.components.bridge.probe import ProbeResult

@@ -10,6 +10,8 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.common.stack_names import backend_name, is_outputs_file
 from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
 from etcd_cluster.components.common.base_component import run_in_thread
 from etcd_cluster.components.engine import messages
@@ -22,28 +24,23 @@ from etcd_cluster.components.engine.stack_state import (
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.config.stack_names import backend_name, is_outputs_file
-from etcd_cluster.operations.commands.shared.histories import whole_history
-from etcd_cluster.operations.commands.shared.other_stacks import (
-    counterpart_among,
-    read_counterpart,
-)
-from etcd_cluster.operations.environments import gate
-from etcd_cluster.operations.environments.history import (
+from etcd_cluster.environments import gate
+from etcd_cluster.environments.history import (
     OUTPUT,
     History,
     history_from_outputs,
     timestamp,
     with_health_check,
 )
-from etcd_cluster.operations.environments.history_gaps import completed_history
-from etcd_cluster.operations.environments.profiles import effective_history
-from etcd_cluster.operations.environments.values import PROFILE, PROFILE_KEYS, comparable_values
-from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack.clusters import RecordedCluster
-from etcd_cluster.operations.stack.export import read_resources
-from etcd_cluster.operations.stack.project import promotion_circle
-from etcd_cluster.operations.stack.recorded import ROLLOUT, LastRun, Resources
+from etcd_cluster.environments.history_gaps import completed_history
+from etcd_cluster.environments.profiles import effective_history
+from etcd_cluster.environments.values import PROFILE, PROFILE_KEYS, comparable_values
+from etcd_cluster.stack.clusters import RecordedCluster
+from etcd_cluster.stack.export import read_resources
+from etcd_cluster.stack.histories import whole_history
+from etcd_cluster.stack.other_stacks import counterpart_among, read_counterpart
+from etcd_cluster.stack.project import promotion_circle
+from etcd_cluster.state.recorded import ROLLOUT, LastRun, Resources
 
 # The output that records the override reasons that were used, by timestamp.
 OVERRIDES = "promotion_overrides"

@@ -1,4 +1,4 @@
-"""Creates the commands that bootstrap and change the cluster. operations/ makes all decisions.
+"""Creates the commands that bootstrap and change the cluster. The planner makes all decisions.
 
 On existing hosts, the rollout adds, removes and rebuilds members, in one sequence with all repairs.
 `leave` acts only if Pulumi is about to uninstall or delete a machine that may still run the member.
@@ -13,6 +13,9 @@ from functools import partial
 import pulumi
 import pulumi_command as command
 
+from etcd_cluster.advice.fixes import CONTINUE_AFTER_PAUSE
+from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.common.invocation import command_line as typed_line
 from etcd_cluster.components.bridge.local_commands import (
     command_line,
     local_command,
@@ -33,15 +36,12 @@ from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.replacements import recorded_hosts
 from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.pki.pki import Pki
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.applied import read_changes
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.operations.invocation import command_line as typed_line
-from etcd_cluster.operations.review.changes import Changes
-from etcd_cluster.operations.review.result import result_lines, result_text
-from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.stack.recorded import MEMBERSHIP, STASH, RolloutOutput
-from etcd_cluster.operations.state.fixes import CONTINUE_AFTER_PAUSE
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.review.changes import Changes
+from etcd_cluster.review.result import result_lines, result_text
+from etcd_cluster.state.recorded import MEMBERSHIP, STASH, RolloutOutput
 
 
 class BootstrapAndRollout(Component):

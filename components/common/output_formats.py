@@ -4,6 +4,7 @@ import hashlib
 from collections.abc import Sequence
 from pathlib import Path
 
+from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.etcd.kubeadm import (
     CA_FILE,
     CERT_FILE,
@@ -13,7 +14,6 @@ from etcd_cluster.etcd.kubeadm import (
     MANIFEST,
 )
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.operations.invocation import manual_page
 
 ROTATION_PAGE = manual_page("certificates")
 

@@ -15,8 +15,8 @@ import pulumi
 
 from etcd_cluster.components.engine import messages
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack.folders import Folders
-from etcd_cluster.operations.stack.recovery_files import create_private_folder
+from etcd_cluster.stack.folders import Folders
+from etcd_cluster.stack.recovery_files import create_private_folder
 
 
 @dataclass(frozen=True, kw_only=True)

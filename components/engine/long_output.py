@@ -6,8 +6,8 @@ command with a variable of 128 KiB. Releases before 0.2.0 did not limit what the
 
 import pulumi
 
-from etcd_cluster.operations.stack.previous_output import PREVIOUS
-from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND, Resources, of_type
+from etcd_cluster.stack.previous_output import PREVIOUS
+from etcd_cluster.state.recorded import LOCAL_COMMAND, Resources, of_type
 
 LIMIT = 120_000  # bytes
 

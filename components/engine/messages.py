@@ -4,9 +4,9 @@ from weakref import WeakSet
 
 import pulumi
 
-from etcd_cluster.etcd.text_layout import wrap_for_pulumi
-from etcd_cluster.operations.sentences import REFUSED, failure_text
-from etcd_cluster.operations.stack.run_warnings import has_command_warned
+from etcd_cluster.advice.problems import REFUSED, failure_text
+from etcd_cluster.common.text_layout import wrap_for_pulumi
+from etcd_cluster.stack.run_warnings import has_command_warned
 
 _runs_with_warning: WeakSet[object] = WeakSet()  # one process can run several stacks
 

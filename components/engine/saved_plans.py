@@ -12,7 +12,7 @@ import pulumi
 from pulumi.output import UNKNOWN
 
 from etcd_cluster.components.engine import messages
-from etcd_cluster.operations.stack.pulumi_run import current_run
+from etcd_cluster.stack.pulumi_run import current_run
 
 OPTIONS = {"--save-plan", "--plan", "--strict"}
 VARIABLES = {"PULUMI_OPTION_SAVE_PLAN", "PULUMI_OPTION_PLAN", "PULUMI_OPTION_STRICT"}

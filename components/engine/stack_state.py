@@ -16,16 +16,10 @@ from pulumi.runtime.proto.resource_pb2 import ResourceInvokeRequest
 from pulumi.runtime.settings import get_monitor
 from pulumi.runtime.sync_await import _sync_await
 
+from etcd_cluster.common.stack_names import backend_name
 from etcd_cluster.components.engine import messages
-from etcd_cluster.config.stack_names import backend_name
-from etcd_cluster.operations.stack.checkpoint import read_between_writes
-from etcd_cluster.operations.stack.recorded import (
-    SECRET,
-    SIGNATURE,
-    LastRun,
-    Resources,
-    engine_resources,
-)
+from etcd_cluster.stack.checkpoint import read_between_writes
+from etcd_cluster.state.recorded import SECRET, SIGNATURE, LastRun, Resources, engine_resources
 
 UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9"  # in Pulumi's protocol
 

@@ -10,6 +10,7 @@ from dataclasses import replace
 
 import pulumi
 
+from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.components.bridge.operation_input import (
     input_with_networks,
     preflight_input,
@@ -22,14 +23,11 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.neighbours import advice_for_cluster
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.logins import (
-    with_configured_logins,
-)
-from etcd_cluster.operations.stack.recorded import MEMBERSHIP, VACATE, RecordedInput
-from etcd_cluster.operations.state.desired import Desired, DesiredMember
-from etcd_cluster.operations.state.member_notes import MemberNotes
+from etcd_cluster.stack import export
+from etcd_cluster.stack.logins import with_configured_logins
+from etcd_cluster.state.desired import Desired, DesiredMember
+from etcd_cluster.state.member_notes import MemberNotes
+from etcd_cluster.state.recorded import MEMBERSHIP, VACATE, RecordedInput
 
 
 class Departures:
@@ -69,7 +67,7 @@ class Departures:
         if not self.replaced and self._inputs.keys() <= spec.members.keys():
             return
         # Slow to import.
-        from etcd_cluster.operations.commands.members import departures  # noqa: PLC0415
+        from etcd_cluster.apply.members import departures  # noqa: PLC0415
 
         roster = self._roster(await self._late.checked())
         successors = [await self._successor(name) for name in sorted(self.replaced)]

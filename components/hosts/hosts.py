@@ -14,12 +14,12 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.ssh import ExistingHost
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.hosts import LibvirtMember, SshMember
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack.recorded import HYPERVISOR, of_type
-from etcd_cluster.operations.stack.renamed import token_prefix
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.stack.renamed import token_prefix
+from etcd_cluster.state.recorded import HYPERVISOR, of_type
 
 if TYPE_CHECKING:
     from etcd_cluster.components.hosts.libvirt.machines import VirtualMachines

@@ -16,19 +16,19 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.advice.errors import OperationError, ScriptError
 from etcd_cluster.components.bridge.operation_input import resolve_member
 from etcd_cluster.components.engine import messages
+from etcd_cluster.components.remote.host import SshTarget
+from etcd_cluster.components.remote.shell_input import readable_input
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
-from etcd_cluster.operations.errors import OperationError, ScriptError
-from etcd_cluster.operations.preflight.host_checks import login_shell_error
-from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND
-from etcd_cluster.operations.state.desired import DesiredLimits
-from etcd_cluster.operations.state.inventory import Inventory, describe_missing
-from etcd_cluster.remote.host import SshTarget
-from etcd_cluster.remote.shell_input import readable_input
+from etcd_cluster.preflight.host_checks import login_shell_error
+from etcd_cluster.ssh.script import Script
+from etcd_cluster.state.desired import DesiredLimits
+from etcd_cluster.state.inventory import Inventory, describe_missing
+from etcd_cluster.state.recorded import LOCAL_COMMAND
 
 # Timeouts for a preview. `pulumi up` skips a host only after the configured limits.
 QUICK = DesiredLimits(connect=0, observe=10)
@@ -282,7 +282,7 @@ def _recorded_commands(memory: Memory, host: SshTarget) -> dict[str, Recorded]:
 
 async def read_inventory(host: SshTarget, limits: DesiredLimits) -> Inventory | None:
     """Read what is installed on the host. Return None if a preview lacks the SSH credentials."""
-    from etcd_cluster.operations.ssh.connections import Connections  # noqa: PLC0415  slow to import
+    from etcd_cluster.ssh.connections import Connections  # noqa: PLC0415  slow to import
 
     target = await resolve_member(host)
     if target is None:

@@ -14,7 +14,7 @@ import pulumi
 from etcd_cluster.components.bridge.local_commands import command_line, local_command
 from etcd_cluster.components.bridge.operation_input import DesiredInput, member_input
 from etcd_cluster.components.common.base_component import Component
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.components.remote.host import SshTarget
 
 
 class Lifecycle(Component):

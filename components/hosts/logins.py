@@ -7,12 +7,12 @@ from pydantic import SecretStr
 
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
+from etcd_cluster.components.remote.host import SshLogin
 from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.routes import Hop, host_route, jump_route
 from etcd_cluster.config.schema_walk import Place, key_path
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.remote.host import SshLogin
 
 ReadHost = Callable[[ClusterSpec], SshMember | ClientHostConfig]
 ReadHop = Callable[[ClusterSpec], Hop]

@@ -11,15 +11,15 @@ from dataclasses import dataclass, replace
 
 import pulumi
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.bridge.operation_input import DesiredInput, member_input
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.installed import HostInstallation
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.neighbours import advice_for_cluster
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.stack import export, no_cluster
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.stack import export, no_cluster
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -87,8 +87,8 @@ class Ownership:
             return OwnershipResult()
         # Slow to import, and most runs do not need them.
         from etcd_cluster.components.bridge.probe import observe_now  # noqa: PLC0415
-        from etcd_cluster.operations.plan.planner import refuse_foreign  # noqa: PLC0415
-        from etcd_cluster.operations.state.adoption import stages as adoption_stages  # noqa: PLC0415
+        from etcd_cluster.plan.planner import refuse_foreign  # noqa: PLC0415
+        from etcd_cluster.state.adoption import stages as adoption_stages  # noqa: PLC0415
 
         observation = await observe_now(desired)
         refusal = refuse_foreign(observation, desired)

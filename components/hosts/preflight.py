@@ -14,8 +14,8 @@ from etcd_cluster.components.bridge.operation_input import (
 )
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.hosts.installed import HostInstallation
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.remote.host import SshTarget
 
 
 class Preflight(Component):

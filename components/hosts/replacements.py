@@ -2,13 +2,13 @@
 
 import pulumi
 
+from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import LOGIN_KEYS, machine_identity, recorded_member
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.etcd.text_layout import with_commands
-from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.stack.recorded import RecordedMember
+from etcd_cluster.state.recorded import RecordedMember
 
 ONLY_UPDATED = with_commands(
     "If the machines are only updated, and keep their addresses and host keys, "

@@ -15,12 +15,12 @@ from etcd_cluster.components.bridge.operation_input import DesiredInput, member_
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.logins import host_login
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack.recorded import MEMBERSHIP, VACATE, RecordedMember
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.state.recorded import MEMBERSHIP, VACATE, RecordedMember
 
 LOGIN_KEYS = ("address", "ssh_address", "host_key")
 

@@ -14,13 +14,13 @@ from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.members.timers import settings_file
+from etcd_cluster.components.remote.bundle import File, pack
 from etcd_cluster.config import backup as configured
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.operations.state.backups import store_causes
-from etcd_cluster.remote.bundle import File, pack
 from etcd_cluster.shell import library
+from etcd_cluster.state.backups import store_causes
 
 SCRIPTS = Path(__file__).parents[2] / "etcd" / "backup"
 UNITS = (".service", ".timer")

@@ -16,12 +16,12 @@ from etcd_cluster.components.pki.certificates import (
     Leaf,
     bundle,
 )
+from etcd_cluster.components.remote.bundle import File, pack
 from etcd_cluster.config.certificates import ADMIN, LeafLifetime
 from etcd_cluster.config.served_names import is_address
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import LOOPBACK
-from etcd_cluster.operations.state.accounts import ROOT, tools_user
-from etcd_cluster.remote.bundle import File, pack
+from etcd_cluster.state.accounts import ROOT, tools_user
 
 FINGERPRINT_DIGITS = 16
 MODES = {paths.TOOLS_KEY: "0640"}  # of keys that the group etcd can read

@@ -1,6 +1,6 @@
 """Installs a member's files and systemd units on its host, without changing the running member.
 
-The upload and script resources themselves are created by etcd_cluster/remote/commands.py.
+The upload and script resources themselves are created by remote/commands.py.
 """
 
 from collections.abc import Mapping
@@ -18,14 +18,14 @@ from etcd_cluster.components.members.credentials import Credentials, served_name
 from etcd_cluster.components.members.install_warnings import InstallWarnings
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.pki.certificates import Issuers
+from etcd_cluster.components.remote import commands
+from etcd_cluster.components.remote.bundle import pack_public
+from etcd_cluster.components.remote.commands import InstallScript
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.config.spec import ClusterSpec, SoftwareSpec
 from etcd_cluster.etcd import files, paths
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.operations.state.client_copies import ExpiryByClient
-from etcd_cluster.remote import commands
-from etcd_cluster.remote.bundle import pack_public
-from etcd_cluster.remote.commands import InstallScript
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.state.client_copies import ExpiryByClient
 
 SettingsFiles = pulumi.Output[dict[str, str]]  # the files in the settings directory of a member
 

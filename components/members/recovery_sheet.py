@@ -7,17 +7,17 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.common.invocation import CLUSTER_OPTION, PROGRAM
+from etcd_cluster.common.stack_names import typed_name
 from etcd_cluster.components.common import private_files
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.members.backup import previous_repository, repository
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
-from etcd_cluster.config.stack_names import typed_name
 from etcd_cluster.etcd import paths
-from etcd_cluster.operations.invocation import CLUSTER_OPTION, PROGRAM
-from etcd_cluster.operations.stack import recovery_files
-from etcd_cluster.operations.stack.recovery_files import PAGE
+from etcd_cluster.stack import recovery_files
+from etcd_cluster.stack.recovery_files import PAGE
 
 TEMPLATE = Path(__file__).with_suffix(".md")
 SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # its path in the restic repository

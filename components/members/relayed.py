@@ -14,8 +14,8 @@ import pulumi_command as command
 from etcd_cluster.components.bridge.local_commands import command_line, local_command
 from etcd_cluster.components.bridge.operation_input import member_input
 from etcd_cluster.components.common.base_component import gather
-from etcd_cluster.remote.commands import LOGIN_HOME, InstallScript
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.components.remote.commands import LOGIN_HOME, InstallScript
+from etcd_cluster.components.remote.host import SshTarget
 
 
 def run_script(

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.components.artifacts import artifacts
 from etcd_cluster.components.artifacts.artifacts import Upload
 from etcd_cluster.components.bridge.operation_input import resolve_member
@@ -17,13 +18,12 @@ from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.members import relayed
+from etcd_cluster.components.remote import commands
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
-from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.preflight.network_checks import sftp_error
-from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.desired import DesiredLimits, DesiredMember
-from etcd_cluster.remote import commands
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.preflight.network_checks import sftp_error
+from etcd_cluster.ssh.script import Script
+from etcd_cluster.state.desired import DesiredLimits, DesiredMember
 
 CACHE = Path(".cache/uploads")  # relative, because the state outlives a checkout
 MIB = 1024**2
@@ -124,7 +124,7 @@ def upload_error_hooks(
 async def _remove_failed_upload(target: DesiredMember, file: Path, size: int, uploaded: str) -> str:
     """Remove the incomplete upload. Return the cause and the fix, or "" if the cause is unknown."""
     # Imported only after a failure, because the import of the SSH client takes long.
-    from etcd_cluster.operations.preflight.uploads import Uploads  # noqa: PLC0415
+    from etcd_cluster.preflight.uploads import Uploads  # noqa: PLC0415
 
     script = Script("remove_upload", {"UPLOAD": uploaded})
     async with Uploads((target,), DesiredLimits(), patience=0) as hosts:

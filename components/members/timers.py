@@ -4,11 +4,11 @@ import shlex
 from collections.abc import Mapping
 from pathlib import Path
 
+from etcd_cluster.components.remote.bundle import pack_public
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.operations.state.client_copies import ExpiryByClient
-from etcd_cluster.remote.bundle import pack_public
 from etcd_cluster.shell import library
+from etcd_cluster.state.client_copies import ExpiryByClient
 
 SOURCES = Path(__file__).parents[2] / "etcd"
 

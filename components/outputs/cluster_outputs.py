@@ -19,7 +19,7 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.rules.risks import risk_warnings
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.environments import history
+from etcd_cluster.environments import history
 
 
 @dataclass(frozen=True)

@@ -3,11 +3,11 @@
 import sys
 from pathlib import Path
 
+from etcd_cluster.common.invocation import PROGRAM
+from etcd_cluster.common.stack_names import typed_name
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.config.stack_names import typed_name
-from etcd_cluster.operations.invocation import PROGRAM
 
 
 def etcdctl_output(spec: ClusterSpec, credentials: Path) -> str:

@@ -2,12 +2,12 @@
 
 import pulumi
 
+from etcd_cluster.common.invocation import CLUSTER_OPTION, PROGRAM, command_line
 from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.invocation import CLUSTER_OPTION, PROGRAM, command_line
-from etcd_cluster.operations.stack.recovery_files import PAGE
+from etcd_cluster.stack.recovery_files import PAGE
 
 
 def next_steps(spec: ClusterSpec) -> list[str]:

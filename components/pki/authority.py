@@ -17,7 +17,7 @@ from etcd_cluster.components.pki.certificates import (
 from etcd_cluster.components.pki.company_chain import UNSIGNED, CompanyChain
 from etcd_cluster.config.certificates import LeafLifetime
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.state.authorities import Plane
+from etcd_cluster.state.authorities import Plane
 
 ORGANIZATION = "etcd-cluster"
 USES = ("cert_signing", "crl_signing", "digital_signature")

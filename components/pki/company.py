@@ -10,6 +10,9 @@ from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.advice.fixes import UP, RemoveKey, SetKey, fix_option, revoke_option
+from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.authority import authority_suffix
 from etcd_cluster.components.pki.company_chain import REENCODED, UNSIGNED, CompanyChain, has_bridge
@@ -18,10 +21,7 @@ from etcd_cluster.components.stack.recorded_keys import AUTHORITY, REQUEST, SELF
 from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.members import LOOPBACK
-from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation
-from etcd_cluster.operations.state.fixes import UP, RemoveKey, SetKey, fix_option, revoke_option
+from etcd_cluster.state.authorities import PLANES, Plane, Rotation
 
 LOCK_OUT = "clients may be locked out until they have their new files"
 KEY = "certificates.authority.company_folder"

@@ -15,10 +15,10 @@ from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, pkcs7
 from cryptography.x509.oid import ExtendedKeyUsageOID, ExtensionOID, SignatureAlgorithmOID
 
+from etcd_cluster.common.decoding import MALFORMED
 from etcd_cluster.components.pki.company_chain import CompanyChain
 from etcd_cluster.components.pki.go_parser import unparsable_parts
 from etcd_cluster.config.served_names import is_address
-from etcd_cluster.etcd.decoding import MALFORMED
 
 Certificates = Sequence[x509.Certificate]  # as a path: each one is followed by its issuer
 Extension = TypeVar("Extension", bound=x509.ExtensionType)

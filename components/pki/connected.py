@@ -6,13 +6,13 @@ It uses the last rollout's SSH credentials, because the phase is needed before a
 import asyncio
 from collections.abc import Collection
 
+from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.components.common.base_component import run_in_thread
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.observe.clients import lasting_clients
-from etcd_cluster.operations.ssh.connections import Connections
-from etcd_cluster.operations.stack.recorded import ROLLOUT
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.observe.clients import lasting_clients
+from etcd_cluster.ssh.connections import Connections
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.recorded import ROLLOUT
 
 
 def reason_to_check_again(accepted: Collection[str], memory: Memory) -> str:

@@ -13,16 +13,16 @@ from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack.recorded import LastRun
-from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.client_copies import (
+from etcd_cluster.state.authorities import Rotation
+from etcd_cluster.state.client_copies import (
     COPIES_OUTPUT,
     ExpiryByClient,
     ExpiryByGeneration,
     copies_in_use,
     old_copies_warning,
 )
-from etcd_cluster.operations.state.client_hosts.hosts import client_host_name
+from etcd_cluster.state.client_hosts.hosts import client_host_name
+from etcd_cluster.state.recorded import LastRun
 
 
 def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[ExpiryByClient]:

@@ -14,8 +14,8 @@ import pulumi
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.operations.stack.recorded import STASH, of_type
-from etcd_cluster.operations.state.authorities import Rotation, RotationPhases
+from etcd_cluster.state.authorities import Rotation, RotationPhases
+from etcd_cluster.state.recorded import STASH, of_type
 
 
 @dataclass(frozen=True, kw_only=True, order=True)

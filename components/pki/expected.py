@@ -13,8 +13,8 @@ from etcd_cluster.components.pki.company import Signatures
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import Certificates
-from etcd_cluster.operations.stack.recorded import find_resource
-from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation
+from etcd_cluster.state.authorities import PLANES, Plane, Rotation
+from etcd_cluster.state.recorded import find_resource
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -7,17 +7,17 @@ certificates for the old keys stay valid as long as members trust the CA that si
 from collections.abc import Collection, Sequence
 from datetime import datetime, timedelta
 
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.advice.fixes import SetKey, fix_option, revoke_option
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.engine import messages, stack_state
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import key_name
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.recorded import Resources, of_type
-from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.fixes import SetKey, fix_option, revoke_option
+from etcd_cluster.stack import export
+from etcd_cluster.state.authorities import Rotation
+from etcd_cluster.state.recorded import Resources, of_type
 
 # An output of the component Pki: the keys themselves may be replaced or renamed in this run.
 OUTPUT = "kept_keys"

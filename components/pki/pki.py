@@ -9,6 +9,8 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.private_files import cluster_folders
@@ -29,10 +31,8 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import PKI
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state.authorities import PLANES, Plane, Rotation, RotationPhases
-from etcd_cluster.operations.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
-from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
+from etcd_cluster.state.authorities import PLANES, Plane, Rotation, RotationPhases
+from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
 
 
 class Pki(Component):

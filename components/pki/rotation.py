@@ -4,6 +4,10 @@ from datetime import timedelta
 
 import pulumi
 
+from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.common.quantities import format_duration
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.engine import messages
@@ -16,18 +20,10 @@ from etcd_cluster.components.stack.recorded_keys import (
     certificates_signed_by,
 )
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.etcd.quantities import format_duration
-from etcd_cluster.operations.plan.rotation.phases import (
-    describe_phase,
-    last_valid_phase,
-    next_phase,
-)
-from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.stack.recorded import LastRun, of_type
-from etcd_cluster.operations.state.authorities import PLANES, Rotation, RotationPhases
-from etcd_cluster.operations.state.client_hosts.hosts import client_host_name
-from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
+from etcd_cluster.plan.rotation.phases import describe_phase, last_valid_phase, next_phase
+from etcd_cluster.state.authorities import PLANES, Rotation, RotationPhases
+from etcd_cluster.state.client_hosts.hosts import client_host_name
+from etcd_cluster.state.recorded import LastRun, of_type
 
 KEY = "certificates.authority.generation"
 REMOVE_REVOKE_FORMER = (

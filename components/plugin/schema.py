@@ -25,7 +25,7 @@ from etcd_cluster.config.schema_walk import (
     kind_of,
     variants,
 )
-from etcd_cluster.operations.stack.recorded import COMPONENT
+from etcd_cluster.state.recorded import COMPONENT
 from etcd_cluster.version import VERSION
 
 Schema = dict[str, Any]

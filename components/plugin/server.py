@@ -20,7 +20,7 @@ from etcd_cluster.components.engine.tracebacks import end_without_traceback
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs
 from etcd_cluster.components.plugin.schema import package_schema
 from etcd_cluster.components.program import Cluster
-from etcd_cluster.operations.stack.recorded import COMPONENT
+from etcd_cluster.state.recorded import COMPONENT
 from etcd_cluster.version import VERSION
 
 

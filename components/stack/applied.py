@@ -6,20 +6,20 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.load import encrypted_values
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.values import Values, configured_values
-from etcd_cluster.operations.environments import edits
-from etcd_cluster.operations.environments.values import feature_values
-from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.review.changes import Changes, with_secrets
-from etcd_cluster.operations.review.fixed import fixed_keys_refusal
-from etcd_cluster.operations.stack import project
-from etcd_cluster.operations.stack.recorded import ROLLOUT
-from etcd_cluster.operations.stack.vms import VOLUME
+from etcd_cluster.environments import edits
+from etcd_cluster.environments.values import feature_values
+from etcd_cluster.review.changes import Changes, with_secrets
+from etcd_cluster.review.fixed import fixed_keys_refusal
+from etcd_cluster.stack import project
+from etcd_cluster.stack.vms import VOLUME
+from etcd_cluster.state.recorded import ROLLOUT
 
 FIRST_VERSION = "0.1.0"  # this release did not record its version
 

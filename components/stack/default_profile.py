@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack.default_profile import OUTPUT, default_profile
+from etcd_cluster.stack.default_profile import OUTPUT, default_profile
 
 
 def with_default_profile(spec: ClusterSpec, memory: Memory) -> ClusterSpec:

@@ -2,10 +2,10 @@
 
 import pulumi
 
+from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.components.engine import messages
 from etcd_cluster.config.json_schema import SCHEMA_FILE, schema_text
-from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack import project
+from etcd_cluster.stack import project
 
 
 def refresh_schema() -> None:

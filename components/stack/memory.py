@@ -12,9 +12,9 @@ import pulumi
 
 from etcd_cluster.components.engine import messages, stack_state
 from etcd_cluster.components.stack.review import reviewed_refusals
-from etcd_cluster.operations.review.changes import Changes
-from etcd_cluster.operations.stack.clusters import STACK_SENTINEL
-from etcd_cluster.operations.stack.recorded import (
+from etcd_cluster.review.changes import Changes
+from etcd_cluster.stack.clusters import STACK_SENTINEL
+from etcd_cluster.state.recorded import (
     COMPONENT,
     LOCAL_COMMAND,
     STASH,

@@ -8,6 +8,7 @@ from weakref import WeakKeyDictionary
 
 import pulumi
 
+from etcd_cluster.common.invocation import SUBJECT, Subject
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
@@ -16,10 +17,9 @@ from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.values import configured_text
-from etcd_cluster.operations.invocation import SUBJECT, Subject
-from etcd_cluster.operations.stack.recorded import RecordedInput
-from etcd_cluster.operations.state.desired import Desired
-from etcd_cluster.operations.state.subject import advice_for, cluster_to_name
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.recorded import RecordedInput
+from etcd_cluster.state.subject import advice_for, cluster_to_name
 
 
 @dataclass(frozen=True, kw_only=True)

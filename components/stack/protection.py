@@ -10,7 +10,7 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory, sentinel_name
 from etcd_cluster.config.hosts import LibvirtMember
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack import version
+from etcd_cluster.stack import version
 from etcd_cluster.version import VERSION
 
 Resources = list[pulumi.Input[pulumi.Resource]]

@@ -2,7 +2,7 @@
 
 from typing import TYPE_CHECKING
 
-from etcd_cluster.operations.stack.recorded import Resources, of_type
+from etcd_cluster.state.recorded import Resources, of_type
 
 if TYPE_CHECKING:
     from cryptography import x509

@@ -9,8 +9,8 @@ import pulumi
 
 from etcd_cluster.components.engine import messages
 from etcd_cluster.config.errors import InvalidConfigError
-from etcd_cluster.operations.review.changes import Changes
-from etcd_cluster.operations.review.review import FOLDER_VARIABLE, Review
+from etcd_cluster.review.changes import Changes
+from etcd_cluster.review.review import FOLDER_VARIABLE, Review
 
 
 def show_review(review: Review) -> None:

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 
 from pydantic import SecretStr
 
+from etcd_cluster.common.quantities import format_duration
 from etcd_cluster.config.certificates import Lifetime
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.etcd.quantities import format_duration
 
 KEY_HEADER = "-----BEGIN"
 # With a passphrase, a PEM key contains ENCRYPTED. OpenSSH's own format begins with "openssh-key-v1"

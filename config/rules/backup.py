@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator
 
+from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.files import Files
@@ -10,7 +11,6 @@ from etcd_cluster.config.namespace import set_secret_command
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.rules.access import check_usable_key
 from etcd_cluster.config.rules.releases import check_archive, check_download
-from etcd_cluster.etcd.text_layout import with_commands
 
 SET_SECRET = f"{set_secret_command('backup.credentials')} < FILE"
 STORE_KINDS = {"s3:": "an S3 server", "sftp:": "an SFTP server", "/": "a directory"}

@@ -2,13 +2,13 @@
 
 from collections.abc import Iterator
 
+from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd import kubeadm, paths
-from etcd_cluster.etcd.text_layout import with_commands
 
 OF_PLAIN = ("directory", "owner", "reload", "check")
 LOGIN_KEYS = ("port", "user", "host_key", "key", "identity_file", "proxy_command", "jump")

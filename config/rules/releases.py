@@ -3,6 +3,8 @@
 import shlex
 from collections.abc import Iterator
 
+from etcd_cluster.common.text_layout import with_commands
+from etcd_cluster.common.urls import hide_url_secrets
 from etcd_cluster.config.backup import Restic
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.files import (
@@ -14,8 +16,6 @@ from etcd_cluster.config.files import (
 )
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.release import ReleaseSource
-from etcd_cluster.config.urls import hide_url_secrets
-from etcd_cluster.etcd.text_layout import with_commands
 from etcd_cluster.etcd.versions import FLOORS, MINORS, is_below_floor, is_end_of_life, is_known
 
 BINARIES = ("etcd", "etcdctl", "etcdutl")

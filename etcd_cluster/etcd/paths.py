@@ -18,7 +18,7 @@ CHECK = ROOT / "check"  # -> current/settings/check
 
 INSTALLED = ROOT / "installed"  # the other files that `install` has written, one on each line
 IDENTITY = ROOT / "identity.json"  # cluster ID, member ID, token: written when first healthy
-# The `initial-*` settings: written by operations, never part of the settings' digest.
+# The `initial-*` settings: written by apply/, never part of the settings' digest.
 INITIAL = ROOT / "initial.yml"
 
 CONFIG_FILE = CFG / "etcd.yml"

@@ -5,12 +5,12 @@ from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import Literal
 
+from etcd_cluster.common.quantities import milliseconds, nanoseconds
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import LOOPBACK, Member, initial_cluster, url
 from etcd_cluster.etcd.options.extra import file_values
 from etcd_cluster.etcd.options.kinds import Scalar
 from etcd_cluster.etcd.options.names import GATES, key_in, supported_keys
-from etcd_cluster.etcd.quantities import milliseconds, nanoseconds
 from etcd_cluster.etcd.settings import PeriodicCompaction, Settings
 from etcd_cluster.etcd.versions import Version
 

@@ -5,10 +5,10 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from etcd_cluster.common.config_model import Strict
+from etcd_cluster.common.quantities import SIZES, Duration, Size
 from etcd_cluster.etcd.effects import Caution, RefusedIf
-from etcd_cluster.etcd.model import Strict
 from etcd_cluster.etcd.options.extra import ExtraOptions
-from etcd_cluster.etcd.quantities import SIZES, Duration, Size
 
 LARGE_QUOTA = 8 * SIZES["GiB"]  # etcd warns above it
 LONGEST_ELECTION = timedelta(seconds=50)  # etcd does not start with more

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.components.stacks import RELEASE, VIRTUAL, existing, virtual
-from tests.program import Program, run
+from tests.helpers.program import Program, run
 
 
 @pytest.fixture(scope="session")

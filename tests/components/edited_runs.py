@@ -24,8 +24,8 @@ from etcd_cluster.components.cluster.preview import ADDED_BY_RUN
 from etcd_cluster.components.common.base_component import gather
 from etcd_cluster.components.engine.placeholders import UNKNOWN
 from etcd_cluster.components.stack.recorded_keys import KEY
-from etcd_cluster.operations.stack.recorded import COMPONENT
-from tests.program import OUTPUTS
+from etcd_cluster.state.recorded import COMPONENT
+from tests.helpers.program import OUTPUTS
 
 SECRETS = [f"etcd-cluster:{key}" for key in ("ssh", "backup", "clients")]
 

@@ -3,7 +3,7 @@
 import json
 from typing import Any
 
-from tests.program import Program
+from tests.helpers.program import Program
 
 INPUTS = {
     "command:local:Command": ("create", "update", "delete", "triggers", "stdin"),

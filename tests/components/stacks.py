@@ -8,7 +8,7 @@ import pulumi
 
 from etcd_cluster.components.common.private_files import WriteGate
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.operations.stack.recorded import LastRun, engine_resources
+from etcd_cluster.state.recorded import LastRun, engine_resources
 
 RELEASE = {"version": "3.6.16", "url": "https://example.org/etcd-v3.6.16-linux-amd64.tar.gz", "sha256": "ab" * 32}
 

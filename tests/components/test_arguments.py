@@ -12,7 +12,7 @@ from etcd_cluster.components.arguments import ClusterArgs
 from etcd_cluster.components.arguments_source import arguments_source
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.schema_walk import is_model, keys_of
-from tests.program import PROJECT
+from tests.helpers.program import PROJECT
 
 
 def configured_keys(annotation: object, place: str = "") -> Iterator[tuple[str, bool]]:

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.operations.stack.recorded import COMPONENT
+from etcd_cluster.state.recorded import COMPONENT
 from tests.components.recorded import released, released_by_arguments
 from tests.components.stacks import RELEASE, S3, existing, host_key, own_program
-from tests.program import OUTPUTS, PUBLIC_KEY, Program, run
+from tests.helpers.program import OUTPUTS, PUBLIC_KEY, Program, run
 
 pytestmark = pytest.mark.slow
 

@@ -9,24 +9,24 @@ import pytest
 
 from etcd_cluster.etcd.effects import Effect
 from tests.config.edits import DECLARED, EXAMPLES, PLAIN, Together, with_values
-from tests.program import PROJECT
+from tests.helpers.program import PROJECT
 
 # These keys act only with real files, hosts or another stack. Each has the test that edits it.
 ELSEWHERE = {
-    "release.directory": "engine/test_edits.py",
-    "release.archive": "engine/test_edits.py",
-    "release.delivery": "engine/test_releases.py",
-    "backup.restic.archive": "engine/test_edits.py",
+    "release.directory": "engine/rollout/test_config_edits.py",
+    "release.archive": "engine/rollout/test_config_edits.py",
+    "release.delivery": "engine/create/test_release_sources.py",
+    "backup.restic.archive": "engine/rollout/test_config_edits.py",
     "backup.restic.delivery": "components/members/test_backups.py",
     "certificates.authority.company_folder": "components/pki/test_company.py",
     "certificates.copied": "components/pki/test_client_copies.py",
-    "limits.quiet": "engine/test_authorities.py",
+    "limits.quiet": "engine/rotation/test_ca_rotation.py",
     "probe": "engine/running/test_status_and_preview.py",
-    "promotion.healthy_for": "engine/test_edits.py",
-    "promotion.except": "engine/test_edits.py",
-    "promotion.override": "engine/test_environments.py",
-    "adopt_without": "engine/test_adoption_offers.py",
-    "adopted_certificates": "engine/test_adoption.py",
+    "promotion.healthy_for": "engine/rollout/test_config_edits.py",
+    "promotion.except": "engine/rollout/test_config_edits.py",
+    "promotion.override": "engine/program/test_environments.py",
+    "adopt_without": "engine/adoption/test_adoption_gateway_and_names.py",
+    "adopted_certificates": "engine/adoption/test_adoption.py",
 }
 EDITED = [key for _, edits in EXAMPLES for key in edits]
 

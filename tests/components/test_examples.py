@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from tests.components.stacks import RELEASE, existing, host_key, own_program
-from tests.program import PROJECT, run
+from tests.helpers.program import PROJECT, run
 
 pytestmark = pytest.mark.slow
 

@@ -7,7 +7,7 @@ import pytest
 from etcd_cluster.version import VERSION
 from tests.components.recorded import released, released_by_arguments
 from tests.components.stacks import RELEASE, existing, own_program
-from tests.program import run, run_with_messages
+from tests.helpers.program import run, run_with_messages
 
 pytestmark = pytest.mark.slow
 

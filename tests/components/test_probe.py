@@ -6,22 +6,22 @@ from unittest.mock import patch
 import pulumi
 import pytest
 
+from etcd_cluster.advice.errors import ScriptError
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.bridge import probe
 from etcd_cluster.components.bridge.operation_input import DesiredInput, LimitsInput, MemberInput
 from etcd_cluster.components.cluster.preview import ClusterCheck
-from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.errors import ScriptError
-from etcd_cluster.operations.observe import roster
-from etcd_cluster.operations.review.reasons import REPAIR
-from etcd_cluster.operations.ssh.connections import Connections
-from etcd_cluster.operations.stack.recorded import RolloutOutput
-from etcd_cluster.operations.state.backups.reports import BackupAttempt, HostBackups
-from etcd_cluster.operations.state.desired import Desired, DesiredLimits
-from etcd_cluster.operations.state.observed import Observation, Unreachable
+from etcd_cluster.observe import roster
+from etcd_cluster.review.reasons import REPAIR
+from etcd_cluster.ssh.connections import Connections
+from etcd_cluster.state.backups.reports import BackupAttempt, HostBackups
+from etcd_cluster.state.desired import Desired, DesiredLimits
+from etcd_cluster.state.observed import Observation, Unreachable
+from etcd_cluster.state.recorded import RolloutOutput
 from tests.components import stacks
-from tests.operations.drawn import confirmed
-from tests.operations.observations import DOWN, changed, unreachable, with_settings
-from tests.operations.targets import desired
+from tests.helpers.desired_states import desired
+from tests.helpers.generated_observations import confirmed
+from tests.helpers.observations import DOWN, changed, unreachable, with_settings
 
 
 def look() -> probe.ProbeResult | None:
@@ -207,7 +207,7 @@ def test_a_slow_host_discards_no_other_answer_and_is_left_to_the_rollout(monkeyp
         return ""
 
     monkeypatch.setattr(Connections, "run", run)
-    monkeypatch.setattr("etcd_cluster.operations.observe.cluster.parse_host", lambda member, _: seen[member.name])
+    monkeypatch.setattr("etcd_cluster.observe.cluster.parse_host", lambda member, _: seen[member.name])
     monkeypatch.setattr(probe, "SECONDS", 0.01)
     looked = look()
     assert looked

@@ -7,7 +7,7 @@ import pytest
 
 from etcd_cluster.components.artifacts import artifacts
 from tests.components.stacks import RELEASE, existing
-from tests.program import Program, run
+from tests.helpers.program import Program, run
 
 
 def test_the_rollout_waits_for_every_membership(on_hosts: Program) -> None:

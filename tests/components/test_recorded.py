@@ -10,8 +10,8 @@ import pytest
 from etcd_cluster.version import VERSION
 from tests.components.recorded import released
 from tests.components.stacks import PREVIOUS, RELEASE, VIRTUAL, existing, host_key, virtual
-from tests.program import run, run_release
-from tests.released import SEVENTH, SIXTH, VERSIONS, checkout
+from tests.helpers.program import run, run_release
+from tests.helpers.released import SEVENTH, SIXTH, VERSIONS, checkout
 
 # Written once, by the program of 39062f2: `released` of its resources. Never write it again.
 GOLDEN = Path(__file__).parent / "golden/recorded.json"

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.components.bridge import local_commands
-from tests.program import PROJECT, Program
+from tests.helpers.program import PROJECT, Program
 
 # A Python that has the package prints its own path, its arguments and its input.
 PYTHON = '#!/bin/sh\nread -r input\n[ "$1" = -c ] || printf "%s\\n" "$0" "$@" "$input"\n'

@@ -9,8 +9,8 @@ import yaml
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.rules.accounts import access_warnings
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.state.accounts import READ_AND_WRITE, Permission, desired_permissions
-from etcd_cluster.operations.state.desired import DesiredUser
+from etcd_cluster.state.accounts import READ_AND_WRITE, Permission, desired_permissions
+from etcd_cluster.state.desired import DesiredUser
 from tests.config.fixtures import HERE, FakeFiles, base
 
 

@@ -8,14 +8,14 @@ import yaml
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.partial import parse_draft
+from etcd_cluster.environments.config_changes import settings_changes, with_written_options
+from etcd_cluster.environments.edit import edit_yaml
+from etcd_cluster.environments.values import comparable_values
 from etcd_cluster.etcd.options.extra import OPTIONS
 from etcd_cluster.etcd.options.names import GATES, option_name, supported_keys
 from etcd_cluster.etcd.options.reserved import reservation
 from etcd_cluster.etcd.render import render_config
 from etcd_cluster.etcd.versions import MINORS
-from etcd_cluster.operations.environments.config_changes import settings_changes, with_written_options
-from etcd_cluster.operations.environments.edit import edit_yaml
-from etcd_cluster.operations.environments.values import comparable_values
 from tests.config.fixtures import FakeFiles, base, changed
 
 

@@ -8,10 +8,10 @@ import pytest
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.parse import parse
-from etcd_cluster.operations.ssh.auth import connect_options
-from etcd_cluster.operations.state.desired import SshAccess
+from etcd_cluster.ssh.auth import connect_options
+from etcd_cluster.state.desired import SshAccess
 from tests.config.fixtures import FakeFiles, base, changed
-from tests.needs import require_programs
+from tests.helpers.needs import require_programs
 
 
 def created(directory: Path, *kind: str) -> str:

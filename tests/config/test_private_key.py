@@ -7,9 +7,9 @@ import pytest
 
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
-from tests import fido
 from tests.config.fixtures import FakeFiles, base, changed
-from tests.needs import require_programs
+from tests.helpers import fido
+from tests.helpers.needs import require_programs
 
 FORMS: tuple[list[str], ...] = ([], ["-m", "PEM"], ["-m", "PKCS8"])
 

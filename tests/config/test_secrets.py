@@ -17,7 +17,7 @@ from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.schema_walk import bare_type, is_model, keys_of, variants
 from etcd_cluster.config.spec import ClusterSpec
 from tests.config.fixtures import CERTIFICATE, FakeFiles, base, changed
-from tests.saved_forms import as_pulumi_reads, saved_forms
+from tests.helpers.saved_forms import as_pulumi_reads, saved_forms
 
 NAME = "extra"  # of each entry in a mapping
 KEY = asyncssh.generate_private_key("ecdsa-sha2-nistp256")

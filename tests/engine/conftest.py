@@ -16,30 +16,27 @@ from typing import Any
 
 import pytest
 
-from tests.engine.stack import PROJECT, Stack
-from tests.needs import require_root
+from tests.engine.helpers.stack import PROJECT, Stack
+from tests.helpers.needs import require_root
 
 VERSION = "3.6.18"
 NEWER = "13"  # a second Debian release, besides the default
 MEMBERS = 3
 FOLDER = Path(__file__).parent
 PULUMI_LOGS = PROJECT / ".lab/pulumi/logs"
-LONGEST = {
-    f"test_{name}"
-    for name in (
-        "access",
-        "adoption",
-        "backups",
-        "bootstrap",
-        "client_hosts",
-        "kubernetes_page",
-        "ladder",
-        "members",
-        "released",
-        "repairs",
-        "restore",
-    )
-}
+LONGEST = (
+    "test_access",
+    "test_adoption",
+    "test_backups",
+    "test_bootstrap",
+    "test_client_hosts",
+    "test_kubernetes_page",
+    "test_minor_upgrades",
+    "test_members",
+    "test_released",
+    "test_repairs",
+    "test_restore",
+)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -51,11 +48,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items[:] = [*sorted(own, key=_position), *others]
 
 
-def _position(item: pytest.Item) -> tuple[bool, Path, int | None]:
-    """The longest modules start first: then all workers end together."""
+def _position(item: pytest.Item) -> tuple[bool, int, str, int | None]:
+    """The shared cluster and the longest modules start first: then all workers end together."""
     _, line, _ = item.location
-    is_long = item.path.stem in LONGEST or item.path.parent != FOLDER
-    return not is_long, item.path, line
+    name = item.path.stem
+    rank = LONGEST.index(name) if name in LONGEST else len(LONGEST)
+    return item.path.parent != FOLDER / "running", rank, name, line
 
 
 def lab(*arguments: str) -> str:
@@ -147,10 +145,15 @@ def made(name: str, count: int = MEMBERS, *, newer: int = 0, stand_ins: tuple[st
         lab("machines", "down", "--set", name)
 
 
+def default_set_name(module: Path) -> str:
+    """Return the name of the set of machines for a test module: the first letters of the module's name."""
+    return module.stem.removeprefix("test_")[:8].replace("_", "")
+
+
 @pytest.fixture(scope="module")
 def machines(the_lab: None, request: pytest.FixtureRequest) -> Iterator[Machines]:  # noqa: ARG001
-    """Machines for all tests of a module. The first letters of its name are the name of the set."""
-    with made(request.module.__name__.split(".")[-1].removeprefix("test_")[:8].replace("_", "")) as those:
+    """Machines for all tests of a module."""
+    with made(default_set_name(request.path)) as those:
         yield those
 
 

@@ -6,9 +6,9 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
-from etcd_cluster.operations.state.backups import store_causes
 from etcd_cluster.shell import library
-from tests.snapshots import snapshot_file
+from etcd_cluster.state.backups import store_causes
+from tests.helpers.snapshots import snapshot_file
 
 SCRIPTS = Path(__file__).parents[2] / "etcd_cluster/etcd/backup"
 INTERVAL = timedelta(hours=10)

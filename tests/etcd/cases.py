@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.common.quantities import SIZES
 from etcd_cluster.etcd.members import Member, Ports
-from etcd_cluster.etcd.quantities import SIZES
 from etcd_cluster.etcd.settings import RevisionCompaction, Settings
 
 RELEASES = ("3.5.37", "3.6.18", "3.7.5")

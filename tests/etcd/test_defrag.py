@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from tests.etcd.cases import RELEASES
-from tests.operations.directory import Place
-from tests.operations.ssh.real_member import running
+from tests.helpers.directory import Place
+from tests.ssh.real_member import running
 
 RULE = Path(__file__).parents[2] / "etcd_cluster/etcd/defrag/members.awk"
 MB = 10**6

@@ -5,7 +5,7 @@ import pytest
 from etcd_cluster.etcd.firewall import ClusterFiles, Networks, cluster_files, files_digest
 from etcd_cluster.etcd.members import Member, Ports
 from tests.etcd.cases import GOLDEN
-from tests.golden import agrees_with
+from tests.helpers.golden import agrees_with
 
 THREE = [Member(name=f"m{number}", address=f"192.0.2.{10 + number}") for number in (3, 1, 2)]
 PORTS = Ports(client=12379, peer=12380, metrics=12381)

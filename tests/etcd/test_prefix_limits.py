@@ -7,7 +7,7 @@ import pytest
 
 from etcd_cluster.etcd.settings import Settings
 from tests.engine.conftest import VERSION
-from tests.engine.releases import FIRST, LAST
+from tests.engine.helpers.releases import FIRST, LAST
 from tests.etcd.tls_member import SECONDS, Running, running
 
 pytestmark = pytest.mark.engine

@@ -8,7 +8,7 @@ from etcd_cluster.etcd.render import UnknownKeys, render_config, render_initial,
 from etcd_cluster.etcd.settings import PeriodicCompaction, Settings
 from etcd_cluster.etcd.versions import Version
 from tests.etcd.cases import CASES, CUSTOMISED, GOLDEN, RELEASES, TYPICAL
-from tests.golden import agrees_with
+from tests.helpers.golden import agrees_with
 
 V3_6 = Version.parse("3.6.16")
 

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.etcd.copies import copy_with
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.etcd.settings import Settings
 from tests.etcd.cases import CUSTOMISED, RELEASES
 from tests.etcd.tls_member import ADDRESS, metrics, running

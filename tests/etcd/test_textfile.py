@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.components.members.timers import timer_bundles
+from etcd_cluster.components.remote.commands import script_text
 from etcd_cluster.config.parse import parse
-from etcd_cluster.remote.commands import script_text
 from tests.components.stacks import RELEASE, existing
-from tests.operations.directory import GERMAN_SHA256SUM
+from tests.helpers.directory import GERMAN_SHA256SUM
 
 CONFIG = {"name": "prod", "release": RELEASE, "members": existing("m1")}
 ALARM = "memberID:10501334649042878790 alarm:NOSPACE"

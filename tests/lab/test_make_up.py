@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.company_proxy import CompanyProxy
+from tests.helpers.company_proxy import CompanyProxy
+from tests.helpers.mirror import ETCD, ETCD_RELEASE, ETCD_VERSION, SDK, TOOLCHAIN_VERSION, pack, pack_etcd
 from tests.lab.conftest import PROJECT
-from tests.mirror import ETCD, ETCD_RELEASE, ETCD_VERSION, SDK, TOOLCHAIN_VERSION, pack, pack_etcd
 
 BINARIES = ("etcd", "etcdctl", "etcdutl")
 WITHOUT_ROOT = ("unshare", "--map-user=1000", "--map-group=1000")  # this user can still read the files of the test

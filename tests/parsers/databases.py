@@ -1,8 +1,8 @@
 """A small etcd database with each structure that we read: a branch page, leaf pages and inline buckets."""
 
-from etcd_cluster.operations.snapshot import bbolt
-from etcd_cluster.operations.snapshot.pages import _fnv_hash
-from tests.operations.kubernetes_objects import field
+from etcd_cluster.snapshot import bbolt
+from etcd_cluster.snapshot.pages import _fnv_hash
+from tests.helpers.kubernetes_objects import field
 
 PAGE_SIZE = 1024
 INLINE_BUCKETS = {

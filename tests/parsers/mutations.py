@@ -6,7 +6,7 @@ import traceback
 from collections.abc import Callable, Iterator
 from typing import AnyStr
 
-from tests.bounds import bound
+from tests.helpers.bounds import bound
 
 SCALE = bound(quick=1, full=10)
 BYTES = [b"\0", b"\1", b"\x7f", b"\x80", b"\xff", b"\xff" * 4, b"\0" * 4, b"\xff" * 8, b"\xc3"]

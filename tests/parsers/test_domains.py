@@ -7,10 +7,10 @@ import pytest
 
 from etcd_cluster.components.hosts.libvirt import volumes
 from etcd_cluster.components.hosts.libvirt.conflicts import macs_of
-from etcd_cluster.operations.hypervisors import drift, live
-from etcd_cluster.operations.hypervisors.domains import description_of
-from etcd_cluster.operations.stack.vms import RecordedDomain, RecordedVolume
-from etcd_cluster.operations.virsh import HypervisorError
+from etcd_cluster.hypervisors import drift, live
+from etcd_cluster.hypervisors.domains import description_of
+from etcd_cluster.hypervisors.virsh import HypervisorError
+from etcd_cluster.stack.vms import RecordedDomain, RecordedVolume
 from tests.parsers.mutations import assert_no_traceback
 from tests.parsers.virsh import batch_of
 

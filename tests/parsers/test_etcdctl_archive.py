@@ -5,8 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from etcd_cluster.operations.commands.etcdctl.binary import _etcdctl_in
-from etcd_cluster.operations.errors import OperationError
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.cli.etcdctl.binary import _etcdctl_in
 from tests.parsers.archives import gzipped, tar
 from tests.parsers.mutations import assert_no_traceback
 

@@ -4,9 +4,9 @@ import asyncio
 
 import pytest
 
-from etcd_cluster.operations.hypervisors import read
-from etcd_cluster.operations.hypervisors.facts import HypervisorFacts
-from etcd_cluster.operations.virsh import HypervisorError
+from etcd_cluster.hypervisors import read
+from etcd_cluster.hypervisors.facts import HypervisorFacts
+from etcd_cluster.hypervisors.virsh import HypervisorError
 from tests.parsers.mutations import assert_no_traceback
 from tests.parsers.virsh import batch_of
 

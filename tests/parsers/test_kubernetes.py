@@ -5,11 +5,11 @@ import json
 import pytest
 
 from etcd_cluster.etcd.kubeadm import FILE_FLAGS, SERVERS
-from etcd_cluster.operations.plan.keys import kubernetes
-from etcd_cluster.operations.state.client_hosts.kubeadm_config import parse_kubeadm_config, with_external_etcd
-from etcd_cluster.operations.state.client_hosts.manifest import ManifestError, paths_in_pod, with_flags
-from etcd_cluster.operations.state.keys import KeyValue
-from tests.operations.kubernetes_objects import built_in, custom, field
+from etcd_cluster.keys import kubernetes
+from etcd_cluster.state.client_hosts.kubeadm_config import parse_kubeadm_config, with_external_etcd
+from etcd_cluster.state.client_hosts.manifest import ManifestError, paths_in_pod, with_flags
+from etcd_cluster.state.keys import KeyValue
+from tests.helpers.kubernetes_objects import built_in, custom, field
 from tests.parsers.mutations import assert_no_traceback
 
 pytestmark = pytest.mark.slow

@@ -5,12 +5,12 @@ import base64
 
 import pytest
 
-from etcd_cluster.operations.observe.adoption.former_etcd import with_former_etcd
-from etcd_cluster.operations.observe.parse import parse_host
-from etcd_cluster.operations.ssh.script import Script
-from etcd_cluster.operations.state.observed import ObservedHost
-from tests.operations.machines import printed
-from tests.operations.targets import desired
+from etcd_cluster.observe.adoption.former_etcd import with_former_etcd
+from etcd_cluster.observe.parse import parse_host
+from etcd_cluster.ssh.script import Script
+from etcd_cluster.state.observed import ObservedHost
+from tests.helpers.desired_states import desired
+from tests.helpers.machines import printed
 from tests.parsers.mutations import assert_no_traceback
 
 pytestmark = pytest.mark.slow

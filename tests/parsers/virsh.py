@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
-from etcd_cluster.operations.virsh import VirshCommand, VirshReplies
+from etcd_cluster.hypervisors.virsh import VirshCommand, VirshReplies
 
 
 def batch_of(answers: Mapping[str, str]) -> object:

@@ -8,13 +8,13 @@ from string import Formatter
 
 import pytest
 
-from etcd_cluster.operations.commands.restore import script_errors
-from etcd_cluster.operations.errors import ScriptError
-from etcd_cluster.operations.ssh.script import FOLDER
-from etcd_cluster.operations.ssh.session import ERROR_LENGTH, error_text
-from etcd_cluster.operations.state.faults import SENTENCES, Fault, reported_fault
+from etcd_cluster.advice.errors import ScriptError
+from etcd_cluster.advice.faults import SENTENCES, Fault, reported_fault
+from etcd_cluster.cli.restore import script_errors
 from etcd_cluster.shell import library
-from tests.operations.directory import Place
+from etcd_cluster.ssh.script import FOLDER
+from etcd_cluster.ssh.session import ERROR_LENGTH, error_text
+from tests.helpers.directory import Place
 
 SCRIPTS = "".join(library.script_text("for_commands", path) for path in sorted(FOLDER.rglob("*.sh")))
 CALL = re.compile(r"\bfault \d+ (\w+)(.*)")

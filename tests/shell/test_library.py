@@ -13,8 +13,8 @@ PACKAGE = library.FOLDER.parent
 PARTS = sorted(library.FOLDER.glob("*.sh"))
 # The scripts, each with the part that it gets without a line of its own.
 FIRST_PARTS = {
-    **dict.fromkeys(sorted(PACKAGE.glob("operations/ssh/scripts/**/*.sh")), "for_commands"),
-    **dict.fromkeys(sorted(PACKAGE.glob("remote/scripts/*.sh")), "for_install"),
+    **dict.fromkeys(sorted(PACKAGE.glob("ssh/scripts/**/*.sh")), "for_commands"),
+    **dict.fromkeys(sorted(PACKAGE.glob("components/remote/scripts/*.sh")), "for_install"),
 }
 PROGRAMS = [
     path

@@ -3,7 +3,7 @@
 import re
 import subprocess
 
-from etcd_cluster.operations.preflight.programs import PROGRAMS
+from etcd_cluster.preflight.programs import PROGRAMS
 from etcd_cluster.shell import library
 
 COREUTILS = """base64 basename cat chgrp chmod chown comm cp cut date dd df dirname du env head id install ln ls mkdir
@@ -16,7 +16,7 @@ OUR_OWN = "etcd etcdctl etcdutl run_once"  # Python writes this function
 NOT_AS_A_COMMAND = {"bzip2", "ssh"}  # one is in a variable, and restic starts the other
 FILES = [
     path
-    for pattern in ("shell/*.sh", "*/scripts/*.sh", "*/*/scripts/**/*.sh", "etcd/*.sh", "etcd/*/*")
+    for pattern in ("shell/*.sh", "components/remote/scripts/*.sh", "ssh/scripts/**/*.sh", "etcd/*.sh", "etcd/*/*")
     for path in library.FOLDER.parent.glob(pattern)
     if path.is_file() and path.parent.name != "config_keys" and re.match(rb"#!.*sh|# shellcheck", path.read_bytes())
 ]

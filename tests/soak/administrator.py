@@ -12,8 +12,8 @@ from typing import Any
 import yaml
 from pydantic import TypeAdapter
 
-from etcd_cluster.operations.state import fixes
-from etcd_cluster.operations.state.fixes import Action, Fix, FixOption
+from etcd_cluster.advice import fixes
+from etcd_cluster.advice.fixes import Action, Fix, FixOption
 from tests.soak.events import VERSIONS, release
 from tests.soak.findings import FindingError
 from tests.soak.hosts import BALLAST

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from tests.engine.conftest import VERSION
-from tests.engine.stack import PROJECT
+from tests.engine.helpers.stack import PROJECT
 
 ETCDCTL = (
     f"{PROJECT}/.cache/release/{VERSION}/etcdctl --cacert ca.crt --cert client.crt --key client.key "

@@ -5,10 +5,10 @@ import subprocess
 from collections.abc import Collection
 from pathlib import Path
 
-from etcd_cluster.operations.ssh.script import LOCK
+from etcd_cluster.ssh.script import LOCK
 from tests.engine.conftest import Machines, lab
-from tests.engine.members import fresh
-from tests.engine.stack import PROJECT
+from tests.engine.helpers.members import fresh
+from tests.engine.helpers.stack import PROJECT
 
 REJECTED = 150  # a heartbeat interval in milliseconds with which etcd does not start on these hosts
 # Without timers, only commands change the store. So a refusal that changes it can be seen.

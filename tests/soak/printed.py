@@ -10,7 +10,7 @@ from typing import Any
 
 from pydantic import TypeAdapter
 
-from etcd_cluster.operations.state.fixes import Fix
+from etcd_cluster.advice.fixes import Fix
 
 Actions = list[dict[str, Any]]
 NAMES = r"m\d(?:, m\d)*"

@@ -12,7 +12,7 @@ from typing import Any
 
 import yaml
 
-from tests.engine.stack import PROJECT, Stack, kill_tree
+from tests.engine.helpers.stack import PROJECT, Stack, kill_tree
 from tests.soak.client import Client
 from tests.soak.findings import FindingError
 from tests.soak.hosts import Hosts, contents

@@ -4,13 +4,15 @@ from textwrap import indent
 
 import pytest
 
-from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.invocation import SUBJECT, Subject
-from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.state import fixes
-from etcd_cluster.operations.state.fixes import AGAIN, UP, Action, Again, FixOption, fix_option
-from etcd_cluster.operations.state.health import HealthIssue, repair_action
-from tests.operations.world import world
+from etcd_cluster.advice import fixes
+from etcd_cluster.advice.fixes import AGAIN, UP, Action, Again, FixOption, fix_option
+from etcd_cluster.advice.health_issue import HealthIssue
+from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.common.invocation import SUBJECT, Subject
+from etcd_cluster.state.health import repair_action
+from etcd_cluster.state.member_fixes import add_again_action, set_back_action
+from tests.helpers.world import world
 from tests.soak.administrator import with_options
 from tests.soak.printed import TEXTS, ways_in
 
@@ -30,8 +32,8 @@ ACTIONS = (
     fixes.RemoveKey(key="pause_after"),
     fixes.RevertKeys(),
     fixes.RevertKeys(keys=("release", "ports.peer")),
-    fixes.set_back_action(DESIRED.members[0]),
-    fixes.add_again_action(BOTH, copy_with(DESIRED, departed=DESIRED.members)),
+    set_back_action(DESIRED.members[0]),
+    add_again_action(BOTH, copy_with(DESIRED, departed=DESIRED.members)),
     fixes.ChangeRelease(minor="3.6", version="3.6.16"),
     fixes.ReplaceHosts(members=BOTH),
     fixes.WriteHostKey(member="m1"),

@@ -8,9 +8,9 @@ from random import Random
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from tests.engine import access
 from tests.engine.conftest import made
-from tests.engine.stack import PROJECT
+from tests.engine.helpers import access
+from tests.engine.helpers.stack import PROJECT
 from tests.soak.administrator import Administrator
 from tests.soak.events import BACKUP, CLIENTS, EVENTS, VERSIONS, ImpossibleError, release
 from tests.soak.findings import FindingError

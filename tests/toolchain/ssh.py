@@ -11,7 +11,7 @@ from typing import Any
 
 import asyncssh
 
-from tests.ssh_shell import serve
+from tests.helpers.ssh_shell import serve
 
 USER = "operator"
 PASSWORD = "let me in"

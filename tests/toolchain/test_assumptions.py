@@ -1,7 +1,8 @@
 """What we assume of Pulumi without a promise. With a new Pulumi, these tests fail before a user's run does.
 
-The assumptions are in components/engine/, operations/stack/{pulumi_run,checkpoint}.py and config/load.py. Those of
-components/plugin/server.py are tested in tests/engine/test_plugin.py, and those of saved plans in test_official.py.
+The assumptions are in components/engine/, stack/{pulumi_run,checkpoint}.py and config/load.py. Those of
+components/plugin/server.py are tested in tests/engine/program/test_plugin.py, and those of saved plans in
+test_official.py.
 """
 
 import json
@@ -11,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.oldest import oldest_environment
-from tests.saved_forms import as_pulumi_reads
+from tests.helpers.oldest import oldest_environment
+from tests.helpers.saved_forms import as_pulumi_reads
 from tests.toolchain.stack import CHECKOUT, Stack
 
 PROGRAM = """
@@ -47,7 +48,7 @@ DURING_A_WRITE = """
     from unittest.mock import patch
     import pulumi
     from etcd_cluster.components.engine import stack_state
-    from etcd_cluster.operations.stack import checkpoint, export
+    from etcd_cluster.stack import checkpoint, export
 
     attributes = Path("../backend/.pulumi/stacks/test/other.json.attrs")
     with patch.object(checkpoint, "time") as time:
@@ -58,7 +59,7 @@ DURING_A_WRITE = """
     pulumi.export("waits", time.sleep.call_count)
 """
 COMMAND = """
-from etcd_cluster.operations.stack.pulumi_run import current_run, resource_urn
+from etcd_cluster.stack.pulumi_run import current_run, resource_urn
 
 run = current_run()
 run.report(f"typed: {run.typed_command} {'--skip-preview' in run.words} {run.started_at > 0}", "WARNING")

@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from etcd_cluster.config.parse import parse
-from etcd_cluster.operations.environments.values import comparable_values
+from etcd_cluster.environments.values import comparable_values
 from tests.components.stacks import RELEASE, existing
 from tests.toolchain.cloud import USER, Cloud
 from tests.toolchain.stack import CHECKOUT, PROJECT, SECONDS, Run

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.company_proxy import CompanyProxy
-from tests.mirror import SDK, TOOLCHAIN_VERSION, pack, publish_pulumi_checksums, pulumi_name
+from tests.helpers.company_proxy import CompanyProxy
+from tests.helpers.mirror import SDK, TOOLCHAIN_VERSION, pack, publish_pulumi_checksums, pulumi_name
 
 CHECKOUT = Path(__file__).parents[2]
 TOOLS = (

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands.init import backend
-from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.stack.pulumi_cli import run_pulumi
+from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.project.init import backend
+from etcd_cluster.stack.pulumi_cli import run_pulumi
 from tests.toolchain.cloud import Cloud
 
 # As Pulumi writes it with PULUMI_CREDENTIAL_STORE. A test has no key ring that could open it.

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.commands.init.loopback import is_loopback_proxied
+from etcd_cluster.project.init.loopback import is_loopback_proxied
 from tests.toolchain.conftest import TOOLCHAINS
 from tests.toolchain.ssh import SshServer
 from tests.toolchain.stack import Stack

@@ -5,10 +5,10 @@ import shutil
 
 import pytest
 
-from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.stack.recorded import exported_resources
-from etcd_cluster.operations.stack.renamed import with_current_stack
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.stack import export
+from etcd_cluster.stack.renamed import with_current_stack
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.recorded import exported_resources
 from tests.toolchain.stack import CHECKOUT, PROJECT, Stack
 
 PROGRAM = """
@@ -17,8 +17,8 @@ PROGRAM = """
     import pulumi_tls as tls
     from etcd_cluster.components.bridge import local_commands
     from etcd_cluster.components.clients import files as client_files
-    from etcd_cluster.operations.stack.client_directories import ClientFiles
-    from etcd_cluster.operations.stack.renamed import token_prefix
+    from etcd_cluster.stack.client_directories import ClientFiles
+    from etcd_cluster.stack.renamed import token_prefix
 
     key = tls.PrivateKey("key", algorithm="ED25519")
     prefix = key.public_key_fingerprint_sha256.apply(lambda fingerprint: token_prefix("c", fingerprint))

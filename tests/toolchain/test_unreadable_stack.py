@@ -17,9 +17,9 @@ import psutil
 import pytest
 from pydantic_core import to_jsonable_python
 
+from tests.cli.calls import PROGRAM
 from tests.components.stacks import RELEASE, existing
-from tests.operations.commands.calls import PROGRAM
-from tests.operations.targets import desired
+from tests.helpers.desired_states import desired
 from tests.toolchain.cloud import Cloud
 from tests.toolchain.ssh import closed_port
 from tests.toolchain.stack import SECONDS, Stack

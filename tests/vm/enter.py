@@ -6,8 +6,8 @@ import sys
 
 import asyncssh
 
-from etcd_cluster.operations.ssh.auth import connect_options, login_keys
-from etcd_cluster.operations.stack import export
+from etcd_cluster.ssh.auth import connect_options, login_keys
+from etcd_cluster.stack import export
 
 
 async def _output(member: str, command: str, stack: str = "") -> str:

@@ -4,7 +4,7 @@ import subprocess
 from pathlib import Path
 
 from etcd_cluster.components.hosts.libvirt import cloud_init
-from tests.engine.members import wait_until
+from tests.engine.helpers.members import wait_until
 from tests.vm.dev import PROJECT, SECONDS, dev_configuration, domains, virsh
 
 NAME, MAC = "m3", "52:54:00:77:0e:01"

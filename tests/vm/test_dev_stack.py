@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.components.artifacts.artifacts import file_sha256
-from tests.engine.stack import start_program, wait_for_end
-from tests.released import checkout
+from tests.engine.helpers.stack import start_program, wait_for_end
+from tests.helpers.released import checkout
 from tests.vm.dev import (
     PROJECT,
     SECONDS,

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from tests.engine.conftest import Machines, made, start_lab
-from tests.engine.members import listed, voters
-from tests.engine.stack import Stack
-from tests.engine.writes import writing
+from tests.engine.helpers.members import listed, voters
+from tests.engine.helpers.stack import Stack
+from tests.engine.helpers.writes import writing
 from tests.vm.dev import PROJECT, SECONDS, dev_configuration
 from tests.vm.plain_host import DISK, PlainHost
 

@@ -11,7 +11,7 @@ import pytest
 
 from etcd_cluster.components.artifacts.artifacts import file_sha256
 from tests.engine.conftest import lab, start_lab
-from tests.engine.stack import Stack
+from tests.engine.helpers.stack import Stack
 from tests.vm import fips
 from tests.vm.dev import PROJECT, SECONDS, dev_configuration, etcdctl, health, resources, run_on
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.engine.workstations import DESTROY, UP, Workstation
-from tests.engine.writes import writing_to
+from tests.engine.helpers.workstations import DESTROY, UP, Workstation
+from tests.engine.helpers.writes import writing_to
 from tests.vm.touched import REFRESH, SECONDS, STATUS, cluster_on_vms, follow_commands, wait_until_healthy
 
 pytestmark = [pytest.mark.vm, pytest.mark.soak]

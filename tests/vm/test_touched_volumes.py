@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.engine.workstations import UP, Workstation
+from tests.engine.helpers.workstations import UP, Workstation
 from tests.vm.touched import POOL, REFRESH, STATUS, cluster_on_vms, follow_commands, run_on, wait_until_healthy
 
 pytestmark = [pytest.mark.vm, pytest.mark.soak]

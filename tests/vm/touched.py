@@ -9,10 +9,10 @@ from pathlib import Path
 
 import yaml
 
-from tests import mirror
-from tests.blocks import printed_blocks
 from tests.engine.conftest import VERSION, lab, start_lab
-from tests.engine.workstations import LOCAL, UP, Workstation, installed, logged_in, started
+from tests.engine.helpers.workstations import LOCAL, UP, Workstation, installed, logged_in, started
+from tests.helpers import mirror
+from tests.helpers.blocks import printed_blocks
 from tests.vm.dev import PROJECT
 
 STATUS = "etcd-cluster status --stack production"

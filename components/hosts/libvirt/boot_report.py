@@ -5,7 +5,7 @@ import asyncio
 import pulumi
 
 from etcd_cluster.components.engine import messages
-from etcd_cluster.operations.hypervisors.console import describe_vm
+from etcd_cluster.hypervisors.console import describe_vm
 
 
 def boot_hooks(

@@ -8,12 +8,12 @@ from xml.etree import ElementTree
 
 import pulumi
 
+from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.disks import warn_of_apparmor
-from etcd_cluster.etcd.text_layout import with_commands
-from etcd_cluster.operations.hypervisors.domains import description_of, remove_own_domain
-from etcd_cluster.operations.hypervisors.facts import parsing_virsh
-from etcd_cluster.operations.virsh import HypervisorError, output_lines, virsh, virsh_line
+from etcd_cluster.hypervisors.domains import description_of, remove_own_domain
+from etcd_cluster.hypervisors.facts import parsing_virsh
+from etcd_cluster.hypervisors.virsh import HypervisorError, output_lines, virsh, virsh_line
 
 
 async def remove_unrecorded(uri: str, domain: str, description: str) -> None:

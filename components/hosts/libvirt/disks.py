@@ -13,8 +13,8 @@ import pulumi
 import pulumi_libvirt as libvirt
 
 from etcd_cluster.components.engine import messages
-from etcd_cluster.operations.hypervisors.facts import parsing_virsh
-from etcd_cluster.operations.virsh import virsh
+from etcd_cluster.hypervisors.facts import parsing_virsh
+from etcd_cluster.hypervisors.virsh import virsh
 
 XSLT = """\
 <xsl:stylesheet version="1.0" xmlns:xsl="http://www.w3.org/1999/XSL/Transform">

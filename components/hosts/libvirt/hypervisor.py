@@ -12,8 +12,8 @@ from etcd_cluster.components.hosts.libvirt import image
 from etcd_cluster.components.hosts.libvirt.uploads import volume_source
 from etcd_cluster.components.hosts.logins import vm_jump_login
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.operations.hypervisors.images import local_path
-from etcd_cluster.operations.stack.vms import SHORT, VOLUME, uploads_of
+from etcd_cluster.hypervisors.images import local_path
+from etcd_cluster.stack.vms import SHORT, VOLUME, uploads_of
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -14,10 +14,10 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.uploads import watch_upload
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.hypervisors.image_checks import check_image
-from etcd_cluster.operations.hypervisors.images import is_url, local_path, read_image
-from etcd_cluster.operations.stack.vms import SHORT, VOLUME
-from etcd_cluster.operations.virsh import HypervisorError, virsh
+from etcd_cluster.hypervisors.image_checks import check_image
+from etcd_cluster.hypervisors.images import is_url, local_path, read_image
+from etcd_cluster.hypervisors.virsh import HypervisorError, virsh
+from etcd_cluster.stack.vms import SHORT, VOLUME
 
 COPY_SECONDS = 1800
 

@@ -6,20 +6,20 @@ It also runs with `probe: false`. A run that keeps all domains asks no hyperviso
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.common.quantities import parse_size
+from etcd_cluster.common.units import GIB, size_text
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm
 from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.quantities import parse_size
-from etcd_cluster.operations.errors import RefusalError
-from etcd_cluster.operations.hypervisors import drift
-from etcd_cluster.operations.hypervisors.live import LiveVm, read_vms
-from etcd_cluster.operations.review.changes import DATA_DISK
-from etcd_cluster.operations.stack.recorded import MEMBERSHIP, of_type
-from etcd_cluster.operations.stack.vms import VOLUME, recorded_domains
-from etcd_cluster.operations.state.units import GIB, size_text
-from etcd_cluster.operations.virsh import HypervisorError
+from etcd_cluster.hypervisors import drift
+from etcd_cluster.hypervisors.live import LiveVm, read_vms
+from etcd_cluster.hypervisors.virsh import HypervisorError
+from etcd_cluster.review.changes import DATA_DISK
+from etcd_cluster.stack.vms import VOLUME, recorded_domains
+from etcd_cluster.state.recorded import MEMBERSHIP, of_type
 
 Readings = Mapping[str, LiveVm | HypervisorError]
 

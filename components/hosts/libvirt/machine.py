@@ -14,6 +14,7 @@ import pulumi
 import pulumi_libvirt as libvirt
 import pulumi_tls as tls
 
+from etcd_cluster.common.units import GIB
 from etcd_cluster.components.bridge.local_commands import command_line, local_command
 from etcd_cluster.components.common.base_component import Component, in_turn
 from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, disks, seed
@@ -22,13 +23,12 @@ from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.keys import LoginKeys, create_ecdsa_key
 from etcd_cluster.components.hosts.libvirt.recorded_vm import ADDRESS, DATA_DEVICE, RecordedVm
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.hosts import LibvirtMember
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.hypervisors.console import console_file
-from etcd_cluster.operations.hypervisors.domains import domain_name, owner_text
-from etcd_cluster.operations.state.units import GIB
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.hypervisors.console import console_file
+from etcd_cluster.hypervisors.domains import domain_name, owner_text
 
 CPU_MODE = {"kvm": "host-passthrough", "qemu": "maximum"}
 

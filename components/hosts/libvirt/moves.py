@@ -4,16 +4,16 @@ With a new hypervisor, Pulumi would delete the VM and then fail, because the dat
 behind. With a new pool, it would delete all VMs of the hypervisor at once, with their base volume.
 """
 
+from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.text_layout import paragraphs
-from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.sentences import problem_with_fix
-from etcd_cluster.operations.stack.recorded import HYPERVISOR
-from etcd_cluster.operations.stack.vms import VOLUME, hypervisor_of
-from etcd_cluster.operations.state.fixes import UP, SetKey, fix_option
+from etcd_cluster.stack.vms import VOLUME, hypervisor_of
+from etcd_cluster.state.recorded import HYPERVISOR
 
 HOW_TO_MOVE = (
     "To move a member, first set machine.protect_data to false and run "

@@ -9,23 +9,17 @@ from collections.abc import Iterable
 
 import pulumi
 
+from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.text_layout import paragraphs, with_commands
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.moves import refuse_moved_volumes
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm, recorded_prefix
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.etcd.text_layout import paragraphs, with_commands
-from etcd_cluster.operations.hypervisors.preflight import HypervisorReport, check_hypervisors
-from etcd_cluster.operations.hypervisors.programs import check_programs
-from etcd_cluster.operations.invocation import manual_page
-from etcd_cluster.operations.preflight.finding import (
-    Finding,
-    Level,
-    finding_text,
-    group_by_fix,
-    problem_lines,
-)
-from etcd_cluster.operations.virsh import connection_error, connection_problem, is_over_ssh
+from etcd_cluster.hypervisors.preflight import HypervisorReport, check_hypervisors
+from etcd_cluster.hypervisors.programs import check_programs
+from etcd_cluster.hypervisors.virsh import connection_error, connection_problem, is_over_ssh
+from etcd_cluster.preflight.finding import Finding, Level, finding_text, group_by_fix, problem_lines
 
 IF_FIRST_RUN_FAILS = with_commands(
     "If this first run fails, 'pulumi up' continues it. To abandon it, run 'pulumi destroy'. "

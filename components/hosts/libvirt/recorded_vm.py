@@ -5,24 +5,24 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
+from etcd_cluster.common.units import GIB
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine.placeholders import UNKNOWN
 from etcd_cluster.components.hosts.libvirt import cloud_init
 from etcd_cluster.components.hosts.libvirt.keys import is_from_earlier_release
 from etcd_cluster.components.hosts.logins import vm_jump_login
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import KEY
 from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.commands.members.vm_address import VmAddress
-from etcd_cluster.operations.hypervisors.domains import domain_name
-from etcd_cluster.operations.hypervisors.work import VmWork
-from etcd_cluster.operations.stack.recorded import HYPERVISOR, MEMBERSHIP, ROLLOUT
-from etcd_cluster.operations.stack.renamed import token_prefix
-from etcd_cluster.operations.stack.vms import DOMAIN, SHORT, VOLUME
-from etcd_cluster.operations.state.units import GIB
-from etcd_cluster.remote.host import SshTarget
+from etcd_cluster.hypervisors.domains import domain_name
+from etcd_cluster.hypervisors.vm_address import VmAddress
+from etcd_cluster.hypervisors.work import VmWork
+from etcd_cluster.stack.renamed import token_prefix
+from etcd_cluster.stack.vms import DOMAIN, SHORT, VOLUME
+from etcd_cluster.state.recorded import HYPERVISOR, MEMBERSHIP, ROLLOUT
 
 ADDRESS = "-address"  # name suffix of the command that reserves a VM's address
 DATA_DEVICE = "/dev/vdb"  # the second virtio disk of the domain

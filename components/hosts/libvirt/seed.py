@@ -8,14 +8,14 @@ from pathlib import Path
 import pulumi
 import pulumi_libvirt as libvirt
 
+from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.uploads import volume_source
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
-from etcd_cluster.etcd.text_layout import with_commands
-from etcd_cluster.operations.packages import install_advice
-from etcd_cluster.operations.processes import run_detached
-from etcd_cluster.operations.stack.recorded import Resources
-from etcd_cluster.operations.virsh import HypervisorError
+from etcd_cluster.hypervisors.virsh import HypervisorError
+from etcd_cluster.local.packages import install_advice
+from etcd_cluster.local.processes import run_detached
+from etcd_cluster.state.recorded import Resources
 
 FOLDER = Path(".cache/seeds")  # relative, because the state outlives a checkout
 SAFE_REFRESH = (

@@ -6,12 +6,12 @@ from typing import NamedTuple
 
 import pulumi
 
+from etcd_cluster.common.units import size_text
 from etcd_cluster.components.engine import messages
-from etcd_cluster.operations.hypervisors.facts import parse_values
-from etcd_cluster.operations.stack.recorded import Resources, find_resource
-from etcd_cluster.operations.stack.vms import VOLUME
-from etcd_cluster.operations.state.units import size_text
-from etcd_cluster.operations.virsh import HypervisorError, virsh
+from etcd_cluster.hypervisors.facts import parse_values
+from etcd_cluster.hypervisors.virsh import HypervisorError, virsh
+from etcd_cluster.stack.vms import VOLUME
+from etcd_cluster.state.recorded import Resources, find_resource
 
 USES = ("baseVolumeId", "kernel", "initrd", "cloudinit")  # outputs that contain a volume ID
 SECONDS = 15  # between two progress checks

@@ -8,13 +8,13 @@ from xml.etree import ElementTree
 
 import pulumi_libvirt as libvirt
 
+from etcd_cluster.advice.fixes import REFRESH, UP, fix_option
+from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.engine import messages
-from etcd_cluster.etcd.text_layout import with_commands
-from etcd_cluster.operations.hypervisors.causes import deleted_words
-from etcd_cluster.operations.hypervisors.facts import parsing_virsh
-from etcd_cluster.operations.processes import run_detached
-from etcd_cluster.operations.state.fixes import REFRESH, UP, fix_option
-from etcd_cluster.operations.virsh import virsh
+from etcd_cluster.hypervisors.causes import deleted_words
+from etcd_cluster.hypervisors.facts import parsing_virsh
+from etcd_cluster.hypervisors.virsh import virsh
+from etcd_cluster.local.processes import run_detached
 
 MODE = "600"
 XSLT = f"""\

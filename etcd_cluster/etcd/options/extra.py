@@ -11,7 +11,7 @@ from typing import Annotated
 from pydantic import ValidationError
 from pydantic_core import InitErrorDetails
 
-from etcd_cluster.etcd.model import Malformed, file_validator
+from etcd_cluster.common.config_model import Malformed, file_validator
 from etcd_cluster.etcd.options import kinds
 from etcd_cluster.etcd.options.names import GATES, gate_names, option_name
 from etcd_cluster.etcd.options.reserved import reservation

@@ -4,8 +4,8 @@ import re
 from collections.abc import Callable
 from typing import NamedTuple
 
-from etcd_cluster.etcd.model import Malformed
-from etcd_cluster.etcd.quantities import (
+from etcd_cluster.common.config_model import Malformed
+from etcd_cluster.common.quantities import (
     BOOLEANS,
     DURATIONS,
     WHOLE_NUMBER,

@@ -2,7 +2,7 @@
 
 from fnmatch import fnmatchcase
 
-from etcd_cluster.etcd.model import Malformed
+from etcd_cluster.common.config_model import Malformed
 
 # The configuration key to use instead, by pattern of option names.
 OWN_KEYS = {

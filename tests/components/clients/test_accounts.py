@@ -10,7 +10,7 @@ from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.config.parse import parse
 from etcd_cluster.etcd import files
 from tests.components.stacks import RELEASE, existing, memory, own_program
-from tests.program import run
+from tests.helpers.program import run
 
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}
 CLIENTS = {"apiserver": {"access": "all"}, "patroni": {"access": {"write": ["/service/"]}, "gateway": True}}

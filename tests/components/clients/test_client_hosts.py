@@ -6,14 +6,14 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.pki.copies import expiries_behind, in_use_after_run
 from etcd_cluster.components.pki.rotation import must_check_again
 from etcd_cluster.config.parse import parse
-from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND, LastRun
-from etcd_cluster.operations.state.authorities import Rotation
+from etcd_cluster.state.authorities import Rotation
+from etcd_cluster.state.recorded import LOCAL_COMMAND, LastRun
 from tests.components.stacks import RELEASE, VIRTUAL, existing, host_key, memory, own_program, virtual
-from tests.program import run
+from tests.helpers.program import run
 
 CP1 = {"address": "192.0.2.5", "host_key": host_key(5)}
 CLIENTS = {"apiserver": {"kind": "kubeadm", "hosts": {"cp1": CP1, "m1": None}}}

@@ -11,9 +11,9 @@ import pytest
 from etcd_cluster.components.clients import files as client_files
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.etcd.members import Member, Ports
-from etcd_cluster.operations.stack.folders import Folders
+from etcd_cluster.stack.folders import Folders
 from tests.components.stacks import rollout_gate
-from tests.program import Program
+from tests.helpers.program import Program
 
 PORTS = Ports(client=2379, peer=2380, metrics=2381)
 

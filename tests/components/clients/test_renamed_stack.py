@@ -16,10 +16,10 @@ from etcd_cluster.components.clients import renamed_stack as previous_names
 from etcd_cluster.components.members import recovery_sheet
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.config.parse import parse
-from etcd_cluster.operations.stack.client_directories import ClientFiles
-from etcd_cluster.operations.stack.folders import Folders
-from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND
-from etcd_cluster.operations.state.client_hosts.texts import authority_digests
+from etcd_cluster.stack.client_directories import ClientFiles
+from etcd_cluster.stack.folders import Folders
+from etcd_cluster.state.client_hosts.texts import authority_digests
+from etcd_cluster.state.recorded import LOCAL_COMMAND
 from etcd_cluster.version import VERSION
 from tests.components.stacks import RELEASE, S3, existing, memory
 from tests.config.fixtures import FakeFiles

@@ -11,17 +11,17 @@ from typing import Any
 import pulumi
 import pytest
 
+from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.components.cluster import promotion
 from etcd_cluster.config.parse import parse
-from etcd_cluster.operations.environments.history import timestamp
-from etcd_cluster.operations.environments.values import comparable_values
-from etcd_cluster.operations.errors import OperationError
-from etcd_cluster.operations.stack import export
+from etcd_cluster.environments.history import timestamp
+from etcd_cluster.environments.values import comparable_values
+from etcd_cluster.stack import export
 from tests.components import stacks
 from tests.components.stacks import RELEASE, existing, memory
 from tests.config.fixtures import FakeFiles, base
-from tests.operations.stack import two_clusters
-from tests.program import Program, run
+from tests.helpers.program import Program, run
+from tests.stack import two_clusters
 
 pytestmark = pytest.mark.slow
 

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from tests.components.stacks import RELEASE, existing
-from tests.program import Program, run
+from tests.helpers.program import Program, run
 
 
 def recorded(program: Program) -> object:

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.components.stacks import RELEASE, existing
-from tests.program import Program, run
+from tests.helpers.program import Program, run
 
 PROJECT = Path(__file__).parents[3]
 

@@ -7,7 +7,7 @@ import pytest
 
 from etcd_cluster.version import VERSION
 from tests.components.stacks import RELEASE, S3, existing, own_program
-from tests.program import Program, run
+from tests.helpers.program import Program, run
 
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1", "m2", "m3")}
 

@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from etcd_cluster.operations.hypervisors.domains import has_same_owner
+from etcd_cluster.hypervisors.domains import has_same_owner
 from tests.components.stacks import PREVIOUS, RELEASE, VIRTUAL, existing, host_key, virtual
-from tests.program import PUBLIC_KEY, Program, run
+from tests.helpers.program import PUBLIC_KEY, Program, run
 
 
 @pytest.mark.slow

@@ -6,13 +6,13 @@ import json
 import pulumi
 import pytest
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.hosts import installed
+from etcd_cluster.components.remote.host import SshTarget
+from etcd_cluster.components.remote.shell_input import shell_input
 from etcd_cluster.config.parse import parse
-from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND
-from etcd_cluster.operations.state.inventory import Inventory
-from etcd_cluster.remote.host import SshTarget
-from etcd_cluster.remote.shell_input import shell_input
+from etcd_cluster.state.inventory import Inventory
+from etcd_cluster.state.recorded import LOCAL_COMMAND
 from tests.components import stacks
 
 HOST = SshTarget(

@@ -5,10 +5,10 @@ import json
 import pytest
 
 from etcd_cluster.config.parse import parse
-from etcd_cluster.operations.stack.logins import configured_login
-from etcd_cluster.operations.state.desired import Desired
+from etcd_cluster.stack.logins import configured_login
+from etcd_cluster.state.desired import Desired
 from tests.components.stacks import RELEASE, existing, host_key
-from tests.program import run
+from tests.helpers.program import run
 
 JUMP = {"address": "gate.example.org", "host_key": host_key(9), "key": "gate"}
 SSH = {

@@ -9,11 +9,11 @@ import pytest
 from etcd_cluster.components.bridge.operation_input import preflight_input
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.members.backup import plain_files, secret_files
+from etcd_cluster.components.remote.shell_input import readable_input
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.remote.shell_input import readable_input
 from tests.components.stacks import RELEASE, RESTIC, S3, existing, host_key, own_program
-from tests.program import OUTPUTS, Program, run
+from tests.helpers.program import OUTPUTS, Program, run
 
 KEY = "-----BEGIN OPENSSH PRIVATE KEY-----\nabc\n-----END OPENSSH PRIVATE KEY-----\n"
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1", "m2", "m3")}

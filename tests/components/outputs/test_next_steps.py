@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from tests.components.stacks import RELEASE, existing
-from tests.program import PROJECT, run_with_messages
+from tests.helpers.program import PROJECT, run_with_messages
 
 pytestmark = pytest.mark.slow
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}

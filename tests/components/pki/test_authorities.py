@@ -12,10 +12,10 @@ from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import bundle
 from etcd_cluster.components.pki.pki import expiry_warning
 from etcd_cluster.components.stack.recorded_keys import KEY
-from etcd_cluster.operations.state.authorities import Rotation
+from etcd_cluster.state.authorities import Rotation
 from tests.components.stacks import RELEASE, existing
-from tests.forged import forged, stranger
-from tests.program import Program, run
+from tests.helpers.forged import forged, stranger
+from tests.helpers.program import Program, run
 
 LEAF = "tls:index/locallySignedCert:LocallySignedCert"
 

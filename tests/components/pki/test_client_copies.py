@@ -5,16 +5,16 @@ from typing import Any
 
 import pytest
 
+from etcd_cluster.advice.fixes import UP
 from etcd_cluster.components.pki import copies
+from etcd_cluster.components.remote.shell_input import readable_input
 from etcd_cluster.config.parse import parse
-from etcd_cluster.operations.stack.recorded import LastRun
-from etcd_cluster.operations.state.authorities import Rotation
-from etcd_cluster.operations.state.client_copies import COPIES_OUTPUT, expiry_warnings
-from etcd_cluster.operations.state.fixes import UP
-from etcd_cluster.remote.shell_input import readable_input
+from etcd_cluster.state.authorities import Rotation
+from etcd_cluster.state.client_copies import COPIES_OUTPUT, expiry_warnings
+from etcd_cluster.state.recorded import LastRun
 from tests.components.stacks import RELEASE, existing
-from tests.operations.targets import desired, with_last_run
-from tests.program import run
+from tests.helpers.desired_states import desired, with_last_run
+from tests.helpers.program import run
 
 FIRST, SECOND, THIRD = (f"{year}-01-01T00:00:00+00:00" for year in (2026, 2027, 2028))
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}

@@ -4,9 +4,9 @@ import pytest
 
 from etcd_cluster.components.pki import cross_signing
 from etcd_cluster.components.stack import recorded_keys
-from etcd_cluster.operations.state.authorities import Rotation, RotationPhases
+from etcd_cluster.state.authorities import Rotation, RotationPhases
 from tests.components.stacks import memory
-from tests.forged import stranger
+from tests.helpers.forged import stranger
 
 FIRST, SECOND = Rotation(), Rotation(generation=2)
 SIGNING = Rotation(generation=2, phase="sign")

@@ -9,10 +9,10 @@ import pytest
 from etcd_cluster.components.pki import company
 from etcd_cluster.components.stack.recorded_keys import AUTHORITY, REQUEST, SELF_SIGNED
 from etcd_cluster.config.parse import parse
-from etcd_cluster.operations.state.authorities import PLANES, Rotation
-from tests.company_ca import CA, LAST_CA, Holder, root_ca
+from etcd_cluster.state.authorities import PLANES, Rotation
 from tests.components.stacks import RELEASE, existing, memory, own_program
-from tests.program import PROJECT, Program, run
+from tests.helpers.company_ca import CA, LAST_CA, Holder, root_ca
+from tests.helpers.program import PROJECT, Program, run
 
 FIRST, TRUST = Rotation(), Rotation(generation=2, phase="trust")
 

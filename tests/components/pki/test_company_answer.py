@@ -15,7 +15,7 @@ from cryptography.x509.name import _ASN1Type
 
 from etcd_cluster.components.pki.company_answer import AnswerError, checked_chain
 from etcd_cluster.components.pki.company_chain import CompanyChain, has_bridge, served_chain
-from tests.company_ca import CA, LAST_CA, Holder, as_pkcs7, openssl, root_ca
+from tests.helpers.company_ca import CA, LAST_CA, Holder, as_pkcs7, openssl, root_ca
 
 NAMES = f"{CA}\nnameConstraints=permitted;DNS:example.org,excluded;DNS:.lab.example.org,excluded;IP:10.0.0.0/255.0.0.0"
 

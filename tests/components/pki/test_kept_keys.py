@@ -12,10 +12,10 @@ from etcd_cluster.components.engine import stack_state
 from etcd_cluster.components.pki import kept_keys
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.stack import recorded_keys
-from etcd_cluster.operations.stack import export
-from etcd_cluster.operations.state.authorities import Rotation
+from etcd_cluster.stack import export
+from etcd_cluster.state.authorities import Rotation
 from tests.components.stacks import memory
-from tests.forged import stranger
+from tests.helpers.forged import stranger
 
 LEAF = "urn::etcd:pki:Pki$etcd:pki:Leaf$"
 RENEWED, EARLIER, SAME_RUN = "2027-03-01T10:00:00.123456789Z", "2027-02-01T10:00:00Z", "2027-03-01T09:59:58Z"

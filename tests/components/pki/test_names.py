@@ -5,7 +5,7 @@ import json
 import pytest
 
 from tests.components.stacks import RELEASE, VIRTUAL, existing, virtual
-from tests.program import run
+from tests.helpers.program import run
 
 NAMES = ("DXHJZW146", "db2.example.org", "m3")
 

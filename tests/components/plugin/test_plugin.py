@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from etcd_cluster.components.plugin.schema import Schema, package_schema
 from etcd_cluster.components.plugin.server import with_integers
 from etcd_cluster.config.schema import Configuration
-from etcd_cluster.operations.stack.recorded import COMPONENT
+from etcd_cluster.state.recorded import COMPONENT
 
 SCHEMA = package_schema()
 CLUSTER = SCHEMA["resources"][COMPONENT]

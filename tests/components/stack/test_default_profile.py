@@ -7,7 +7,7 @@ import pytest
 
 from etcd_cluster.version import VERSION
 from tests.components.stacks import RELEASE, existing
-from tests.program import run
+from tests.helpers.program import run
 
 pytestmark = pytest.mark.slow
 

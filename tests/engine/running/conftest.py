@@ -5,8 +5,8 @@ from collections.abc import Iterator
 import pytest
 
 from tests.engine.conftest import Machines, made
-from tests.engine.maintenance import SETTINGS
-from tests.engine.stack import Stack
+from tests.engine.helpers.maintenance import SETTINGS
+from tests.engine.helpers.stack import Stack
 
 
 @pytest.fixture(scope="package")

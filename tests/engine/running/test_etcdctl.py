@@ -6,8 +6,8 @@ import re
 from pathlib import Path
 
 from tests.engine.conftest import VERSION, Machines
-from tests.engine.members import voters
-from tests.engine.stack import PROJECT, Stack
+from tests.engine.helpers.members import voters
+from tests.engine.helpers.stack import PROJECT, Stack
 
 # Like etcdctl 3.3, this speaks API v2 unless the variable is set.
 OLD_ETCDCTL = f"""#!/bin/sh

@@ -1,9 +1,9 @@
 """What `status`, `pulumi preview` and `pulumi up` report for a cluster that only looks healthy."""
 
 from tests.engine.conftest import Machines
-from tests.engine.findings import follow, status
-from tests.engine.members import processes
-from tests.engine.stack import Stack
+from tests.engine.helpers.findings import follow, status
+from tests.engine.helpers.members import processes
+from tests.engine.helpers.stack import Stack
 
 NAMES = ("m1", "m2", "m3")
 WALL = "nft add table inet wall && nft 'add chain inet wall in { type filter hook input priority 0; }'"

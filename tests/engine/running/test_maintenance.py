@@ -5,9 +5,9 @@ import re
 
 import pytest
 
-from tests.engine.maintenance import MIB, PUT, status
-from tests.engine.members import processes, voters
-from tests.engine.writes import writing
+from tests.engine.helpers.maintenance import MIB, PUT, status
+from tests.engine.helpers.members import processes, voters
+from tests.engine.helpers.writes import writing
 
 NAMES = ("m1", "m2", "m3")
 

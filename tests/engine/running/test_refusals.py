@@ -5,8 +5,8 @@ import shlex
 import pytest
 
 from tests.engine.conftest import Machines
-from tests.engine.mixups import refused_edit, swap_forwarded_ports, swap_ssh_settings, text_of
-from tests.engine.stack import Stack
+from tests.engine.helpers.mixups import refused_edit, swap_forwarded_ports, swap_ssh_settings, text_of
+from tests.engine.helpers.stack import Stack
 
 
 def test_a_mix_up_of_two_hosts_is_reported_as_such(cluster: Stack, machines: Machines) -> None:

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.engine.broken import Breakable
 from tests.engine.conftest import Machines
-from tests.engine.stack import Stack
+from tests.engine.helpers.broken import Breakable
+from tests.engine.helpers.stack import Stack
 
 REFUSES = r'[Service]\nExecStartPre=+/bin/sh -c "! grep -qx heartbeat-interval:.150 /opt/etcd/current/cfg/etcd.yml"\n'
 LAST_START = "journalctl -u etcd -o cat | grep 'starting an etcd server' | tail -1"

@@ -7,9 +7,9 @@ from typing import Any
 
 from etcd_cluster.components.engine.stack_state import UNKNOWN
 from tests.engine.conftest import Machines, lab
-from tests.engine.findings import status
-from tests.engine.members import plan
-from tests.engine.stack import Stack, start_program, wait_for_end
+from tests.engine.helpers.findings import status
+from tests.engine.helpers.members import plan
+from tests.engine.helpers.stack import Stack, start_program, wait_for_end
 
 
 def members(stack: Stack) -> dict[str, dict[str, Any]]:

@@ -10,9 +10,9 @@ import time
 from pathlib import Path
 
 from tests.engine.conftest import Machines
-from tests.engine.interrupted import start_until_new_step
-from tests.engine.members import voters
-from tests.engine.stack import Stack
+from tests.engine.helpers.interrupted import start_until_new_step
+from tests.engine.helpers.members import voters
+from tests.engine.helpers.stack import Stack
 
 
 def test_a_second_run_prints_which_run_has_locked_the_cluster(cluster: Stack, tmp_path: Path) -> None:

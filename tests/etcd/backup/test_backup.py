@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.etcd.backup_host import ID, INTERVAL, SCRIPTS, Host, stored
-from tests.snapshots import DAMAGES, Damage, snapshot_file
+from tests.helpers.snapshots import DAMAGES, Damage, snapshot_file
 
 HOUR = timedelta(hours=1)
 

@@ -11,7 +11,7 @@ import pytest
 from tests.etcd.cases import EACH_RELEASE
 from tests.etcd.drill_host import NEW_NETWORK, SYSTEMD_RUN, Drilled
 from tests.etcd.releases import release
-from tests.operations.ssh.real_member import Running, running
+from tests.ssh.real_member import Running, running
 
 pytestmark = pytest.mark.engine
 

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from tests.etcd.backup_host import Host, stored
-from tests.snapshots import flip_a_bit
+from tests.helpers.snapshots import flip_a_bit
 
 PROJECT = Path(__file__).parents[3]
 DATA = b"a snapshot"

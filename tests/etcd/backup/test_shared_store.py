@@ -12,17 +12,17 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.etcd.copies import copy_with
-from etcd_cluster.operations.commands.restore import sources
-from etcd_cluster.operations.state.backups.reports import BACKUP_LIST, parse_host_backups
-from etcd_cluster.operations.state.observed import Identity, Observation
+from etcd_cluster.cli.restore import sources
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.state.backups.reports import BACKUP_LIST, parse_host_backups
+from etcd_cluster.state.observed import Identity, Observation
 from tests.etcd.backup_host import WITHOUT_TLS
 from tests.etcd.cases import RELEASES
 from tests.etcd.real_store import RealStore
 from tests.etcd.releases import release
-from tests.operations.drawn import confirmed
-from tests.operations.ssh.real_member import PEER_URL, Running, running
-from tests.released import SECOND, THIRD, checkout
+from tests.helpers.generated_observations import confirmed
+from tests.helpers.released import SECOND, THIRD, checkout
+from tests.ssh.real_member import PEER_URL, Running, running
 
 pytestmark = pytest.mark.engine
 

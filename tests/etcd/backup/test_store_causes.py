@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.operations.state.backups.store_causes import CAUSES, cause_named_in, split_advice
+from etcd_cluster.state.backups.store_causes import CAUSES, cause_named_in, split_advice
 from tests.etcd.backup_host import Host
 from tests.etcd.drill_host import Drilled
 from tests.etcd.real_store import RESTICS, RealStore, data, flip_a_bit_at

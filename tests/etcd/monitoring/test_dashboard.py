@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from tests.etcd.cases import RELEASES
-from tests.operations.ssh.real_member import running
+from tests.ssh.real_member import running
 
 PROJECT = Path(__file__).parents[3]
 DASHBOARD = json.loads((PROJECT / "etcd_cluster/etcd/monitoring/dashboard.json").read_text())

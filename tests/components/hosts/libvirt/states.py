@@ -2,11 +2,11 @@
 
 import json
 
+from etcd_cluster.common.units import GIB
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.operations.stack.recorded import HYPERVISOR, LOCAL_COMMAND
-from etcd_cluster.operations.stack.vms import DOMAIN, VOLUME
-from etcd_cluster.operations.state.units import GIB
+from etcd_cluster.stack.vms import DOMAIN, VOLUME
+from etcd_cluster.state.recorded import HYPERVISOR, LOCAL_COMMAND
 from tests.components.stacks import memory
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.components.hosts.libvirt.conflicts import remove_unrecorded
-from etcd_cluster.operations.virsh import HypervisorError
+from etcd_cluster.hypervisors.virsh import HypervisorError
 
 WARNING = "/bin/sh: warning: setlocale: LC_ALL: cannot change locale (de_DE.UTF-8)"
 VIRSH = f"""#!/bin/bash

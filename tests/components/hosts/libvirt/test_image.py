@@ -12,7 +12,7 @@ import pytest
 
 from etcd_cluster.components.artifacts.artifacts import ArtifactError
 from etcd_cluster.components.hosts.libvirt.image import ensure_image
-from etcd_cluster.operations.hypervisors.images import local_path
+from etcd_cluster.hypervisors.images import local_path
 
 CONTENT = b"image" * 1000
 SHA256 = hashlib.sha256(CONTENT).hexdigest()

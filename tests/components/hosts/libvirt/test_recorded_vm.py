@@ -2,18 +2,18 @@
 
 import pytest
 
+from etcd_cluster.common.units import GIB
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm
 from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.values import configured_values
-from etcd_cluster.operations.environments.edits import APPLIED, configuration_record
-from etcd_cluster.operations.hypervisors.work import VmWork
-from etcd_cluster.operations.review.cautions import find_cautions
-from etcd_cluster.operations.stack.recorded import LOCAL_COMMAND
-from etcd_cluster.operations.state.units import GIB
+from etcd_cluster.environments.edits import APPLIED, configuration_record
+from etcd_cluster.hypervisors.work import VmWork
+from etcd_cluster.review.cautions import find_cautions
+from etcd_cluster.state.recorded import LOCAL_COMMAND
 from tests.components.hosts.libvirt.states import recorded_state
 from tests.components.stacks import VIRTUAL, host_key, memory, virtual
-from tests.program import run
+from tests.helpers.program import run
 
 HV = VIRTUAL["hypervisors"]["hv"]
 CONFIG = VIRTUAL | {"members": virtual("m1"), "hypervisors": {"hv": HV, "other": HV}}

@@ -7,10 +7,10 @@ import pulumi
 import pytest
 
 from etcd_cluster.components.hosts.libvirt import cloud_init, seed
-from etcd_cluster.operations.virsh import HypervisorError
+from etcd_cluster.hypervisors.virsh import HypervisorError
 from tests.components.stacks import PREVIOUS, VIRTUAL, virtual
-from tests.program import Program, run, run_release
-from tests.released import FOURTH, checkout
+from tests.helpers.program import Program, run, run_release
+from tests.helpers.released import FOURTH, checkout
 
 CLOUD_INIT_DISK = "libvirt:index/cloudInitDisk:CloudInitDisk"
 

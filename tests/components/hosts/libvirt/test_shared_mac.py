@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.components.hosts.libvirt.conflicts import refuse_other_stack, refuse_shared_mac
-from etcd_cluster.operations.virsh import HypervisorError
+from etcd_cluster.hypervisors.virsh import HypervisorError
 
 VIRSH = """#!/bin/bash
 case "$*" in

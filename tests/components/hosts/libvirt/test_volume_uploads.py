@@ -1,11 +1,11 @@
-"""Volumes from files. tests/engine/test_libvirt.py repairs one with the real provider."""
+"""Volumes from files. tests/engine/hypervisors/test_libvirt.py repairs one with the real provider."""
 
 import asyncio
 from pathlib import Path
 
 from etcd_cluster.components.hosts.libvirt import uploads
-from etcd_cluster.operations.stack.recorded import RecordedResource
-from etcd_cluster.operations.stack.vms import VOLUME
+from etcd_cluster.stack.vms import VOLUME
+from etcd_cluster.state.recorded import RecordedResource
 
 
 def source(*others: RecordedResource, **outputs) -> uploads.VolumeSource:

@@ -1,0 +1,566 @@
+"""Describes the fix for a problem as typed actions, from which all advice is rendered.
+
+A fix is a list of options (`FixOption`), the best one first. A person takes the first option that
+is possible, and performs all its actions in order.
+
+An option that can lose acknowledged writes comes after all others. An option that edits the
+configuration ends with `pulumi up`, because commands read the configuration that it has recorded.
+An action that a program could perform gets its own type instead of `ByHand`.
+"""
+
+import shlex
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain
+from typing import Annotated, Literal
+
+from pydantic import AfterValidator, Field
+
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.common.invocation import (
+    PULUMI_UP,
+    SUBJECT,
+    command_line,
+    quote_arguments,
+    typed_command,
+    with_cluster_option,
+)
+from etcd_cluster.common.record import Record
+from etcd_cluster.common.stack_names import typed_name
+from etcd_cluster.common.text_layout import (
+    numbered_steps,
+    paragraphs,
+    sentence,
+    with_commands,
+    with_lines,
+    with_period,
+)
+from etcd_cluster.config.namespace import NAMESPACE
+from etcd_cluster.config.schema_walk import key_path
+
+IN_PROJECT = "in the project directory, run"
+ON_THIS_MACHINE = "on this machine, run"
+
+
+def _names_text(names: Iterable[str]) -> str:
+    return ", ".join(names)
+
+
+def _hosts_text(members: tuple[str, ...]) -> str:
+    hosts = "host" if len(members) == 1 else "hosts"
+    return f"the {hosts} of {_names_text(members)}"
+
+
+class Again(Record):
+    """Repeat the command that printed this advice, with options added or removed."""
+
+    action: Literal["again"] = "again"
+    add: tuple[str, ...] = ()
+    remove: tuple[str, ...] = ()  # options, each with its value
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        text = f"run {typed_command()} again"
+        removed = [option for option in self.remove if option not in self.add]
+        if removed:
+            text += f" without {' '.join(removed)}"
+        if removed and self.add:
+            text += " and"
+        added = quote_arguments(self.add)
+        if "'" in added:  # wrapping could break a quoted argument
+            return with_lines(f"{text} with", added)
+        return f"{text} with {added}" if added else text
+
+
+class Pulumi(Record):
+    """Run `pulumi` with these arguments."""
+
+    action: Literal["pulumi"] = "pulumi"
+    arguments: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        return with_commands(IN_PROJECT, f"pulumi {shlex.join(self.arguments)}")
+
+
+class Command(Record):
+    """Run a command of this program for the stack."""
+
+    action: Literal["command"] = "command"
+    arguments: Annotated[tuple[str, ...], AfterValidator(with_cluster_option)]
+    stack: str
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        verb, *arguments = self.arguments
+        return with_commands(IN_PROJECT, command_line(verb, self.stack, *arguments))
+
+
+class OnHost(Record):
+    """Run a command as root on the hosts of these members."""
+
+    action: Literal["on_host"] = "on_host"
+    members: tuple[str, ...]
+    command: str
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        return with_commands(f"on {_names_text(self.members)}, run as root", self.command)
+
+
+class Local(Record):
+    """Run a shell command on this machine, such as virsh."""
+
+    action: Literal["local"] = "local"
+    command: str
+
+
+class MoveAway(Record):
+    """Move these files and directories out of their place on the hosts, if they exist."""
+
+    action: Literal["move_away"] = "move_away"
+    members: tuple[str, ...]
+    paths: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        lead = f"on {_names_text(self.members)}, move these files aside as root"
+        return with_commands(lead, self.command)
+
+    @property
+    def command(self) -> str:
+        """The shell command that moves the files into a new private directory under /root."""
+        create = "aside=$(mktemp -d /root/etcd-aside.XXXXXX)"
+        move = '[ ! -e "$f" ] || mv --backup=numbered "$f" "$aside" || exit'
+        return f"{create} && (for f in {shlex.join(self.paths)}; do {move}; done)"
+
+
+class CopyFile(Record):
+    """Copy a file from the host of a member to this machine."""
+
+    action: Literal["copy_file"] = "copy_file"
+    member: str
+    path: str
+    to: str
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        return f"copy {self.path} from {self.member} to {self.to} on this machine"
+
+
+class BringBack(Record):
+    """Make the hosts reachable: check their power, their network and the SSH credentials."""
+
+    action: Literal["bring_back"] = "bring_back"
+    members: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        return f"make {_hosts_text(self.members)} reachable"
+
+
+class SwitchOff(Record):
+    """Keep the hosts switched off until they are reinstalled."""
+
+    action: Literal["switch_off"] = "switch_off"
+    members: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        return f"keep {_hosts_text(self.members)} switched off until a reinstallation"
+
+
+class Repair(Record):
+    """Follow the fix that each of these unhealthy members has for its own problem.
+
+    A message shows the steps of those fixes in its place.
+    """
+
+    action: Literal["repair"] = "repair"
+    members: tuple[str, ...]
+    issue_fixes: "tuple[tuple[str, Fix], ...]" = Field(default=(), exclude=True)  # by member
+
+    def __str__(self) -> str:
+        """Format this step of a fix whose `issue_fixes` are unknown."""
+        return f"follow the fix for {_names_text(self.members)}"
+
+
+class RepairClient(Record):
+    """Repair one part of a client's host: the SSH connection, the kubelet, or the client."""
+
+    action: Literal["repair_client"] = "repair_client"
+    client: str
+    host: str
+    part: Literal["host", "kubelet", "client"]
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        if self.part == "host":
+            return f"make the host {self.host} reachable"
+        if self.part == "kubelet":
+            return f"start the kubelet on {self.host}"
+        return f"repair {self.client} on {self.host}"
+
+
+class Mount(Record):
+    """Mount the file system with the data, or an empty one in its place."""
+
+    action: Literal["mount"] = "mount"
+    member: str
+    path: str
+    empty: bool = False
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        if self.empty:
+            return f"on {self.member}, mount an empty file system at {self.path}"
+        return f"on {self.member}, attach the disk and mount {self.path}"
+
+
+class FreeSpace(Record):
+    """Delete other files from the file system of this path, or make it larger."""
+
+    action: Literal["free_space"] = "free_space"
+    member: str
+    path: str
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        return f"on {self.member}, free up space in the file system of {self.path}"
+
+
+class SetKey(Record):
+    """Write a value into the configuration. `key` is a path, as for `pulumi config set --path`."""
+
+    action: Literal["set_key"] = "set_key"
+    key: str
+    value: str
+
+    def __str__(self) -> str:
+        """Format this step of a fix for a cluster whose keys are arguments in a program."""
+        return f"in the program, set the argument `{self.key}` to {self.value}"
+
+
+class RaiseKey(Record):
+    """Write a higher value into the configuration."""
+
+    action: Literal["raise_key"] = "raise_key"
+    key: str
+    value: str = Field(default="", exclude=True)  # empty for a counter, which is incremented
+
+    def __str__(self) -> str:
+        """Format this step of a fix for a counter whose current value is unknown."""
+        return f"add 1 to `{self.key}`"
+
+
+class RemoveKey(Record):
+    """Remove a key from the configuration."""
+
+    action: Literal["remove_key"] = "remove_key"
+    key: str
+
+    def __str__(self) -> str:
+        """Format this step of a fix for a cluster whose keys are arguments in a program."""
+        return f"in the program, remove the argument `{self.key}`"
+
+
+class RevertKeys(Record):
+    """Give these keys of the configuration their values from before the change."""
+
+    action: Literal["revert_keys"] = "revert_keys"
+    keys: tuple[str, ...] = ()  # none: all keys
+    values: tuple[
+        SetKey, ...
+    ] = ()  # those that are known: after two edits, "previous" is not clear
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        if not self.keys:
+            return "restore the previous configuration"
+        keys = " and ".join(f"`{key}`" for key in self.keys)
+        text = f"restore the previous {keys} in the configuration"
+        values = " and ".join(f'{one.key} was "{one.value}"' for one in self.values)
+        return f"{text} ({values})" if values else text
+
+
+class RemoveMembers(Record):
+    """Remove these members from the configuration."""
+
+    action: Literal["remove_members"] = "remove_members"
+    members: tuple[str, ...]
+
+
+class ReplaceHosts(Record):
+    """Write the address and the host key of other, empty hosts into the configuration."""
+
+    action: Literal["replace_hosts"] = "replace_hosts"
+    members: tuple[str, ...]
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        each = "" if len(self.members) == 1 else "each of "
+        return (
+            f"write `address` and `host_key` of another host for {each}{_names_text(self.members)}"
+        )
+
+
+class ChangeRelease(Record):
+    """Write a release of this minor version into the configuration."""
+
+    action: Literal["change_release"] = "change_release"
+    minor: str
+    version: str = ""  # empty: the latest one
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        if self.version:
+            return f"change `release` to etcd {self.version}"
+        return f"change to the latest release of {self.minor}"
+
+
+class WriteHostKey(Record):
+    """Read the key of a reinstalled host on its console, and write it into the configuration."""
+
+    action: Literal["write_host_key"] = "write_host_key"
+    member: str
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        return f"write the new host key into members.{self.member}.host_key"
+
+
+class Wait(Record):
+    """Wait for a condition that needs no action."""
+
+    action: Literal["wait"] = "wait"
+    until: str
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        return f"wait until {self.until}"
+
+
+class ByHand(Record):
+    """Perform a task that needs the judgement of a person."""
+
+    action: Literal["by_hand"] = "by_hand"
+    task: str  # a fixed name for programs
+    words: str  # an imperative
+    members: tuple[str, ...] = ()
+    is_stated: bool = Field(default=False, exclude=True)  # the problem's text says what to do
+    edit: SetKey | None = Field(default=None, exclude=True)  # printed in place of `words`
+
+    def __str__(self) -> str:
+        """Format this step of a fix as an instruction for the user."""
+        return self.words
+
+
+Action = Annotated[
+    Again
+    | Pulumi
+    | Command
+    | OnHost
+    | Local
+    | MoveAway
+    | CopyFile
+    | BringBack
+    | SwitchOff
+    | Repair
+    | RepairClient
+    | Mount
+    | FreeSpace
+    | SetKey
+    | RaiseKey
+    | RemoveKey
+    | RevertKeys
+    | RemoveMembers
+    | ReplaceHosts
+    | ChangeRelease
+    | WriteHostKey
+    | Wait
+    | ByHand,
+    Field(discriminator="action"),
+]
+AGAIN = Again()
+UP = Pulumi(arguments=("up",))
+REFRESH = Pulumi(arguments=("refresh",))
+# For a state in which the preview would end the run before it installs or records anything.
+UP_WITHOUT_PREVIEW = Pulumi(arguments=("up", "--skip-preview"))
+
+
+class FixOption(Record):
+    """One option of a fix: actions that resolve the problem together."""
+
+    when: str = ""  # the condition, for people
+    actions: tuple[Action, ...]
+    note: str = ""  # sentences about what the actions do, or what must not be done
+    loses_data: bool = False  # acknowledged writes may be lost
+
+    def __str__(self) -> str:
+        """Format this option as if it were the only one."""
+        return fix_text([self])
+
+
+Fix = tuple[FixOption, ...]
+
+
+def rebuild_action(member: str) -> RaiseKey:
+    """Return the configuration edit that makes a member leave, and rejoin without its data."""
+    return RaiseKey(key=key_path(("members", member, "rebuild")))
+
+
+def fix_option(
+    *actions: Action, when: str = "", note: str = "", loses_data: bool = False
+) -> FixOption:
+    """Return one option of a fix, made of these actions in order."""
+    return FixOption(when=when, actions=actions, note=note, loses_data=loses_data)
+
+
+def revoke_option(when: str) -> FixOption:
+    """Return the option that ends a CA rotation without waiting for clients."""
+    revoke = SetKey(key="certificates.authority.revoke_former", value="now")
+    return fix_option(revoke, UP, when=when)
+
+
+def mount_fix(member: str, path: str, then: Action) -> Fix:
+    """Return the fix for a data file system that is not mounted."""
+    return (
+        fix_option(Mount(member=member, path=path), then),
+        fix_option(Mount(member=member, path=path, empty=True), then, when="the disk is lost"),
+    )
+
+
+AFTER_THAT_RUN = fix_option(Wait(until="that run ends"), AGAIN)
+CONTINUE_AFTER_PAUSE = fix_option(RemoveKey(key="pause_after"), UP, when="you want to continue")
+SKIP_CLIENT_CHECK = revoke_option(
+    "these clients may be locked out, or you have checked their files"
+)
+AFTER_FAILED_CHANGE = (
+    fix_option(
+        ByHand(task="correct_change", words="remove the cause in the configuration or on the host"),
+        UP,
+    ),
+    fix_option(RevertKeys(), UP, when="you want to undo the change"),
+)
+
+
+def with_other_action(fix: Fix, previous: Action, other: Action) -> Fix:
+    """Return the fix with `other` in place of each action that equals `previous`."""
+    fix_options = []
+    for advice in fix:
+        actions = tuple(other if action == previous else action for action in advice.actions)
+        fix_options.append(copy_with(advice, actions=actions))
+    return tuple(fix_options)
+
+
+def fix_text(fix: Iterable[FixOption]) -> str:
+    """Return each option of the fix with its condition, its steps and its note."""
+    options = dict.fromkeys(one for option in fix for one in _with_repair_steps(option))
+    return paragraphs(_option_text(one, is_first=not number) for number, one in enumerate(options))
+
+
+def _with_repair_steps(option: FixOption) -> Iterator[FixOption]:
+    """Yield the option with its members' steps in place of `Repair`, then their alternatives."""
+    repair = next(iter(option.actions), None)
+    if not isinstance(repair, Repair) or not repair.issue_fixes:
+        yield option
+        return
+    is_one_member = len(repair.members) == 1
+    fixes = [
+        fix if is_one_member else [_naming_member(name, one) for one in fix]
+        for name, fix in repair.issue_fixes
+    ]
+    afterwards = copy_with(option, actions=option.actions[1:])
+    yield _combined([fix[0] for fix in fixes], afterwards)
+    yield from (_combined([other], afterwards) for fix in fixes for other in fix[1:])
+
+
+def _naming_member(name: str, option: FixOption) -> FixOption:
+    """Return the option with the member's name in the steps that only say "the host"."""
+    actions = [
+        copy_with(action, words=f"for {name}: {action}") if isinstance(action, ByHand) else action
+        for action in option.actions
+    ]
+    return copy_with(option, actions=tuple(actions))
+
+
+def _combined(repairs: Sequence[FixOption], afterwards: FixOption) -> FixOption:
+    """Return one option with the steps of all. One run of `pulumi up` finishes all repairs."""
+    options = [afterwards, *repairs]
+    steps = [action for repair in repairs for action in repair.actions]
+    steps.sort(key=lambda action: (action == AGAIN, action == UP))
+    actions = dict.fromkeys([*steps, *afterwards.actions])
+    if UP in actions and typed_command() == PULUMI_UP:
+        actions.pop(AGAIN, None)
+    return FixOption(
+        when=" and ".join(dict.fromkeys(option.when for option in options if option.when)),
+        actions=tuple(actions),
+        note=paragraphs(dict.fromkeys(option.note for option in options)),
+    )
+
+
+def _option_text(option: FixOption, *, is_first: bool) -> str:
+    """Return the condition, the steps and the note.
+
+    Several steps are a numbered list. Running the command again is too short to count as a step.
+    """
+    actions = [one for one in option.actions if not (isinstance(one, ByHand) and one.is_stated)]
+    steps = _steps(actions)
+    lead = f"If {option.when}" if option.when else "" if is_first else "Alternatively"
+    reruns = {str(UP): f"run {PULUMI_UP}", str(AGAIN): str(AGAIN)}
+    match steps:
+        case [step, last] if last in reruns:
+            first = f"{with_period(step.rstrip())}\nThen" if "\n" in step else f"{step}, then"
+            steps = [f"{first} {reruns[last]}"]
+        case [step] if len(actions) < len(option.actions):
+            steps = [f"then {step}"]
+    if len(steps) > 1:
+        return paragraphs([numbered_steps(lead or "To fix this", steps), option.note])
+    return paragraphs([sentence(", ".join(filter(None, [lead, *steps]))), option.note])
+
+
+def _steps(actions: Iterable[Action]) -> list[str]:
+    """Return the text of each step. Consecutive commands for one place share a block."""
+    steps: list[tuple[str, list[str]]] = []  # each text, and the commands below it
+    for action in chain.from_iterable(map(_as_key_edits, actions)):
+        previous = steps[-1][0] if steps else ""
+        if isinstance(action, Local):
+            text, commands = ON_THIS_MACHINE, [action.command]
+        elif isinstance(action, SetKey | RemoveKey) and not SUBJECT.get().is_in_program:
+            text, commands = IN_PROJECT, [_config_command(action)]
+        elif isinstance(action, Pulumi) and previous == IN_PROJECT:
+            text, commands = IN_PROJECT, [_pulumi_command(*action.arguments)]
+        else:
+            text, commands = str(action), []
+        if commands and text == previous:
+            steps[-1][1].extend(commands)
+        else:
+            steps.append((text, commands))
+    return [with_commands(text, *commands) if commands else text for text, commands in steps]
+
+
+def _as_key_edits(action: Action) -> list[Action]:
+    """Return `action` as SetKey or RemoveKey actions if that is possible, and else unchanged."""
+    if isinstance(action, RemoveMembers):
+        return [RemoveKey(key=key_path(("members", name))) for name in action.members]
+    if isinstance(action, ByHand) and action.edit:
+        return [action.edit]
+    if not isinstance(action, RaiseKey):
+        return [action]
+    if action.value:
+        return [SetKey(key=action.key, value=action.value)]
+    current = SUBJECT.get().read_value(action.key)
+    return [SetKey(key=action.key, value=str(int(current) + 1)) if current.isdecimal() else action]
+
+
+def _config_command(edit: SetKey | RemoveKey) -> str:
+    key = f"{NAMESPACE}:{edit.key}"
+    if isinstance(edit, RemoveKey):
+        return _pulumi_command("config", "rm", "--path", key)
+    return _pulumi_command("config", "set", "--path", key, edit.value)
+
+
+def _pulumi_command(*arguments: str) -> str:
+    """Return a command line for the stack of the advice, which need not be the selected stack."""
+    if stack := SUBJECT.get().stack:
+        arguments += ("--stack", typed_name(stack))
+    return f"pulumi {shlex.join(arguments)}"

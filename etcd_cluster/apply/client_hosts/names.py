@@ -1,0 +1,76 @@
+"""Checks that a client host can resolve a member's DNS name before the client uses it."""
+
+from collections.abc import Collection, Sequence
+
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.advice.fixes import UP, ByHand, RemoveKey, fix_option
+from etcd_cluster.apply.client_hosts.checks import SPARE
+from etcd_cluster.common.lines import values_by_word
+from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.etcd.members import Member
+from etcd_cluster.ssh.client_script import client_script
+from etcd_cluster.ssh.interface import Hosts
+from etcd_cluster.state.client_hosts.hosts import ClientTarget
+from etcd_cluster.state.desired import Desired
+
+SECONDS_EACH = 12  # a resolver waits 5 s for each name server that is down
+
+
+async def require_names(
+    target: ClientTarget, added: Collection[str], desired: Desired, hosts: Hosts
+) -> None:
+    """Raise OperationError unless each DNS name in the `added` endpoints reaches its member.
+
+    A client's own check passes as long as one of its endpoints works.
+    """
+    members = [one for one in desired.voters if one.endpoint_name and one.endpoint in added]
+    if not members:
+        return
+    script = client_script(
+        "names",
+        target,
+        NAMES=" ".join(member.endpoint_name for member in members),
+        PORT=str(desired.client_port),
+        SECONDS_EACH=str(SECONDS_EACH),
+    )
+    answers = values_by_word(await hosts.run(target.name, script, 2 * SECONDS_EACH + SPARE))
+    faults = {
+        member: fault
+        for member in members
+        if (fault := name_fault(member, "".join(answers[member.endpoint_name]), desired.voters))
+    }
+    if not faults:
+        return
+    entries = ", ".join(f"{member.endpoint_name} to {member.address}" for member in faults)
+    resolve = ByHand(
+        task="resolve_names",
+        words=f"make {target.host.name} resolve {entries}, with DNS or /etc/hosts",
+        members=tuple(member.name for member in faults),
+    )
+    raise OperationError(
+        f"{target.name} was not changed. On this host, {'; '.join(faults.values())}.",
+        fix_option(resolve, UP),
+        fix_option(*map(_remove_name, faults), UP, when="clients can use the address"),
+    )
+
+
+def name_fault(member: Member, answer: str, members: Sequence[Member]) -> str:
+    """Return why the member's DNS name does not reach it, or "" if it does.
+
+    An unknown address is accepted if its port is open, because it may forward to the member.
+    """
+    state, _, found = answer.partition(" ")
+    addresses = found.split()
+    name = member.endpoint_name
+    for other in members:
+        if other != member and other.address in addresses:
+            return f"{name} has the address of {other.name}, {other.address}"
+    if state == "open" or member.address in addresses:
+        return ""
+    if not addresses:
+        return f"{name} has no address"
+    return f"{name} is {', '.join(addresses)}, where port {member.ports.client} does not answer"
+
+
+def _remove_name(member: Member) -> RemoveKey:
+    return RemoveKey(key=key_path(("members", member.name, "endpoint_name")))

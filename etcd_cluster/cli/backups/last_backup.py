@@ -1,0 +1,202 @@
+"""`last-backup`: saves the cluster's data before `pulumi destroy` deletes anything.
+
+Pulumi also runs it when `backup` is removed from the configuration. In that case no host makes
+backups any more, and the command does nothing.
+"""
+
+import os
+from argparse import ArgumentParser
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from pathlib import Path
+
+from etcd_cluster.advice.errors import OperationError, RefusalError
+from etcd_cluster.advice.fixes import AGAIN, ByHand, FixOption, fix_option
+from etcd_cluster.cli.backups.program import run_program
+from etcd_cluster.cli.backups.store import is_corrupt, is_store_read_only, members_with_backups
+from etcd_cluster.cli.shared.declaration import NO_RESULT, CommandGroup, Subcommand
+from etcd_cluster.cli.shared.diagnostics import inform, warn
+from etcd_cluster.cli.shared.on_hosts import OnHosts
+from etcd_cluster.cli.shared.transfer import snapshot_parts
+from etcd_cluster.common.command import Answer, CommandOptions
+from etcd_cluster.common.text_layout import paragraphs
+from etcd_cluster.local.progress import print_progress
+from etcd_cluster.observe.cluster import observe
+from etcd_cluster.plan.questions import with_only
+from etcd_cluster.ssh.interface import Hosts
+from etcd_cluster.stack import recovery_files
+from etcd_cluster.stack.folders import Folders
+from etcd_cluster.stack.roster import read_roster
+from etcd_cluster.state.backups.reports import Backup
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.unreachable import bring_back_option
+
+WAIVER = "ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP"
+YES = {"yes", "y", "true", "on", "1"}
+WAIVE = ByHand(task="waive_last_backup", words=f"set the environment variable {WAIVER}=yes")
+REPAIR = ByHand(task="repair_last_backup", words="fix the cause")
+
+
+@dataclass(frozen=True, kw_only=True)
+class LastBackupOptions(CommandOptions):
+    """The options of `last-backup`."""
+
+    required: bool
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Add the --required option."""
+        parser.add_argument("--required", action="store_true", help="fail if no member answers")
+
+
+async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: Hosts) -> Answer:
+    """Before a destroy, save a local snapshot, a backup in the store, and the recovery page.
+
+    Do nothing if no host makes backups. Raise RefusalError if neither copy was saved although a
+    member responds or --required is set, unless the variable named by WAIVER allows this. Never
+    restart a member: without quorum, a restarted member cannot save a snapshot.
+    """
+    observation = await observe(desired, hosts)
+    names = snapshot_members(observation, desired)
+    # An unreachable host may be making backups. But if a member responds and its host makes none,
+    # `backup` was removed from the configuration.
+    if not members_with_backups(observation) and (names or not observation.unreachable):
+        return NO_RESULT
+    folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
+    stem = f"{folder / desired.cluster}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
+    saved, problems = await _save_copies(Path(f"{stem}.db"), names, desired, observation, hosts)
+    if not saved:
+        problems = [f"{desired.cluster} has no last backup: {paragraphs(problems)}\n"]
+        if (names or options.required) and not _is_waived():
+            raise RefusalError(
+                problems[0], _repair_option(names, observation, desired), _waiver_option()
+            )
+    try:
+        saved.append(_save_page(Path(f"{stem}.md"), desired))
+    except OperationError as error:
+        problems.append(str(error))
+    summary = paragraphs([*problems, *saved, "'pulumi destroy' keeps these files and backups"])
+    if problems:
+        warn(summary)
+    else:
+        inform(summary)
+    return NO_RESULT
+
+
+def snapshot_members(observation: Observation, desired: Desired) -> list[str]:
+    """Return the stack's members whose etcd responds: newest data first, corrupt data last."""
+    foreign = observation.foreign_hosts(desired.token_prefix, desired.known_cluster)
+    statuses = observation.statuses
+    names = statuses.keys() - set(foreign)
+    return sorted(
+        names, key=lambda name: (is_corrupt(observation[name]), -statuses[name].applied, name)
+    )
+
+
+async def _save_copies(
+    path: Path, names: list[str], desired: Desired, observation: Observation, hosts: Hosts
+) -> tuple[list[str], list[str]]:
+    """Save a local snapshot and a backup. Return the success messages and the error messages."""
+    if not names:
+        return [], [paragraphs(["no member answers.", observation.unreachable_text])]
+    saved = []
+    problems = []
+    copies = [_save_here(path, names, desired, observation, hosts)]
+    if not is_store_read_only(observation):
+        copies.append(_save_in_store(names, observation, hosts))
+    for copy in copies:
+        try:
+            saved.append(await copy)
+        except OperationError as error:
+            problems.append(str(error))
+    return saved, problems
+
+
+async def _save_here(
+    path: Path, names: list[str], desired: Desired, observation: Observation, hosts: Hosts
+) -> str:
+    """Save a snapshot on this machine from the first member that can, and return a message."""
+    problems = []
+    for name in names:
+        print_progress(f"{name} saves the last snapshot of {desired.cluster}")
+        try:
+            await recovery_files.save_snapshot(
+                path, snapshot_parts(name, desired, observation, hosts)
+            )
+        except OperationError as error:
+            problems.append(str(error))
+        else:
+            return f"the last snapshot of {desired.cluster}, with all its secrets, is in {path}"
+    raise OperationError(f"no snapshot was saved on this machine: {paragraphs(problems)}")
+
+
+async def _save_in_store(names: list[str], observation: Observation, hosts: Hosts) -> str:
+    """Make a backup in the backup store, and return a message with its ID."""
+    problem = "the backup store has no last backup"
+    able = [
+        name
+        for name in members_with_backups(observation)
+        if name in names and observation[name].has_quorum
+    ]
+    if not able:
+        raise OperationError(f"{problem}, because no member has quorum")
+    name = able[0]
+    print_progress(f"{name} puts the last backup into the store")
+    try:
+        result = await run_program(name, "backup", hosts, "now")
+    except OperationError as error:
+        raise OperationError(f"{problem}: {error}") from None
+    if result.code:
+        raise OperationError(f"{problem}: {name}: {result.cause}")
+    backup = Backup.model_validate_json(result.output)
+    return f"the backup store has the last backup: {backup.short_id}"
+
+
+def _save_page(path: Path, desired: Desired) -> str:
+    """Write the backup password and restore instructions to `path`, and return a message."""
+    text = desired.recovery_page.get_secret_value()
+    recovery_files.save_page(path, text)
+    # After `pulumi stack rename` without `pulumi up`, the page is still under the previous name.
+    every_stack = Folders.of("*", desired.cluster, by_name=desired.by_name).recovery
+    for page in Path().glob(f"{every_stack}/{recovery_files.PAGE}"):
+        with suppress(OSError):
+            if page.parent != path.parent and page.read_bytes() == text.encode():
+                page.unlink()
+    return f"the password of the backup store, and the steps to restore a backup, are in {path}"
+
+
+def _is_waived() -> bool:
+    return os.environ.get(WAIVER, "").strip().lower() in YES
+
+
+def _repair_option(names: list[str], observation: Observation, desired: Desired) -> FixOption:
+    return (
+        bring_back_option(observation, desired)
+        if observation.unreachable and not names
+        else fix_option(REPAIR, AGAIN)
+    )
+
+
+def _waiver_option() -> FixOption:
+    value = os.environ.get(WAIVER)
+    note = f"Its value {value!r} does not allow this." if value else ""
+    when = "the cluster may be deleted without a last backup"
+    return fix_option(WAIVE, AGAIN, when=when, note=note, loses_data=True)
+
+
+COMMAND = Subcommand(
+    name="last-backup",
+    group=CommandGroup.PULUMI,
+    summary="save a snapshot on this machine and a backup in the store, before anything is deleted",
+    example="--required --stack production",
+    options=LastBackupOptions,
+    action=OnHosts(
+        save_last_backup,
+        waits_for_boot=True,
+        runs_on_delete=True,
+        # An interrupted run may have recorded additional members that never started.
+        refresh=lambda _, desired: with_only(read_roster(desired), desired.names),
+    ),
+)

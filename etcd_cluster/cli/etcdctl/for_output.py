@@ -1,0 +1,42 @@
+"""`run-etcdctl`: runs etcdctl for a stack's `etcdctl` output, if the release is an archive."""
+
+import os
+from argparse import ArgumentParser
+from dataclasses import dataclass
+
+from etcd_cluster.cli.etcdctl.binary import exec_etcdctl, find_etcdctl
+from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.common.command import Answer, CommandOptions
+
+
+@dataclass(frozen=True, kw_only=True)
+class RunEtcdctlOptions(CommandOptions):
+    """The options of `run-etcdctl`."""
+
+    arguments: list[str]
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Add the stack argument, and the arguments for etcdctl."""
+        parser.add_argument("stack", help="the stack whose release has etcdctl")
+        parser.add_argument("arguments", nargs="*", help="the arguments of etcdctl")
+
+
+def run_etcdctl(options: RunEtcdctlOptions, _stdin: str) -> Answer:
+    """Replace this process with etcdctl, or raise OperationError with how to install it."""
+    exec_etcdctl(find_etcdctl(options.stack), options.arguments, os.environ)
+
+
+COMMAND = Subcommand(
+    name="run-etcdctl",
+    group=CommandGroup.PULUMI,
+    summary=(
+        "run the etcdctl on PATH, or else the one in the release; the stack output `etcdctl` "
+        "contains the full command"
+    ),
+    example="production version",
+    options=RunEtcdctlOptions,
+    action=run_etcdctl,
+    stack_option=None,
+    split_arguments=lambda words: (words[:1], words[2:] if words[1:2] == ["--"] else words[1:]),
+)

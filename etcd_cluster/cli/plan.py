@@ -1,0 +1,82 @@
+"""`plan`: shows the steps that `converge` would apply."""
+
+import asyncio
+import json
+from collections.abc import Sequence
+
+from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.apply.reconcile import Planner
+from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.edits import read_edits
+from etcd_cluster.cli.shared.on_hosts import OnHosts
+from etcd_cluster.common.command import Answer, CommandOptions
+from etcd_cluster.common.text_layout import wrap_text
+from etcd_cluster.observe.accounts import with_accounts
+from etcd_cluster.observe.client_hosts.read import observe_with_clients
+from etcd_cluster.plan.planner import plan
+from etcd_cluster.plan.preview.plan_text import NOTHING_TO_CHANGE
+from etcd_cluster.plan.preview.summary import describe_cluster
+from etcd_cluster.plan.steps import Plan, Refusal, plan_json
+from etcd_cluster.ssh.interface import Hosts
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.observed import Observation
+
+
+class PlanOptions(CommandOptions):
+    """The options of `plan`."""
+
+    @property
+    def reads_stack_once(self) -> bool:
+        """True, because `plan` changes nothing and checks the hosts only once."""
+        return True
+
+
+async def show_plan(options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
+    """Return the steps that `converge` would apply, and list unapplied configuration edits."""
+    observation, edits = await asyncio.gather(
+        _observe(desired, hosts), asyncio.to_thread(read_edits, options.stack, desired)
+    )
+    answer = _answer(
+        plan(observation, desired), options, describe_cluster(observation, desired), edits.lines
+    )
+    if not (options.json and edits.lines):
+        return answer
+    waiting = {
+        "edits": edits.keys,
+        "configuration_errors": edits.errors,
+        "edits_not_checked": edits.not_checked,
+    }
+    return Answer(json.dumps(json.loads(answer.text) | waiting, indent=2), answer.code)
+
+
+async def show_steps(
+    planner: Planner, options: CommandOptions, desired: Desired, hosts: Hosts
+) -> Answer:
+    """Return a summary of the cluster, followed by the planner's steps or its refusal."""
+    observation = await _observe(desired, hosts)
+    return _answer(planner(observation, desired), options, describe_cluster(observation, desired))
+
+
+async def _observe(desired: Desired, hosts: Hosts) -> Observation:
+    return await with_accounts(await observe_with_clients(desired, hosts), desired, hosts)
+
+
+def _answer(
+    steps: Plan | Refusal, options: CommandOptions, state: str, edits: Sequence[str] = ()
+) -> Answer:
+    code = RefusalError.exit_code if isinstance(steps, Refusal) else 0
+    if options.json:
+        return Answer(plan_json(steps), code)
+    planned = [f"refused: {steps.words}"] if isinstance(steps, Refusal) else map(str, steps)
+    lines = [*planned, *edits] or [NOTHING_TO_CHANGE]
+    return Answer(wrap_text("\n".join([state, *lines])), code)
+
+
+COMMAND = Subcommand(
+    name="plan",
+    group=CommandGroup.LOOK,
+    summary="show the steps that `converge` would do, or why it refuses; changes nothing",
+    example="--json --stack production",
+    options=PlanOptions,
+    action=OnHosts(show_plan, with_clients=True),
+)

@@ -1,0 +1,167 @@
+"""`pre-destroy`: the first step of `pulumi destroy` that deletes something.
+
+Pulumi deletes the CAs long before it uninstalls etcd. If this machine cannot run the uninstall
+commands or reach a hypervisor, this command fails while the stack is still complete.
+"""
+
+import asyncio
+import sys
+from argparse import ArgumentParser
+from dataclasses import dataclass
+from importlib import import_module
+
+from pydantic import ValidationError
+
+from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.cli.shared.catalog import load_command
+from etcd_cluster.cli.shared.declaration import NO_RESULT, CommandGroup, Subcommand
+from etcd_cluster.cli.shared.diagnostics import warn
+from etcd_cluster.common.command import Answer, CommandOptions
+from etcd_cluster.common.text_layout import numbered_steps, paragraphs, with_commands
+from etcd_cluster.hypervisors.drift import leftovers
+from etcd_cluster.hypervisors.live import LiveVm, read_vms
+from etcd_cluster.hypervisors.virsh import connection_error, connection_problem
+from etcd_cluster.stack import export, version
+from etcd_cluster.stack.client_directories import (
+    REMOVAL,
+    ClientFiles,
+    files_stay_note,
+    own_places,
+    remove_own_clients,
+)
+from etcd_cluster.stack.clusters import RecordedCluster, recorded_clusters
+from etcd_cluster.stack.folders import Folders
+from etcd_cluster.stack.vms import recorded_domains
+from etcd_cluster.state.recorded import HYPERVISOR, of_type, rollout_output
+
+# Modules that `vacate` imports lazily.
+LATE_IMPORTS = ("ssh.library", "stack.current_config")
+AGAIN = "then run 'pulumi destroy' again"
+ALL_HYPERVISORS = "the cluster has a hypervisor that does not answer"
+
+
+@dataclass(frozen=True, kw_only=True)
+class PreDestroyOptions(CommandOptions):
+    """The options of `pre-destroy`."""
+
+    name: str
+    recorded_by: str
+
+    @classmethod
+    def add_arguments(cls, parser: ArgumentParser) -> None:
+        """Add the stack and version arguments. Every later release must still accept them."""
+        parser.add_argument("name", metavar="STACK", help="the name of the stack, for messages")
+        parser.add_argument(
+            "recorded_by", metavar="VERSION", help="the version that last changed the stack"
+        )
+
+
+def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
+    """Check that this machine can destroy the cluster, then delete the local client credentials."""
+    if refusal := version.version_refusal(options.name, options.recorded_by):
+        raise refusal
+    _import_later_commands()
+    files = _read_input()
+    cluster = _read_cluster(options.name, files)
+    if cluster:
+        asyncio.run(_require_hypervisors(cluster))
+        asyncio.run(_warn_of_leftovers(cluster))
+    try:
+        for stack in files.stacks:
+            remove_own_clients(Folders(stack, files.cluster), files.authorities)
+    except OSError as error:
+        raise OperationError(
+            f"{error.filename} cannot be deleted on this machine: {error.strerror}.\n"
+            f"Fix this, {AGAIN}"
+        ) from None
+    delivered = rollout_output(cluster.resources, cluster.name).client_hosts if cluster else None
+    if places := own_places(files.places, delivered):
+        warn(files_stay_note(places, "their cluster is destroyed now", is_certain=bool(cluster)))
+    return NO_RESULT
+
+
+def _read_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
+    """Return the stack's cluster that owns these client `files`, or else warn and return None.
+
+    This is not a refusal, because the recorded stack name is wrong after `pulumi stack rename`.
+    """
+    try:
+        clusters = recorded_clusters(export.read_resources(stack))
+    except OperationError as error:
+        _warn_not_checked(ALL_HYPERVISORS, error.problem)
+        return None
+    for cluster in clusters.values():
+        inputs = [
+            one.stdin for one in cluster.resources if one.name.endswith(REMOVAL) and one.stdin
+        ]
+        if files in map(ClientFiles.model_validate_json, inputs):
+            return cluster
+    _warn_not_checked(ALL_HYPERVISORS, f"the stack {stack} does not have this cluster any more")
+    return None
+
+
+def _warn_not_checked(question: str, reason: str) -> None:
+    fix = f"If a VM cannot be deleted, make its hypervisor reachable, {AGAIN}"
+    warn(paragraphs([f"not checked whether {question}: {reason}", fix]))
+
+
+async def _require_hypervisors(cluster: RecordedCluster) -> None:
+    """Raise RefusalError if a hypervisor that has volumes in the stack's state is unreachable.
+
+    After `pulumi refresh`, the state has no volumes on a lost hypervisor, so it passes.
+    """
+    with_volumes = {one.parent for one in cluster.resources if one.type.startswith("libvirt:")}
+    hypervisors = [one for one in of_type(cluster.resources, HYPERVISOR) if one.urn in with_volumes]
+    uris = {one.name: str(one.outputs["uri"]) for one in hypervisors if "uri" in one.outputs}
+    errors = await asyncio.gather(*map(connection_error, uris.values()))
+    problems = []
+    for (resource, uri), error in zip(uris.items(), errors, strict=True):
+        name = resource.removeprefix(f"{cluster.name}-")
+        if error and (problem := connection_problem(name, uri, error)):
+            problems.append(problem)
+        elif error:  # the provider needs no virsh, and may still connect
+            _warn_not_checked(f"the hypervisor {name} answers", str(error))
+    if problems:
+        end = "Then run 'pulumi destroy' again. Nothing was deleted."
+        raise RefusalError("\n".join([*problems, end]))
+
+
+async def _warn_of_leftovers(cluster: RecordedCluster) -> None:
+    """Warn about VM overlays and disks that Pulumi does not manage, and so will not delete."""
+    domains = recorded_domains(cluster.resources, cluster.name)
+    for vm in (await read_vms(domains.values())).values():
+        if isinstance(vm, LiveVm) and (warning := leftovers(vm)):
+            warn(warning)
+
+
+def _import_later_commands() -> None:
+    try:
+        load_command("vacate")
+        for module in LATE_IMPORTS:
+            import_module(f"etcd_cluster.{module}")
+    except ImportError as error:
+        install = with_commands("in the project directory, run", "pulumi install")
+        fix = numbered_steps("To fix this", [install, "run 'pulumi destroy' again"])
+        problem = f"the installation in {sys.prefix} is not complete: {error}."
+        raise OperationError(paragraphs([problem, fix])) from None
+
+
+def _read_input() -> ClientFiles:
+    stdin = sys.stdin.read() if sys.stdin and not sys.stdin.isatty() else ""
+    try:
+        return ClientFiles.model_validate_json(stdin)
+    except ValidationError:
+        raise InvalidInputError(
+            "only Pulumi has the input of this command. Run 'pulumi destroy'"
+        ) from None
+
+
+COMMAND = Subcommand(
+    name="pre-destroy",
+    group=CommandGroup.PULUMI,
+    summary="check that this machine can destroy the cluster, and delete the files of clients",
+    example="production 0.4.0",
+    options=PreDestroyOptions,
+    action=pre_destroy,
+    stack_option=None,
+)

@@ -1,0 +1,55 @@
+"""Checks hosts and reports warnings. The whole run waits for this, so it imports no planner."""
+
+from collections.abc import Collection, Iterable
+
+from etcd_cluster.cli.shared.diagnostics import warn
+from etcd_cluster.common.text_layout import paragraphs
+from etcd_cluster.preflight.finding import Finding, finding_text, group_by_fix, problem_lines
+from etcd_cluster.preflight.run import findings_json, results_without_waiting, run_preflight
+from etcd_cluster.stack import local_notes
+from etcd_cluster.stack.cache import SharedResult
+from etcd_cluster.stack.lock import lock_name
+from etcd_cluster.stack.pulumi_run import current_run
+from etcd_cluster.state.desired import Desired
+
+
+def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> str:
+    """Wait for `member`'s host (None: all hosts) to boot, check it, and return findings as JSON.
+
+    Raise RefusalError if a finding is fatal.
+    """
+    findings = run_preflight(desired, member, again=again)
+    _report_warnings(desired, findings, [member] if member else desired.names)
+    return findings_json(findings)
+
+
+def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict[str, SharedResult]:
+    """Check the hosts without waiting for any to boot, and return the passed results by member."""
+    findings, results = results_without_waiting(desired, member, again=again)
+    _report_warnings(desired, findings, results)
+    return results
+
+
+def _report_warnings(desired: Desired, findings: Iterable[Finding], names: Collection[str]) -> None:
+    """Print the warnings in `findings` for the hosts in `names`, once per Pulumi run."""
+    problems = [one for one in findings if one.level != "ok" and one.host in names]
+    hosts = _unreported(desired, {one.host for one in problems})
+    for group in group_by_fix(one for one in problems if one.host in hosts):
+        fix = "".join(_unreported(desired, {group[0].fix}))
+        warn(f"preflight of {finding_text(paragraphs(problem_lines(group)), fix)}")
+
+
+def _unreported(desired: Desired, subjects: set[str]) -> set[str]:
+    """Return the host names or fixes that this run has not printed, and mark them as done.
+
+    A command that starts late checks all hosts again, and would repeat the warnings.
+    """
+    run = current_run()
+    if not run.engine:
+        return subjects
+    mark = f"{run.engine} {run.started_at}"
+    topics = {one: f"{lock_name(desired)} preflight reported {one}" for one in subjects}
+    unreported = {one for one in subjects if local_notes.read_note(topics[one]) != mark}
+    for one in unreported:
+        local_notes.write_note(topics[one], mark)
+    return unreported

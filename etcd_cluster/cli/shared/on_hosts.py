@@ -1,0 +1,119 @@
+"""The action of most commands: read the desired state, take the lock, connect, and do the work."""
+
+import asyncio
+from abc import ABC, abstractmethod
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
+from dataclasses import dataclass
+from typing import Generic
+
+from etcd_cluster.cli.shared.declaration import NO_RESULT, MemberOptions, Options
+from etcd_cluster.cli.shared.diagnostics import show_step
+from etcd_cluster.cli.shared.inputs import print_place, read_input
+from etcd_cluster.common.command import Answer, CommandOptions
+from etcd_cluster.local.progress import STEP_DISPLAYS, print_progress
+from etcd_cluster.ssh.connections import Connections
+from etcd_cluster.ssh.interface import Hosts
+from etcd_cluster.stack.lock import change_under_lock, lock_name, run_signature
+from etcd_cluster.stack.pulumi_run import current_run
+from etcd_cluster.stack.renamed import with_current_stack
+from etcd_cluster.stack.silent_hosts import seconds_of_silence
+from etcd_cluster.state.client_hosts.hosts import all_logins, without_client_hosts
+from etcd_cluster.state.desired import Desired
+
+Work = Callable[[Options, Desired, Hosts], Awaitable[Answer]]
+
+
+@dataclass(frozen=True, kw_only=True)
+class HostsAction(ABC, Generic[Options]):
+    """An action that reads the desired state, takes the lock, and connects to the hosts."""
+
+    locks_stack: bool = False  # one change at a time. A dry run takes no lock
+    waits_for_boot: bool = False  # otherwise a host that does not answer at once is unreachable
+    with_clients: bool = False  # also connect to the hosts of clients
+    # Pulumi runs it to delete a resource, so the stack name in its input may be outdated.
+    runs_on_delete: bool = False
+
+    def __call__(self, options: Options, stdin: str) -> Answer:
+        """Read the desired state, lock the stack if required, and run the command on the hosts."""
+        if current_run().shows_table:
+            STEP_DISPLAYS.add(show_step)
+        options, desired = read_input(options, stdin)
+        if self.runs_on_delete and not options.stack:
+            desired = with_current_stack(desired)
+
+        def run() -> Answer:
+            return asyncio.run(self._refresh_and_run(options, desired))
+
+        if not self.locks_stack or options.dry_run:
+            return run()
+        print_place(options, desired)
+        seconds = _seconds_to_wait(options, desired)
+        return change_under_lock(lock_name(desired), options.command, seconds, run)
+
+    @abstractmethod
+    async def _refresh_and_run(self, options: Options, desired: Desired) -> Answer: ...
+
+    @asynccontextmanager
+    async def _connect(
+        self, options: Options, desired: Desired
+    ) -> AsyncIterator[tuple[Desired, Hosts]]:
+        """Yield `desired`, with client hosts only if the command needs them, and connections."""
+        if not self.with_clients:
+            desired = without_client_hosts(desired)
+        connections = Connections(
+            all_logins(desired),
+            desired.limits,
+            patience=None if self.waits_for_boot else 0,
+            run=run_signature(options.command, desired.stack),
+            turn=_seconds_to_wait(options, desired),
+        )
+        if self.runs_on_delete and isinstance(options, MemberOptions):
+            _count_silence(options.member, desired, connections)
+        async with connections as hosts:
+            yield desired, hosts
+
+
+@dataclass(frozen=True)
+class OnHosts(HostsAction[Options]):
+    """An action that calls `work` with the desired state and connections to the hosts."""
+
+    work: Work[Options]
+    # Updates a desired state that Pulumi recorded long ago.
+    refresh: Callable[[Options, Desired], Desired] | None = None
+
+    async def _refresh_and_run(self, options: Options, desired: Desired) -> Answer:
+        if self.refresh:
+            desired = await asyncio.to_thread(self.refresh, options, desired)
+        async with self._connect(options, desired) as (connected, hosts):
+            return await self.work(options, connected, hosts)
+
+
+def _count_silence(name: str, desired: Desired, connections: Connections) -> None:
+    """Shorten the SSH timeout for this member's host if it did not respond to an earlier command.
+
+    This does not apply to the other members, which may have new machines by now.
+    """
+    if seconds := seconds_of_silence(desired, name):
+        print_progress(f"{name}: trying the host again, which did not answer {seconds:.0f} s ago")
+        connections.count_silence(name, seconds)
+
+
+def _seconds_to_wait(options: CommandOptions, desired: Desired) -> float:
+    """Return how many seconds to wait for a lock that another run holds."""
+    if options.stack:  # after that run, the desired state that was read may be outdated
+        return 0
+    # As long as a member may take to join, which is the longest change.
+    return desired.limits.step + desired.limits.bootstrap
+
+
+def for_member(
+    change: Callable[[str, Desired, Hosts], Awaitable[None]],
+) -> Work[MemberOptions]:
+    """Wrap `change` as a command function that passes it the member named on the command line."""
+
+    async def work(options: MemberOptions, desired: Desired, hosts: Hosts) -> Answer:
+        await change(options.member, desired, hosts)
+        return NO_RESULT
+
+    return work

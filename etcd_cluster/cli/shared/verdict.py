@@ -1,0 +1,73 @@
+"""Checks a cluster as `status` does, after a command has changed it."""
+
+import asyncio
+
+from etcd_cluster.advice.errors import OperationError, RefusalError
+from etcd_cluster.cli.shared.diagnostics import report_to_engine
+from etcd_cluster.local.progress import print_progress
+from etcd_cluster.observe.client_hosts.read import observe_with_clients
+from etcd_cluster.observe.findings import with_inspections
+from etcd_cluster.plan.findings.findings import is_trouble
+from etcd_cluster.plan.findings.refusals import is_reported
+from etcd_cluster.plan.findings.verdict import (
+    Verdict,
+    code_after_change,
+    judge_cluster,
+    state_text,
+    status_advice,
+    verdict_text,
+)
+from etcd_cluster.ssh.connections import Connections
+from etcd_cluster.state.client_hosts.hosts import all_logins
+from etcd_cluster.state.desired import Desired
+
+
+def print_verdict(desired: Desired) -> int:
+    """Check the cluster after a command, print warnings and its health, and return the exit code.
+
+    Return 0 if the check itself fails.
+    """
+    verdict = _verdict_or_reason(desired)
+    if isinstance(verdict, str):
+        # CRITICAL: do not fail here. A user who retried would repeat a restore or a reboot.
+        print_progress(verdict, last=True)
+        return 0
+    for finding in verdict.findings:
+        print_progress(f"warning: {finding}")
+    print_progress(verdict_text(verdict, desired), last=True)
+    return code_after_change(verdict.problems)
+
+
+def state_after_failure(desired: Desired, error: OperationError) -> tuple[str, str]:
+    """Check the cluster, and print the warnings that `error` does not report.
+
+    Return its state, and the advice to run `status` if that would add a cause or a fix.
+    """
+    verdict = _verdict_or_reason(desired)
+    if isinstance(verdict, str):
+        return verdict, ""
+    for finding in verdict.findings:
+        if is_reported(finding, error.issues, error.fix):
+            continue
+        if not (is_trouble(finding) and report_to_engine(str(finding), "WARNING")):
+            print_progress(f"warning: {finding}")
+    unexplained = verdict.issues.keys() - {issue.member for issue in error.issues}
+    is_incomplete = not error.fix or (unexplained and not isinstance(error, RefusalError))
+    pointer = status_advice(desired) if verdict.issues and is_incomplete else ""
+    return state_text(verdict, desired), pointer
+
+
+def _verdict_or_reason(desired: Desired) -> Verdict | str:
+    try:
+        return asyncio.run(_read_verdict(desired))
+    except (OperationError, KeyboardInterrupt) as failure:
+        reason = str(failure) or "the check was interrupted"
+        return f"{desired.cluster} was not checked after the command: {reason}"
+
+
+async def _read_verdict(desired: Desired) -> Verdict:
+    async with Connections(all_logins(desired), desired.limits, patience=0) as hosts:
+        observation = await observe_with_clients(
+            desired, hosts, member_seconds=desired.limits.observe
+        )
+        return judge_cluster(await with_inspections(observation, desired, hosts), desired)

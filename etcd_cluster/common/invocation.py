@@ -1,0 +1,67 @@
+"""Formats `etcd-cluster` command lines and references to the manual for use in messages."""
+
+import shlex
+from collections.abc import Callable, Sequence
+from contextvars import ContextVar
+from typing import NamedTuple
+
+from etcd_cluster.common.stack_names import typed_name
+from etcd_cluster.common.urls import hide_secrets_in_text
+
+PROGRAM = "etcd-cluster"
+CLUSTER_OPTION = "--cluster"
+PULUMI_UP = "'pulumi up'"
+
+
+class Subject(NamedTuple):
+    """The cluster that suggested commands and configuration edits refer to."""
+
+    cluster_option: str = ""  # the value of --cluster, if commands need it
+    stack: str = ""
+    is_in_program: bool = False  # its configuration keys are arguments in a Pulumi program
+    read_value: Callable[[str], str] = lambda _: ""  # of a configuration key; "" if it is unknown
+
+
+# Kept here so that it need not be passed around. A command sets it after reading its input, and a
+# Pulumi program sets it for each cluster.
+SUBJECT: ContextVar[Subject] = ContextVar("subject", default=Subject())  # noqa: B039  immutable
+# The command that the user typed, since a command that Pulumi starts cannot be rerun by hand.
+# It is a function because finding out is slow, and most runs print no advice.
+TYPED_COMMAND: ContextVar[Callable[[], str]] = ContextVar("typed", default=lambda: "the command")
+
+
+def typed_command() -> str:
+    """Return the name of the user's command, for a message of the form "run ... again"."""
+    return TYPED_COMMAND.get()()
+
+
+def with_cluster_option(arguments: Sequence[str]) -> tuple[str, ...]:
+    """Append `--cluster NAME` if a current cluster is set and the arguments lack that option."""
+    cluster = SUBJECT.get().cluster_option
+    if not cluster or CLUSTER_OPTION in arguments:
+        return tuple(arguments)
+    return (*arguments, CLUSTER_OPTION, cluster)
+
+
+def command_line(verb: str, stack: str, *arguments: str) -> str:
+    """Return the `etcd-cluster` command line that a user would type for this stack.
+
+    `stack` may start with the organization and the project.
+    """
+    words = (PROGRAM, verb, *with_cluster_option(arguments), "--stack", typed_name(stack))
+    return quote_arguments(words)
+
+
+def quote_arguments(arguments: Sequence[str]) -> str:
+    """Return arguments of `etcd-cluster`, which are never secret, as the user types them.
+
+    An etcd key can look like a URL with a secret. Empty quotes, which the shell removes, keep the
+    redaction of messages from changing it.
+    """
+    line = shlex.join(arguments)
+    return line if hide_secrets_in_text(line) == line else line.replace("://", ":''//")
+
+
+def manual_page(topic: str) -> str:
+    """Return the quoted command that prints docs/TOPIC.md."""
+    return f"'{PROGRAM} help {topic}'"

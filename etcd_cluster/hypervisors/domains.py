@@ -1,0 +1,54 @@
+"""Identifies and removes domains that an interrupted run defined but Pulumi did not record."""
+
+from xml.etree import ElementTree
+
+from etcd_cluster.hypervisors.facts import parsing_virsh
+from etcd_cluster.hypervisors.virsh import HypervisorError, output_lines, virsh
+
+
+def domain_name(prefix: str, member: str) -> str:
+    """Return the name of a member's VM on its hypervisor."""
+    return f"{prefix}-{member}-vm"
+
+
+def owner_text(prefix: str, member: str) -> str:
+    """Return the start of a VM's description, which identifies its member and cluster."""
+    return f"etcd-cluster {member} of {prefix}"
+
+
+@parsing_virsh()
+def description_of(domain_xml: str) -> str:
+    """Return the description in a domain's XML, or "" if there is none."""
+    domain = ElementTree.fromstring(domain_xml)  # noqa: S314  written by the hypervisor
+    return domain.findtext("description", "").strip()
+
+
+def has_same_owner(description: str, other: str) -> bool:
+    """Return whether two libvirt domain descriptions name the same member and cluster."""
+    return description.partition(" on ")[0] == other.partition(" on ")[0]
+
+
+async def is_running(uri: str, domain: str) -> bool:
+    """Return whether the domain is running or paused."""
+    _, names, _ = await virsh(uri, "list", "--name")
+    return domain in output_lines(names)
+
+
+async def remove_own_domain(uri: str, domain: str, description: str) -> bool:
+    """Stop and undefine the libvirt domain, keeping its disks. Return whether it existed.
+
+    Raise HypervisorError if it belongs to another member or cluster than `description` names.
+    """
+    missing, xml, _ = await virsh(uri, "dumpxml", domain)
+    if missing:
+        return False
+    if not has_same_owner(description_of(xml), description):
+        raise HypervisorError(
+            f"{uri} has a domain {domain} that this stack did not create: "
+            "rename the cluster, or remove the domain by hand"
+        )
+    await virsh(uri, "destroy", domain)  # fails if it is not running; the next command decides
+    failed, _, reason = await virsh(uri, "undefine", domain, "--nvram")
+    if failed:
+        raise HypervisorError(f"{uri} did not remove the domain {domain}: {reason}")
+    return True

@@ -1,0 +1,112 @@
+"""Observes client hosts, separately from members so that health checks do not wait for them."""
+
+import asyncio
+from collections.abc import Sequence
+
+from etcd_cluster.advice.errors import ScriptError, UnreachableError
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.observe.links import with_links
+from etcd_cluster.observe.roster import observe_roster
+from etcd_cluster.observe.vms import with_vm_states
+from etcd_cluster.ssh.client_script import client_script
+from etcd_cluster.ssh.interface import Hosts
+from etcd_cluster.state.client_hosts.hosts import (
+    ENDPOINTS,
+    ClientTarget,
+    ObservedClientHost,
+    client_targets,
+)
+from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE
+from etcd_cluster.state.desired import Desired, SshAccess
+from etcd_cluster.state.observed import Observation
+
+AT_ONCE = 4  # clients of one host. By default, its sshd allows ten sessions on a connection
+READYZ_SECONDS = 5.0
+DURING_RESTORE = 0.2  # /readyz waits for etcd, whose ports are closed until the last step
+
+
+async def with_client_hosts(
+    observation: Observation, desired: Desired, hosts: Hosts
+) -> Observation:
+    """Observe the client hosts, and add them to the observation."""
+    if not desired.declared:
+        return observation
+    is_restoring = any(host.has_begun_restore for host in observation.hosts)
+    readyz = DURING_RESTORE if is_restoring else READYZ_SECONDS
+    observed = await _observe_all(desired, hosts, desired.limits.observe, readyz)
+    return copy_with(observation, client_hosts=observed)
+
+
+async def observe_with_clients(
+    desired: Desired, hosts: Hosts, seconds: float = 0, member_seconds: float | None = None
+) -> Observation:
+    """Observe members and clients in parallel, then test the links between members.
+
+    `seconds` replaces limits.observe for the clients. `member_seconds` is an additional timeout for
+    each member.
+    """
+    observation, observed = await asyncio.gather(
+        observe_roster(desired, hosts, member_seconds),
+        _observe_all(desired, hosts, seconds or desired.limits.observe),
+    )
+    observation = await with_vm_states(copy_with(observation, client_hosts=observed), desired)
+    return await with_links(observation, desired, hosts)
+
+
+async def _observe_all(
+    desired: Desired, hosts: Hosts, seconds: float, readyz: float = READYZ_SECONDS
+) -> tuple[ObservedClientHost, ...]:
+    targets = client_targets(desired)
+    by_login: dict[SshAccess, list[ClientTarget]] = {}
+    for target in targets.values():
+        by_login.setdefault(target.host.login, []).append(target)
+    reads = [_observe_in_turns(shared, hosts, seconds, readyz) for shared in by_login.values()]
+    observed = {host.name: host for some in await asyncio.gather(*reads) for host in some}
+    return tuple(observed[name] for name in targets)
+
+
+async def _observe_in_turns(
+    targets: Sequence[ClientTarget], hosts: Hosts, seconds: float, readyz: float
+) -> list[ObservedClientHost]:
+    """Observe the clients of one host in batches, skipping the rest if the host is unreachable."""
+    observed: list[ObservedClientHost] = []
+    while waiting := targets[len(observed) :]:
+        reads = [observe_client(target, hosts, seconds, readyz) for target in waiting[:AT_ONCE]]
+        turn = await asyncio.gather(*reads)
+        observed += turn
+        if all(host.unreachable and not host.is_unreadable for host in turn):
+            observed += [copy_with(turn[0], name=one.name) for one in waiting[AT_ONCE:]]
+    return observed
+
+
+async def observe_client(
+    target: ClientTarget, hosts: Hosts, seconds: float, readyz: float = READYZ_SECONDS
+) -> ObservedClientHost:
+    """Observe one client on one host. A failure or timeout is reported in `unreachable`."""
+    if target.host.is_future:
+        return ObservedClientHost(name=target.name)
+    from etcd_cluster.observe.client_hosts import parse  # noqa: PLC0415
+
+    script = client_script(
+        "observe",
+        target,
+        CA=target.paths[CA],
+        CERTIFICATE=target.paths[CERTIFICATE],
+        ENDPOINTS=target.paths.get(ENDPOINTS, ""),
+        SECONDS_EACH=f"{readyz:g}",
+    )
+    try:
+        async with asyncio.timeout(seconds):  # unlike the timeout of `run`, includes connecting
+            printed = await hosts.run(target.name, script)
+        return parse.parse_client_host(target.name, printed)
+    except UnreachableError as error:
+        reason = error.reason
+    except ScriptError as error:
+        problem = error.reason
+        if fault := error.fault:  # the fix already says to run the command again
+            problem = fault.in_output(fault.text(again=False), len(problem))
+        reason = f"its files cannot be read: {problem}"
+        return ObservedClientHost(name=target.name, unreachable=reason, is_unreadable=True)
+    except TimeoutError:
+        reason = f"it has not answered within {seconds:g} s"
+    return ObservedClientHost(name=target.name, unreachable=reason)

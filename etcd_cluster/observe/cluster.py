@@ -1,0 +1,126 @@
+"""Observes all hosts at the same time, with one script on each."""
+
+import asyncio
+from urllib.parse import urlsplit
+
+from etcd_cluster.advice.errors import ScriptError, UnreachableError
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.observe.parse import parse_host
+from etcd_cluster.ssh import etcdctl
+from etcd_cluster.ssh.interface import Hosts
+from etcd_cluster.ssh.script import Script
+from etcd_cluster.state.adoption.stages import may_adopt_from_stack
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.member_list import leaving_urls
+from etcd_cluster.state.mixups import mixed_up_host, owner_of_addresses, owner_of_key
+from etcd_cluster.state.observed import Observation, ObservedHost, Unreachable
+
+REQUESTS = 6  # each request to etcd may take limits.observe divided by this: 3 s of the usual 20
+
+
+async def observe(desired: Desired, hosts: Hosts, seconds: float | None = None) -> Observation:
+    """Observe all members' hosts. One that does not answer in time is listed as unreachable.
+
+    `seconds` is an additional timeout for each host, which includes connecting.
+    """
+    names = [target.name for target in desired.members if target.name in hosts.names]
+    results = await asyncio.gather(
+        *(_observe_within(seconds, name, desired, hosts) for name in names)
+    )
+    reachable = tuple(host for host in results if isinstance(host, ObservedHost))
+    unreachable = tuple(host for host in results if isinstance(host, Unreachable))
+    observation = Observation(hosts=reachable, unreachable=unreachable)
+    return copy_with(observation, failed=await _failed_peer_urls(observation, desired, hosts))
+
+
+async def _observe_within(
+    seconds: float | None, name: str, desired: Desired, hosts: Hosts
+) -> ObservedHost | Unreachable:
+    try:
+        async with asyncio.timeout(seconds):
+            return await _observe_host(name, desired, hosts)
+    except TimeoutError:
+        return Unreachable(name=name, reason=f"it has not answered within {seconds:g} s", slow=True)
+
+
+async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHost | Unreachable:
+    member = desired.member(name)
+    values = {
+        "ENDPOINT": member.loopback_client_url,
+        "SECONDS_EACH": str(request_seconds(desired)),
+        "STORES": " ".join(desired.target(name).file_set.directories),
+        "CLIENT": urlsplit(member.client_url).netloc,
+        "PEER": urlsplit(member.peer_url).netloc,
+    }
+    script = Script("observe", values, is_repeated=True)
+    try:
+        host = parse_host(member, await hosts.run(name, script, desired.limits.observe))
+        if isinstance(host, Unreachable):
+            return host
+        if owner := owner_of_addresses(host.addresses, name, desired):
+            return mixed_up_host(name, owner)
+        if not _has_former_etcd(host, desired):
+            return host
+        from etcd_cluster.observe.adoption import former_etcd as adoption  # noqa: PLC0415
+
+        return await adoption.with_former_etcd(host, desired, hosts, request_seconds(desired))
+    except UnreachableError as error:
+        if owner := _owner_of_answering_host(error, desired):
+            return mixed_up_host(name, owner)
+        return Unreachable(
+            name=name,
+            reason=error.reason,
+            refused=error.refused,
+            has_other_host_key=error.has_other_host_key,
+        )
+    except ScriptError as error:
+        reason = f"the script 'observe' failed: {error.reason}"
+        return Unreachable(name=name, reason=reason, has_run_script=True)
+
+
+def _owner_of_answering_host(error: UnreachableError, desired: Desired) -> str:
+    """Return the other member whose SSH host key answered the failed connection, or ""."""
+    if not error.presented_key:
+        return desired.key_owners.get(error.name, "") if error.refused else ""
+    members = (*desired.members, *desired.departed)
+    return owner_of_key(error.presented_key, desired.target(error.name), members)
+
+
+def _has_former_etcd(host: ObservedHost, desired: Desired) -> bool:
+    return host.has_other_etcd or (bool(host.running) and may_adopt_from_stack(host, desired))
+
+
+async def _failed_peer_urls(
+    observation: Observation, desired: Desired, hosts: Hosts
+) -> tuple[str, ...]:
+    """Return the peer URLs of the members that are no longer configured and do not answer."""
+    leaving = leaving_urls(observation, desired)
+    through = next((host.name for host in observation.hosts if host.entries is not None), None)
+    if not leaving or through is None:
+        return ()
+    endpoint = desired.member(through).loopback_client_url
+    healths = await etcdctl.read_health(through, endpoint, hosts, request_seconds(desired))
+    healthy_urls = {health.client_url for health in healths if health.healthy}
+    if not healthy_urls:  # this may be an election
+        return ()
+    return tuple(
+        entry.peer_url
+        for entry in observation.entries or ()
+        if entry.peer_url in leaving and entry.client_url not in healthy_urls
+    )
+
+
+def request_seconds(desired: Desired) -> int:
+    """Return the timeout for one etcd request during an observation."""
+    return max(1, int(desired.limits.observe / REQUESTS))
+
+
+async def received_mebibytes(name: str, hosts: Hosts) -> str:
+    """Return how many MiB of data a new member has received, as text for a message.
+
+    This asks the host, because the member answers clients only after it has received everything.
+    """
+    try:
+        return (await hosts.run(name, Script("received"))).strip()
+    except (UnreachableError, ScriptError):
+        return "an unknown number"

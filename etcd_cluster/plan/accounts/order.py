@@ -1,0 +1,113 @@
+"""Inserts the steps for etcd's users into a plan. Pure.
+
+Permissions are granted before other steps can deliver files to a client. They are revoked, and
+authentication is enabled, after all other steps: until then, clients and tools may still use their
+previous files.
+"""
+
+from collections.abc import Iterable, Iterator
+
+from etcd_cluster.advice.fixes import AGAIN, Wait, fix_option
+from etcd_cluster.plan.accounts import changes as account_changes
+from etcd_cluster.plan.accounts.gateway import plan_served_deletions, refuse_gateway
+from etcd_cluster.plan.accounts.steps import (
+    CompareAccounts,
+    DisableAuthentication,
+    DropPassword,
+    EnableAuthentication,
+    TakeRights,
+)
+from etcd_cluster.plan.adoption.accounts import refuse_enabling
+from etcd_cluster.plan.refusals import refusal
+from etcd_cluster.plan.steps import Bootstrap, Plan, Refusal, Step
+from etcd_cluster.state.accounts import (
+    DISABLE_AS_ROOT,
+    OPEN_WATCHES,
+    ROOT,
+    Accounts,
+    ObservedAccounts,
+)
+from etcd_cluster.state.adoption.stages import members_to_take_over
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.health import health_issues
+from etcd_cluster.state.member_list import without_unreachable
+from etcd_cluster.state.observed import Observation
+
+
+def with_account_steps(
+    plan: Plan | Refusal, observation: Observation, desired: Desired
+) -> Plan | Refusal:
+    """Return the plan with the steps that update etcd's users added, or a refusal.
+
+    The plan is unchanged if the users were not observed, or `authentication` is not configured.
+    """
+    observed = observation.authentication
+    if isinstance(plan, Refusal) or observed is None or desired.authentication is None:
+        return plan
+    if any(isinstance(step, Bootstrap) for step in plan):
+        observed = ObservedAccounts(accounts=Accounts())
+    if observed.accounts is None:
+        return (*plan, CompareAccounts()) if plan else refuse_unread(observed)
+    # A cluster that needs repair may not respond for long, and the repair needs no user.
+    reachable = without_unreachable(observation, desired)
+    is_settled = not (
+        health_issues(observation, reachable) or members_to_take_over(observation, desired)
+    )
+    refused = refuse_enabling(observed, desired) or refuse_gateway(observed, desired)
+    if is_settled and refused:
+        return refused
+    opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=False)
+    if is_settled and len(observation.identities) == len(reachable.members):
+        return (*opening, *plan, *closing)
+    return (*plan, *opening, *closing)
+
+
+def plan_restored_accounts(observation: Observation, desired: Desired) -> Plan | Refusal:
+    """Plan the configured etcd users after a restore, deleting all others unless `adopt` is set."""
+    observed = observation.authentication
+    if observed is None or desired.authentication is None:
+        return ()
+    if observed.accounts is None:
+        return refuse_unread(observed)
+    # The clients of an adopted cluster may still log in as users that they had before.
+    is_restore = not desired.adopt
+    opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=is_restore)
+    return (*opening, *closing)
+
+
+def _plan_changes(
+    observed: ObservedAccounts, accounts: Accounts, desired: Desired, *, is_restore: bool
+) -> tuple[Plan, Plan]:
+    """Return the changes to etcd's users in two groups: safe, and able to lock a client out."""
+    if not desired.authentication:
+        return (DisableAuthentication(),) if observed.is_enabled else (), ()
+    deletions = plan_served_deletions(observed, desired)
+    opening = (*deletions, *account_changes.plan_grants(accounts, desired, observed.passwordless))
+    deleted = {step.user for step in deletions}
+    revocations = account_changes.plan_revocations(accounts, desired, deletes_others=is_restore)
+    revocations = [step for step in revocations if step.user not in deleted]
+    if observed.is_enabled:
+        return opening, (*revocations, *account_changes.plan_passwords(observed, desired))
+    # Any user in a snapshot may have a password that other people know. Also, etcd can delete root
+    # only now, while authentication is off.
+    renewals = [
+        account_changes.plan_renewal(user)
+        for user in (account_changes.ROOT_USER, *desired.users)
+        if user.gateway or is_restore or (user.name == ROOT and not desired.adopt)
+    ]
+    return opening, (*revocations, EnableAuthentication(renewals=tuple(renewals)))
+
+
+def refuse_unread(observed: ObservedAccounts) -> Refusal:
+    """Return the refusal for a run that needs etcd's users but could not read them."""
+    problem = f"the users of etcd cannot be read: {observed.complaint}."
+    if observed.is_denied:
+        return refusal(f"{problem} No host has a tools certificate for root.", DISABLE_AS_ROOT)
+    return refusal(problem, fix_option(Wait(until="etcd answers again"), AGAIN))
+
+
+def watch_reminders(steps: Iterable[Step]) -> Iterator[str]:
+    """Yield a warning about clients' open watches if these steps revoke access to etcd."""
+    kinds = set(map(type, steps))
+    if kinds & {TakeRights, DropPassword, EnableAuthentication} and Bootstrap not in kinds:
+        yield OPEN_WATCHES

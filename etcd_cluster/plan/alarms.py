@@ -1,0 +1,83 @@
+"""Refuses changes while the cause of an etcd alarm persists, then disarms the alarm. Pure."""
+
+from collections.abc import Collection
+
+from etcd_cluster.advice.fixes import UP, Command, RemoveKey, fix_option
+from etcd_cluster.common.units import size_text
+from etcd_cluster.plan import refusals
+from etcd_cluster.plan.questions import outdated_members
+from etcd_cluster.plan.refusals import raise_quota_action
+from etcd_cluster.plan.steps import DisarmAlarms, Plan, Refusal
+from etcd_cluster.state.alarms import cluster_alarms, ended_alarms, is_alarm, lasting_alarms
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.health import health_issues
+from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.space import database_sizes
+
+
+def refuse_alarms(observation: Observation, desired: Desired) -> Refusal | None:
+    """Return a refusal if etcd has an alarm whose cause persists.
+
+    The alarm makes all members unhealthy, and no fix for a single member helps.
+    """
+    alarms = lasting_alarms(observation, desired)
+    if not alarms:
+        return None
+    size = max([desired.preflight.quota, *database_sizes(observation).values()])
+    is_corrupt = any("CORRUPT" in alarm for alarm in cluster_alarms(observation))  # etcd's own text
+    refusal = refusals.lasting_alarms(alarms, desired.stack, size, is_corrupt=is_corrupt)
+    alarmed = [name for name, one in observation.statuses.items() if all(map(is_alarm, one.errors))]
+    issues = health_issues(observation, desired)
+    stated = tuple(issue for issue in issues if issue.member in alarmed and issue.alarms)
+    return refusals.IssueRefusal(problem=refusal.problem, fix=refusal.fix, stated=stated)
+
+
+def refuse_small_quota(observation: Observation, desired: Desired) -> Refusal | None:
+    """Return a refusal if a pending change would apply a quota that the database already fills.
+
+    The resulting alarm would stop all writes. Health checks miss this, because etcd compares the
+    sizes only at the next write. An existing alarm disables this check.
+    """
+    size = max(database_sizes(observation).values(), default=0)
+    quota = desired.preflight.quota
+    if (
+        not 0 < quota <= size
+        or cluster_alarms(observation)
+        or not outdated_members(observation, desired)
+    ):
+        return None
+    return refusals.refusal(
+        f"the database has {size_text(size)}, but settings.quota is {size_text(quota)}. "
+        "With this quota, etcd accepts no writes.",
+        fix_option(raise_quota_action(size), UP),
+        fix_option(
+            Command(arguments=("free-space",), stack=desired.stack),
+            UP,
+            when="the current values fit into this quota",
+        ),
+    )
+
+
+def refuse_pause_in_alarm(
+    observation: Observation, desired: Desired, paused: Collection[str]
+) -> Refusal | None:
+    """Return a refusal if holding back the `paused` members would keep an etcd alarm active."""
+    if not paused or not ended_alarms(observation, desired):
+        return None
+    return refusals.refusal(
+        "etcd reports an alarm, and accepts no writes until the change has reached all members. "
+        f"But with pause_after, {refusals.comma_list(paused)} would wait.",
+        fix_option(RemoveKey(key="pause_after"), UP),
+    )
+
+
+def plan_disarm(observation: Observation, desired: Desired) -> Plan:
+    """Plan to disarm the alarms whose causes are resolved.
+
+    This step comes last, once all members have the desired quota. Until then, etcd rejects writes.
+    """
+    alarms = ended_alarms(observation, desired)
+    if not alarms:
+        return ()
+    reason = f"the causes are resolved: {'; '.join(alarms)}"
+    return (DisarmAlarms(members=desired.names, reason=reason),)

@@ -1,0 +1,55 @@
+"""Reports member certificates and CAs that are due for renewal. Pure."""
+
+from collections.abc import Iterator
+from datetime import datetime
+
+from etcd_cluster.advice.fixes import UP, RaiseKey, SetKey, fix_option
+from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.state.client_copies import iso_date
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.finding import ClusterFinding
+from etcd_cluster.state.observed import Observation
+
+AUTHORITIES = ("peer-ca", "client-ca")
+LEAVES = ("peer", "server", "tools")
+
+
+def due_certificates(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+    """Yield findings for member certificates and CAs that are due for renewal.
+
+    Without `desired.last_run`, only expired ones are due. `pulumi up` does not read it, because it
+    renews certificates and warns about CAs by itself.
+    """
+    replace_former = fix_option(SetKey(key="adopted_certificates", value="replace"), UP)
+    last_run = desired.last_run
+    seconds = last_run.renew_clients.total_seconds() if last_run else 0
+    if ends := _ends_before(observation, LEAVES, seconds):
+        yield ClusterFinding(
+            kind="due",
+            members=tuple(ends),
+            words=f"certificates of {', '.join(ends)} are due for renewal: "
+            f"the first one is valid only until {iso_date(min(ends.values()))}",
+            fix=(replace_former if desired.adopt else fix_option(UP),),
+        )
+    seconds = last_run.renew_authorities.total_seconds() if last_run else 0
+    ends = _ends_before(observation, AUTHORITIES, seconds)
+    if ends and not desired.renewal:
+        rotate = fix_option(RaiseKey(key="certificates.authority.generation"), UP)
+        yield ClusterFinding(
+            kind="due",
+            words=f"a CA is valid only until {iso_date(min(ends.values()))}, "
+            f"and all its certificates expire with it ({manual_page('certificates')})",
+            fix=(replace_former if desired.adopt else rotate,),
+        )
+
+
+def _ends_before(
+    observation: Observation, names: tuple[str, ...], seconds: float
+) -> dict[str, datetime]:
+    """Return each member's earliest expiry among these certificates, if within `seconds`."""
+    ends = {}
+    for member, inspection in sorted(observation.inspections.items()):
+        own = [end for name, end in inspection.certificates.items() if name in names]
+        if seconds and own and min(own).timestamp() < observation.clock + seconds:
+            ends[member] = min(own)
+    return ends

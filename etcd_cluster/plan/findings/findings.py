@@ -1,0 +1,76 @@
+"""Collects the findings that `status`, `pulumi preview` and `pulumi up` print. Pure.
+
+Together with the health issues and the plan, they answer four questions: is the cluster serving,
+does it match the configuration, will it survive a reboot, and has it been healthy recently?
+"""
+
+from collections.abc import Iterable, Iterator
+from typing import get_args
+
+from etcd_cluster.common.text_layout import paragraphs
+from etcd_cluster.plan.accounts.gateway import gateway_findings
+from etcd_cluster.plan.adoption.accounts import password_warnings
+from etcd_cluster.plan.adoption.kubeadm import reset_warnings
+from etcd_cluster.plan.client_hosts.warnings import client_warnings
+from etcd_cluster.plan.findings.access import access_findings
+from etcd_cluster.plan.findings.certificates import due_certificates
+from etcd_cluster.plan.findings.next_boot import boot_findings, changed_files
+from etcd_cluster.plan.findings.unchecked import unchecked_findings
+from etcd_cluster.state.client_copies import expiry_warnings
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.finding import ClusterFinding, Notice, Trouble
+from etcd_cluster.state.links import client_port_findings, link_findings
+from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.past import past_findings
+from etcd_cluster.state.space import space_warnings
+
+
+def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding, ...]:
+    """Return the cluster's warnings and notices, apart from health issues and planned steps."""
+    # Hosts of another stack cause a refusal. Their problems are for that stack to report.
+    own_clusters = (desired.known_cluster, desired.restored_cluster)
+    own = observation.without_inspections(
+        observation.foreign_hosts(desired.token_prefix, *own_clusters)
+    )
+    return (
+        *link_findings(observation),
+        *client_port_findings(observation),
+        *unchecked_findings(own),
+        *changed_files(own),
+        *boot_findings(own),
+        *past_findings(own),
+        *access_findings(own, desired),
+        *gateway_findings(observation.authentication, desired),
+        *_notices("authentication", password_warnings(observation.authentication, desired)),
+        *_notices("kubeadm_reset", reset_warnings(observation)),
+        *_backup_findings(observation, desired),
+        *_notices("space", space_warnings(observation, desired)),
+        *_client_findings(observation, desired),
+        *due_certificates(own, desired),
+        *_notices("risk", desired.last_run.risks if desired.last_run else ()),
+    )
+
+
+def is_trouble(finding: ClusterFinding) -> bool:
+    """Return whether the finding means that the cluster needs attention, unlike a mere notice."""
+    return finding.kind in get_args(Trouble)
+
+
+def _notices(kind: Notice, texts: Iterable[str]) -> Iterator[ClusterFinding]:
+    return (ClusterFinding(kind=kind, words=text) for text in texts)
+
+
+def _backup_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+    backups = observation.backups
+    if backups and backups.warnings:
+        heading = f"the backups of {desired.cluster} need attention:"
+        lines = [f"  - {warning}" for warning in backups.warnings]
+        yield ClusterFinding(kind="backups", words=paragraphs([heading, *lines]))
+
+
+def _client_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+    for expiry in expiry_warnings(desired, observation.clock):
+        yield ClusterFinding(kind="expiring", words=expiry.words, fix=expiry.fix)
+    for problem in client_warnings(observation, desired):
+        words = f"{problem.name}: {problem.words}"
+        yield ClusterFinding(kind="client_host", words=words, fix=problem.fix)

@@ -1,0 +1,40 @@
+"""Turns findings into refusals. Pure."""
+
+from collections.abc import Collection, Iterable
+
+from etcd_cluster.advice.fixes import Fix
+from etcd_cluster.advice.health_issue import HealthIssue
+from etcd_cluster.plan.findings.next_boot import boot_findings
+from etcd_cluster.plan.refusals import after_repair
+from etcd_cluster.plan.steps import Refusal
+from etcd_cluster.state.finding import ClusterFinding
+from etcd_cluster.state.links import client_port_findings
+from etcd_cluster.state.observed import Observation
+
+
+def refuse_findings(problem: str, found: Iterable[ClusterFinding]) -> Refusal | None:
+    """Return a refusal that asks to repair these findings, or None if none concerns a member."""
+    issues = [
+        HealthIssue(member=name, words=finding.detail or finding.words, fix=finding.fix)
+        for finding in found
+        for name in finding.members
+    ]
+    return after_repair(problem, issues) if issues else None
+
+
+def is_reported(finding: ClusterFinding, issues: Collection[HealthIssue], fix: Fix) -> bool:
+    """Return whether an error message with these `issues` and `fix` already states `finding`."""
+    if finding.kind == "client_host":  # its fix is specific to the host
+        return bool(finding.fix) and all(option in fix for option in finding.fix)
+    same = [one for one in issues if one.words == finding.detail or one.headline == finding.words]
+    return bool(finding.members) and {issue.member for issue in same}.issuperset(finding.members)
+
+
+def refuse_reboots(observation: Observation, names: Collection[str]) -> Refusal | None:
+    """Return a refusal if rebooting the hosts `names` could make etcd unavailable to clients.
+
+    One of them may not start again, or another member's client port may be unreachable.
+    """
+    found = [one for one in boot_findings(observation) if one.members[0] in names]
+    found += [one for one in client_port_findings(observation) if set(one.members) != set(names)]
+    return refuse_findings("a reboot would make a member unavailable to its clients.", found)

@@ -1,0 +1,127 @@
+"""Refuses steps that would isolate a member because links between members are broken. Pure.
+
+If all of the leader's links work, every healthy member counts toward quorum and can return after a
+stop. So members are interrupted only under such a leader, and leadership moves only to one.
+"""
+
+from etcd_cluster.advice.fixes import AGAIN, fix_option
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.plan.refusals import comma_list, refusal
+from etcd_cluster.plan.steps import (
+    AddLearner,
+    Interruption,
+    MoveLeader,
+    Plan,
+    Refusal,
+    RemoveMember,
+    RenewCertificates,
+    Roll,
+    Start,
+    Step,
+    SwitchFileSet,
+    UpdateFirewall,
+    WaitHealthy,
+)
+from etcd_cluster.state.links import (
+    describe_links,
+    leader_name,
+    link_cause,
+    repair_links_action,
+    unlinked_members,
+)
+from etcd_cluster.state.observed import Observation
+
+
+def needs_links(planned: Plan | Refusal) -> bool:
+    """Return whether broken connections between members could affect this plan or refusal."""
+    if isinstance(planned, Refusal):
+        return bool(planned.issues)
+    return any(isinstance(step, Interruption | MoveLeader | WaitHealthy) for step in planned)
+
+
+def unless_links_block(planned: Plan | Refusal, observation: Observation) -> Plan | Refusal:
+    """Return the plan, or a refusal if broken connections between members block a step.
+
+    Checking stops at the first repair step. The steps after it are checked in the next plan.
+    """
+    if isinstance(planned, Refusal) or not observation.broken_links:
+        return planned
+    leader = leader_name(observation)
+    joining = {step.members[0] for step in planned if isinstance(step, AddLearner)}
+    for step in planned:
+        if blocked := _refuse_useless_wait(step, observation):
+            return blocked
+        if _is_repair(step, observation):
+            break
+        if isinstance(step, MoveLeader):
+            leader = step.members[1]
+        elif isinstance(step, Interruption):
+            name = step.members[0]
+            returns = name in joining or not isinstance(step, RemoveMember)
+            if blocked := refuse_interruption(name, observation, leader, returns=returns):
+                return blocked
+            if not returns:
+                observation = _without_links_of(name, observation)
+    return planned
+
+
+def _without_links_of(name: str, observation: Observation) -> Observation:
+    links = tuple(
+        link for link in observation.broken_links if name not in {link.source, link.target}
+    )
+    return copy_with(observation, broken_links=links)
+
+
+def refuse_interruption(
+    name: str, observation: Observation, leader: str = "", *, returns: bool = True
+) -> Refusal | None:
+    """Return a refusal if stopping `name` would leave a leader that cannot reach every member.
+
+    `leader` overrides the observed leader. If `returns` is false, links to `name` are ignored.
+    """
+    leader = leader or leader_name(observation)
+    ignored = set() if returns else {name}
+    if leader and leader != name:
+        if unlinked_members(observation, leader) <= ignored:
+            return None
+        return _refusal(
+            f"{name} is not interrupted while the leader {leader} has a broken link", observation
+        )
+    others = [host.name for host in observation.hosts_with_quorum if host.name != name]
+    if not others or any(unlinked_members(observation, other) <= ignored for other in others):
+        return None
+    return _refusal(
+        f"{name} is not interrupted, because any other leader would cut a member off", observation
+    )
+
+
+def _is_repair(step: Step, observation: Observation) -> bool:
+    """Return whether the step is a possibly urgent repair that stops no serving member."""
+    if not isinstance(step, Interruption):
+        return isinstance(step, UpdateFirewall | Start | SwitchFileSet | RenewCertificates)
+    if isinstance(step, Roll) and not step.restarted:
+        return True
+    if isinstance(step, RemoveMember) and step.peer_url in observation.failed:
+        return True
+    host = observation.reached.get(step.members[0])
+    return host is not None and not host.has_quorum
+
+
+def _refuse_useless_wait(step: Step, observation: Observation) -> Refusal | None:
+    if not isinstance(step, WaitHealthy | Roll):
+        return None
+    cut_off = [
+        host.name
+        for host in observation.hosts
+        if host.name in step.members and link_cause(host, observation)
+    ]
+    return (
+        _refusal(f"{comma_list(cut_off)} cannot become healthy", observation) if cut_off else None
+    )
+
+
+def _refusal(problem: str, observation: Observation) -> Refusal:
+    links = observation.broken_links
+    return refusal(
+        f"{problem}: {describe_links(links)}.", fix_option(repair_links_action(links), AGAIN)
+    )

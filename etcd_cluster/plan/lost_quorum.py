@@ -1,0 +1,262 @@
+"""Builds the fix options for a permanently lost quorum. All of them lead to a restore. Pure."""
+
+from collections.abc import Collection
+
+from etcd_cluster.advice.fixes import (
+    UP,
+    UP_WITHOUT_PREVIEW,
+    Action,
+    ByHand,
+    Command,
+    Fix,
+    FixOption,
+    Mount,
+    ReplaceHosts,
+    fix_option,
+)
+from etcd_cluster.plan import refusals
+from etcd_cluster.plan.questions import (
+    can_repairs_bring_quorum,
+    members_in_firewalls,
+    members_with_data,
+    names_of,
+    quorum_of,
+    repairable_voters,
+    voting_entries,
+)
+from etcd_cluster.plan.refusals import RECOVERY_PAGE, comma_list
+from etcd_cluster.plan.steps import Refusal
+from etcd_cluster.state.causes import damage_cause, unstarted_voters_cause, was_removed
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.health import health_issues
+from etcd_cluster.state.member_fixes import add_again_action
+from etcd_cluster.state.member_list import listed_entry
+from etcd_cluster.state.observed import Observation, ObservedHost
+
+
+def restore_options(observation: Observation, desired: Desired) -> Fix:
+    """Return the fix options that restore a cluster after a permanent loss of quorum.
+
+    There are none if it has quorum, never existed, or still has a majority's data on VM volumes.
+    Always list them after the option that brings a majority back, which alone loses no data.
+    """
+    has_existed = desired.known_cluster or observation.has_member_files
+    if observation.has_quorum or not has_existed or _can_vms_bring_quorum(observation, desired):
+        return ()
+    if not observation.hosts:
+        create = ByHand(
+            task="create_from_backup",
+            words=f"create the cluster again from a backup ({RECOVERY_PAGE})",
+        )
+        return (
+            *_add_before_restore(observation, desired),
+            fix_option(create, when="all hosts are lost or reinstalled", loses_data=True),
+        )
+    if all(host.is_bare for host in observation.hosts):
+        install = install_before_restore(
+            observation, when="all data of the members is lost for good"
+        )
+        return (*_add_before_restore(observation, desired), install)
+    return (
+        *_add_before_restore(observation, desired),
+        *_mount_before_restore(observation, desired),
+        _restore_option(observation, desired),
+        *restore_from_damaged(observation, desired),
+        *_restore_from_removed(observation, desired),
+    )
+
+
+def _can_vms_bring_quorum(observation: Observation, desired: Desired) -> bool:
+    """Return whether a majority has its data, counting the data volumes of unreachable VMs."""
+    intact = sum(bool(host.vm and host.vm.has_data) for host in observation.unreachable)
+    return intact > 0 and intact + len(repairable_voters(observation)) >= quorum_of(
+        len(desired.members)
+    )
+
+
+def _add_before_restore(observation: Observation, desired: Desired) -> Fix:
+    """Return the option to re-add removed members, which may give quorum or have newer data."""
+    removed = members_in_firewalls(observation) or set(names_of(desired.departed))
+    removed.difference_update(desired.names)
+    if not removed:
+        return ()
+    when = f"{' or '.join(sorted(removed))} still has its data"
+    return (fix_option(add_again_action(removed, desired), UP, when=when),)
+
+
+def _mount_before_restore(observation: Observation, desired: Desired) -> Fix:
+    """Return the option to mount unmounted data disks before a restore.
+
+    Such a disk may hold the newest data, even if mounting it does not restore quorum.
+    """
+    unmounted = [
+        host for host in observation.hosts if host.unmounted and (host.identity or host.token)
+    ]
+    if not unmounted or can_repairs_bring_quorum(observation, desired):
+        return ()
+    return (mount_option(unmounted, Command(arguments=("status",), stack=desired.stack)),)
+
+
+def mount_option(unmounted: Collection[ObservedHost], then: Action) -> FixOption:
+    """Return the fix option that mounts the data disks of these hosts, then does `then`."""
+    mounts = [Mount(member=host.name, path=host.unmounted) for host in unmounted]
+    names = comma_list(host.name for host in unmounted)
+    return fix_option(*mounts, then, when=f"the disk of {names} still exists")
+
+
+def _restore_option(observation: Observation, desired: Desired) -> FixOption:
+    """Return the option to restore from the member with the newest data, or from a snapshot."""
+    if newest := newest_member(observation):
+        source = newest
+        outcome = f"The cluster then continues with the data of {newest}."
+        if observation[newest].status:
+            outcome += f" Do not restart etcd on {newest} before that."
+    else:
+        source = "latest" if observation.backups else "FILE"
+        outcome = "The cluster then continues from a snapshot."
+    arguments = ("restore", "--from", source, *_lost_option(observation))
+    return fix_option(
+        *_mount_empty_disks(observation),
+        Command(arguments=arguments, stack=desired.stack),
+        when=f"it is impossible to bring {_majority_text(desired)} back",
+        note=f"{outcome} The command shows what will be lost, and asks before it changes anything.",
+        loses_data=True,
+    )
+
+
+def _majority_text(desired: Desired) -> str:
+    size = len(desired.members)
+    if size > 1:
+        return f"a majority of the members ({quorum_of(size)} of {size})"
+    return f"the data of {comma_list(desired.names)}"
+
+
+def restore_from_damaged(observation: Observation, desired: Desired) -> Fix:
+    """Return the fix that restores from a damaged database, or () if a member has intact data."""
+    damaged = [
+        name
+        for name in members_with_data(observation)
+        if damage_cause(observation[name], observation)
+    ]
+    if newest_member(observation) or not damaged:
+        return ()
+    restore = fix_option(
+        *_mount_empty_disks(observation),
+        *refusals.from_database(min(damaged), desired.stack, *_lost_option(observation)),
+        when="there is no snapshot that is new enough",
+        note="This works if only its log is damaged.",
+        loses_data=True,
+    )
+    return (restore,)
+
+
+def _restore_from_removed(observation: Observation, desired: Desired) -> Fix:
+    """Return the last-resort option to restore from a removed member, if no other has data."""
+    name = removed_member(observation)
+    if newest_member(observation) or not name:
+        return ()
+    restore = fix_option(
+        *_mount_empty_disks(observation),
+        Command(
+            arguments=("restore", "--from", name, *_lost_option(observation)), stack=desired.stack
+        ),
+        when="there is no snapshot at all",
+        note=f"{name} was removed from the cluster, and lacks all writes since then.",
+        loses_data=True,
+    )
+    return (restore,)
+
+
+def refuse_replacing_only_voter(
+    observation: Observation, desired: Desired, name: str
+) -> Refusal | None:
+    """Return a refusal if `name` is the only voter and its data was deleted while etcd runs."""
+    entry = listed_entry(observation, desired, name)
+    is_alone = entry is not None and list(voting_entries(observation.member_list)) == [entry]
+    if not is_alone or observation[name].data:
+        return None
+
+    def restore(source: str) -> Command:
+        return Command(
+            arguments=("restore", "--from", source, *_lost_option(observation)), stack=desired.stack
+        )
+
+    return refusals.refusal(
+        f"the data of {name} is missing on its disk, and {name} is the only voting member. "
+        "Do not stop etcd: only its process still has the data.",
+        fix_option(
+            restore(name), note="This saves the data of the process, and writes it to the disk."
+        ),
+        fix_option(
+            restore("latest" if observation.backups else "FILE"), when="that fails", loses_data=True
+        ),
+    )
+
+
+def refuse_unstarted_voters(observation: Observation, desired: Desired) -> Refusal | None:
+    """Return a refusal if quorum is impossible without voters that were added but never started."""
+    cause = unstarted_voters_cause(observation)
+    source = newest_member(observation)
+    if not cause or not source or observation.unreachable:
+        return None
+    if can_repairs_bring_quorum(observation, desired):
+        return None
+    is_alone = members_in_firewalls(observation) == {source}  # then it has every committed write
+    loss = "No acknowledged write is lost." if is_alone else "It asks before it changes anything."
+    restore = fix_option(
+        Command(arguments=("restore", "--from", source), stack=desired.stack),
+        note=f"This continues with the data of {source}, and without that voter. {loss}",
+        loses_data=not is_alone,
+    )
+    stated = [issue for issue in health_issues(observation, desired) if issue.words == cause.words]
+    return refusals.IssueRefusal(problem=cause.words, fix=(restore,), stated=tuple(stated))
+
+
+def install_before_restore(observation: Observation, when: str = "") -> FixOption:
+    """Return the fix option that installs etcd for a restore when no host has it."""
+    actions: list[Action] = []
+    if observation.unreachable:
+        actions.append(ReplaceHosts(members=tuple(sorted(observation.why_unreachable))))
+    actions.append(UP_WITHOUT_PREVIEW)
+    note = (
+        "It installs etcd, starts no member, "
+        "and stops with a refusal that shows the command for the restore."
+    )
+    return fix_option(*actions, when=when, note=note)
+
+
+def newest_member(observation: Observation) -> str:
+    """Return the member with the newest readable data, or "" if no member has readable data.
+
+    Members that do not respond rank last. Members that were removed from the cluster are ignored.
+    """
+    applied = {}
+    for host in _hosts_with_readable_data(observation):
+        if not was_removed(host, observation):
+            applied[host.name] = host.status.applied if host.status else 0
+    return max(applied, key=lambda name: applied[name], default="")
+
+
+def removed_member(observation: Observation) -> str:
+    """Return the name of a removed member whose host still has its stale data, or ""."""
+    hosts = _hosts_with_readable_data(observation)
+    return next((host.name for host in hosts if was_removed(host, observation)), "")
+
+
+def _hosts_with_readable_data(observation: Observation) -> list[ObservedHost]:
+    hosts = [observation[name] for name in sorted(members_with_data(observation))]
+    return [host for host in hosts if not host.unmounted and not damage_cause(host, observation)]
+
+
+def _mount_empty_disks(observation: Observation) -> list[Mount]:
+    return [
+        Mount(member=host.name, path=host.unmounted, empty=True)
+        for host in observation.hosts
+        if host.unmounted
+    ]
+
+
+def _lost_option(observation: Observation) -> tuple[str, ...]:
+    if not observation.unreachable:
+        return ()
+    return ("--lost", ",".join(sorted(observation.why_unreachable)))

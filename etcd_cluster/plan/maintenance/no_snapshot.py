@@ -1,0 +1,31 @@
+"""The fix for a `free-space` whose snapshot does not fit on the disk. Pure."""
+
+from etcd_cluster.advice.fixes import Action, ByHand, Fix, OnHost, fix_option
+from etcd_cluster.common.units import size_text
+from etcd_cluster.etcd import paths
+from etcd_cluster.plan.rollout.rollout import restart_order
+from etcd_cluster.state.alarms import cluster_alarms
+from etcd_cluster.state.observed import Observation
+
+
+def without_snapshot_fix(observation: Observation) -> Fix:
+    """Return the commands that shrink the databases without a snapshot, or () if they cannot run.
+
+    check/defrag refuses to run while a member is down. It does not check the free space, and etcd
+    can crash if the disk fills up, so the administrator compares the sizes first.
+    """
+    if observation.unreachable:
+        return ()
+    names = restart_order(observation, observation.reached, ())
+    first = (names[0],)
+    room = size_text(min(host.disk_free for host in observation.hosts) // 2)
+    # All members have the same data, but only the one that got the request updates this value.
+    words = f"check that the smallest IN USE is below {room}. If it is not, free up space first"
+    actions: list[Action] = [
+        OnHost(members=first, command=f"{paths.CHECK}/compact && {paths.CHECK}/status"),
+        ByHand(task="compare_size_in_use", words=words),
+        *(OnHost(members=(name,), command=f"{paths.CHECK}/defrag") for name in names),
+    ]
+    if cluster_alarms(observation):
+        actions.append(OnHost(members=first, command=f"{paths.ETCDCTL} alarm disarm"))
+    return (fix_option(*actions, when="you need no snapshot of the previous values of keys"),)

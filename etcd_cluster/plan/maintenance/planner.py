@@ -1,0 +1,152 @@
+"""Plans `defrag`, `free-space` and `reboot`. Pure.
+
+An observation does not show whether these steps are done, so each planner also receives the steps
+that this run has completed. A second run repeats them, which is harmless. Their scripts are sent
+over SSH, so they also work on a cluster of an earlier version whose full database blocks `pulumi
+up`.
+"""
+
+from collections.abc import Collection, Sequence
+
+from etcd_cluster.advice.fixes import AGAIN, UP, fix_option
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.plan import refusals
+from etcd_cluster.plan.alarms import refuse_alarms
+from etcd_cluster.plan.links import unless_links_block
+from etcd_cluster.plan.lost_quorum import restore_options
+from etcd_cluster.plan.maintenance.steps import Compact, Defragment, Reboot, SaveSnapshot, TryWrite
+from etcd_cluster.plan.planner import refuse_any_change, refuse_foreign
+from etcd_cluster.plan.questions import unhealthy_members
+from etcd_cluster.plan.restore.unfinished import refuse_during_restore
+from etcd_cluster.plan.rollout.rollout import plan_leader_move, restart_order
+from etcd_cluster.plan.steps import DisarmAlarms, Plan, Refusal, Step
+from etcd_cluster.plan.unreachable import can_skip_unreachable, has_spare_member, refuse_unreachable
+from etcd_cluster.state.alarms import cluster_alarms, ended_alarms, without_quota
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.health import health_issues, repair_action
+from etcd_cluster.state.member_list import without_unreachable
+from etcd_cluster.state.observed import Observation
+
+
+def plan_defrag(
+    observation: Observation, desired: Desired, names: Collection[str], done: Sequence[Step]
+) -> Plan | Refusal:
+    """Plan to defragment the members in `names` one at a time, skipping those in `done`.
+
+    Refuse if the cluster is unhealthy. A full database alone does not count as unhealthy.
+    """
+    if unreachable := refuse_unreachable(observation, desired):
+        may_pause = desired.may_interrupt or has_spare_member(observation, desired)
+        names = observation.reached.keys() & names
+        if not (names and may_pause and can_skip_unreachable(observation, without_quota(desired))):
+            return refuse_any_change(observation, desired) or unreachable
+        desired = without_unreachable(observation, desired)
+        observation = copy_with(observation, unreachable=())
+    if refusal := _refuse_unhealthy(observation, without_quota(desired)):
+        return refusal
+    return _one_at_a_time(Defragment, remaining_members(Defragment, names, done), observation)
+
+
+def plan_free_space(
+    observation: Observation, desired: Desired, names: Collection[str], done: Sequence[Step]
+) -> Plan | Refusal:
+    """Plan a snapshot, compaction, defragmentation and test write, skipping steps in `done`.
+
+    An alarm is disarmed only if the data then fits into the quota.
+    """
+    defrag = plan_defrag(observation, desired, names, done)
+    if isinstance(defrag, Refusal):
+        return defrag
+    members = tuple(sorted(observation.reached.keys() & names))
+    done_kinds = set(map(type, done))
+    steps: list[Step] = []
+    if SaveSnapshot not in done_kinds:
+        steps.append(SaveSnapshot(members=members))
+    if Compact not in done_kinds:
+        steps.append(Compact(members=members))
+    steps += defrag
+    if cluster_alarms(observation):
+        if steps:
+            steps.append(DisarmAlarms(members=members, reason="if the data fits into the quota"))
+        elif ended_alarms(observation, desired):
+            steps.append(DisarmAlarms(members=members))
+        else:
+            return ()
+    if TryWrite not in done_kinds:
+        steps.append(TryWrite(members=members))
+    return tuple(steps)
+
+
+def plan_reboot(
+    observation: Observation,
+    desired: Desired,
+    names: Collection[str],
+    done: Sequence[Step],
+    danger: Refusal | None = None,
+) -> Plan | Refusal:
+    """Plan to reboot these members' hosts one at a time, or refuse.
+
+    `danger` is a refusal from the earlier inspection of the hosts, if any. One of the members may
+    be unhealthy if all others are healthy. It is then rebooted first.
+    """
+    remaining = remaining_members(Reboot, names, done)
+    unhealthy = unhealthy_members(observation, desired)
+    tolerated: set[str] = set()
+    if len(unhealthy) == 1:
+        tolerated = unhealthy.intersection(remaining, observation.reached)
+    if refusal := _refuse_unhealthy(observation, desired, tolerated):
+        return refusal
+    if untested := [
+        name for name in remaining if observation[name].current != observation[name].last_good
+    ]:
+        return refusals.refusal(
+            f"the last change of {refusals.comma_list(untested)} is not finished. "
+            "After a reboot, etcd would start with a file set that has passed no health check.",
+            fix_option(UP, AGAIN),
+        )
+    return danger or _one_at_a_time(Reboot, remaining, observation, tolerated)
+
+
+def remaining_members(kind: type[Step], names: Collection[str], done: Sequence[Step]) -> list[str]:
+    """Return the sorted `names` that have no step of type `kind` in `done`."""
+    finished = {step.members[0] for step in done if isinstance(step, kind)}
+    return sorted(set(names) - finished)
+
+
+def _one_at_a_time(
+    kind: type[Step],
+    names: Collection[str],
+    observation: Observation,
+    unhealthy: Collection[str] = (),
+) -> Plan | Refusal:
+    """Plan one step per member. The leader comes last, after leadership has moved."""
+    steps: list[Step] = []
+    for name in restart_order(observation, names, unhealthy):
+        steps += plan_leader_move(observation, name, unhealthy)
+        steps.append(kind(members=(name,), reason="unhealthy" if name in unhealthy else ""))
+    return unless_links_block(tuple(steps), observation)
+
+
+def _refuse_unhealthy(
+    observation: Observation, desired: Desired, tolerated: Collection[str] = ()
+) -> Refusal | None:
+    refusal = (
+        refuse_during_restore(observation, desired)
+        or refuse_foreign(observation, desired)
+        or refuse_unreachable(observation, desired)
+        or refuse_alarms(observation, desired)
+    )
+    if refusal:
+        return refusal
+    issues = [
+        issue for issue in health_issues(observation, desired) if issue.member not in tolerated
+    ]
+    if not issues:
+        return None
+    has_fix = any(issue.fix for issue in issues)
+    return refusals.refusal(
+        "not all members are healthy, and this command would interrupt one more.",
+        fix_option(repair_action(issues) if has_fix else UP, AGAIN),
+        *restore_options(observation, desired),
+        issues=issues,
+    )

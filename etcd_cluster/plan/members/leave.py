@@ -1,0 +1,168 @@
+"""Plans how a member leaves a running cluster. Pure."""
+
+from etcd_cluster.advice.health_issue import HealthIssue
+from etcd_cluster.plan.members import membership_refusals
+from etcd_cluster.plan.questions import (
+    quorum_of,
+    unconfigured_votes,
+    unlisted_members,
+    voting_entries,
+)
+from etcd_cluster.plan.refusals import FOREIGN
+from etcd_cluster.plan.rollout.upgrade import refuse_other_minor
+from etcd_cluster.plan.steps import ArchiveData, Plan, Refusal, RemoveMember
+from etcd_cluster.state.alarms import without_quota
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.health import health_issues, is_down
+from etcd_cluster.state.member_list import find_entry, is_entry_of, listed_entry, without_members
+from etcd_cluster.state.member_notes import NO_NOTES, MemberNotes
+from etcd_cluster.state.observed import Entry, Observation
+from etcd_cluster.state.unreachable import bring_back_option
+
+
+def plan_leave(
+    observation: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
+) -> Plan | Refusal:
+    """Plan to remove the member and archive its data, provided that the others keep quorum."""
+    if refusal := _refuse_unseen_cluster(observation, desired, name):
+        return refusal
+    if why_nothing_to_leave(observation, desired, name):
+        return ()
+    if not observation.has_quorum:
+        others = _other_recorded_members(observation, name)
+        return membership_refusals.leaving_without_quorum(
+            desired.target(name), others, health_issues(observation, desired), desired.stack
+        )
+    archive = ArchiveData(members=(name,), reason="this member was removed")
+    entry = listed_entry(observation, desired, name)
+    if entry is None:
+        return (archive,)
+    if refusal := _refuse_removal(observation, desired, name, entry, notes):
+        return refusal
+    reason = "its host is removed or replaced"
+    remove = RemoveMember(members=(name,), peer_url=entry.peer_url, reason=reason)
+    return (remove, archive) if name in observation.reached else (remove,)
+
+
+def can_skip_leave(
+    observation: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
+) -> bool:
+    """Return whether a member's machine can be replaced without removing the member first.
+
+    That requires that Pulumi deletes none of its data. The join of its successor then removes it.
+    Without quorum, the stack must not forget an unreachable host, which may return with its data.
+    """
+    if name in observation.reached:
+        return not observation[name].has_member_files
+    if desired.target(name).data_volume:
+        return notes.vm_deleted
+    is_kept_by_pulumi = name in desired.preflight.existing
+    return observation.has_other_host_key(name) or (is_kept_by_pulumi and observation.has_quorum)
+
+
+def why_nothing_to_leave(observation: Observation, desired: Desired, name: str) -> str:
+    """Return why the member `name` need not be removed from a cluster, or "" if it must be."""
+    if name in observation.foreign_hosts(desired.token_prefix, desired.known_cluster):
+        return f"{name} {FOREIGN}"
+    if not _is_cluster_seen(observation, name):
+        reasons = f" ({observation.unreachable_text})" if observation.unreachable_text else ""
+        return f"no reachable host reports a cluster that {name} could leave{reasons}"
+    entry = listed_entry(observation, desired, name)
+    if entry and not is_entry_of(entry, name):
+        return (
+            f"{name} is not a member of the cluster: the member at {entry.peer_url} is {entry.name}"
+        )
+    if not observation.has_quorum or entry or _was_removed(observation, name):
+        return ""
+    return f"{name} is not a member of the cluster"
+
+
+def _other_recorded_members(observation: Observation, name: str) -> set[str]:
+    return observation.identities.keys() - {name}
+
+
+def _is_cluster_seen(observation: Observation, name: str) -> bool:
+    """Return whether a host has quorum, or another host has the identity of a member."""
+    return observation.has_quorum or bool(_other_recorded_members(observation, name))
+
+
+def _was_removed(observation: Observation, name: str) -> bool:
+    """Return whether a member that etcd does not list was once in this cluster, by its token."""
+    host = observation.reached.get(name)
+    if host is None or host.token is None:
+        return False
+    return any(
+        other.token == host.token for other in observation.hosts_with_quorum if other.name != name
+    )
+
+
+def _refuse_unseen_cluster(observation: Observation, desired: Desired, name: str) -> Refusal | None:
+    """Return a refusal if no cluster is visible, but unreachable hosts may be running one."""
+    unreachable = {
+        other: reason for other, reason in observation.why_unreachable.items() if other != name
+    }
+    if not unreachable or _is_cluster_seen(observation, name):
+        return None
+    bring_back = bring_back_option(observation, desired, unreachable)
+    return membership_refusals.leaving_unseen_cluster(name, unreachable, bring_back, desired.stack)
+
+
+def _refuse_removal(
+    observation: Observation, desired: Desired, name: str, entry: Entry, notes: MemberNotes
+) -> Refusal | None:
+    # Without a preview, only this check prevents the removal of a member that could not rejoin with
+    # its new release.
+    if notes.returning:
+        refusal = refuse_other_minor(observation, desired, name, notes.returning)
+        if refusal:
+            return refusal
+    if entry.learner:
+        return None
+    return _refuse_weak_leave(observation, desired, name, notes)
+
+
+def _refuse_weak_leave(
+    observation: Observation, desired: Desired, name: str, notes: MemberNotes
+) -> Refusal | None:
+    """Return a refusal if the cluster could lose its quorum without this voter.
+
+    A voter that is down may leave if the healthy members are a majority of the rest:
+    the cluster is safer without it.
+    """
+    others = [host for host in observation.hosts_with_quorum if host.name != name]
+    healthy = [host for host in others if host.status and not host.status.learner]
+    if not healthy:
+        return membership_refusals.leaving_last(desired.target(name))
+    size = len(voting_entries(observation.member_list))
+    is_answering = name in observation.statuses
+    if not is_answering and len(healthy) + unconfigured_votes(observation, desired) >= quorum_of(
+        size - 1
+    ):
+        return None
+    unlisted = unlisted_members(observation, desired, desired.names)
+    issues = _issues_before_leave(
+        observation, without_members(observation, desired, unlisted), name
+    )
+    later = unlisted.intersection((*notes.newcomers, *desired.unconfigured))
+    missing = unlisted - later if size < len(desired.names) - len(later) else ()
+    if missing or issues:
+        return membership_refusals.leaving_a_weak_cluster(desired.target(name), missing, issues)
+    return None
+
+
+def _issues_before_leave(
+    observation: Observation, desired: Desired, name: str
+) -> list[HealthIssue]:
+    """Return the health issues of all other members, and of this one if it may still vote."""
+    may_vote = name not in observation.reached
+    if not may_vote and is_down(observation[name]):
+        # Members with a full database still vote, and get a larger quota only after this repair.
+        desired = without_quota(desired)
+    issues = [
+        issue for issue in health_issues(observation, desired) if issue.member != name or may_vote
+    ]
+    for peer_url in observation.failed:
+        entry = find_entry(observation.member_list, peer_url)
+        member = entry.name if entry and entry.name else peer_url
+        issues.append(HealthIssue(member=member, words="etcd does not answer"))
+    return issues

@@ -1,0 +1,251 @@
+"""Builds the refusals for members that may not join, leave or stop."""
+
+from collections.abc import Collection, Iterable, Mapping
+
+from etcd_cluster.advice.fixes import (
+    AGAIN,
+    UP,
+    ByHand,
+    ChangeRelease,
+    Command,
+    Fix,
+    FixOption,
+    Pulumi,
+    RemoveMembers,
+    RevertKeys,
+    Wait,
+    fix_option,
+)
+from etcd_cluster.advice.health_issue import HealthIssue
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.common.names import group_by_text
+from etcd_cluster.etcd.versions import Version
+from etcd_cluster.plan.questions import quorum_of
+from etcd_cluster.plan.refusals import DESTROY, PREVIOUS_MEMBERS, after_repair, comma_list, refusal
+from etcd_cluster.plan.steps import Refusal
+from etcd_cluster.state.desired import DesiredMember
+from etcd_cluster.state.health import repair_action
+from etcd_cluster.state.member_fixes import set_back_action
+from etcd_cluster.state.observed import Unreachable
+
+# Machines are replaced before the plan starts, so other members can be repaired only by a run
+# without this change.
+REPAIR_FIRST = fix_option(
+    RevertKeys(),
+    UP,
+    note="That run repairs the cluster, or shows how to. Make the change again after it.",
+)
+
+
+def unreachable_newcomer(host: Unreachable, fix: Fix) -> Refusal:
+    """Refuse a join because the new member's host is unreachable."""
+    return refusal(f"{host.name} cannot join: {host.problem} ({host.reason}).", *fix)
+
+
+def joining_unseen_cluster(
+    name: str, unreachable_text: str, bring_back: FixOption, stack: str
+) -> Refusal:
+    """Return the refusal to add a member when no reachable host is in the stack's cluster."""
+    return refusal(
+        f"{name} cannot join yet: no reachable host belongs to this stack's cluster, "
+        f"and these hosts are unreachable: {unreachable_text}.",
+        bring_back,
+        _status_option(stack),
+        retryable=True,
+    )
+
+
+def joining_without_quorum(name: str, issues: Iterable[HealthIssue], restore: Fix) -> Refusal:
+    """Refuse a join because the cluster has no quorum."""
+    problem = (
+        f"{name} cannot join: the cluster has no quorum, and without quorum it cannot add a member."
+    )
+    return _without_quorum(problem, issues, *restore)
+
+
+def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
+    """Refuse a join because too few of the other members are healthy."""
+    problem = (
+        f"{name} cannot join: "
+        f"the cluster with {name} needs more healthy members for quorum than there are now."
+    )
+    issues = tuple(issues)
+    note = f"That run repairs the other members, or shows how to. Add {name} again after it."
+    postpone = fix_option(RemoveMembers(members=(name,)), UP, note=note)
+    if any(issue.fix for issue in issues):
+        return after_repair(problem, issues)
+    return refusal(problem, postpone, issues=issues)
+
+
+def joining_with_another_minor(name: str, wanted: Version, running: Collection[Version]) -> Refusal:
+    """Refuse a join with a different minor version than the other members run.
+
+    The previous configuration may already have that release, for example in a paused upgrade.
+    """
+    minors = sorted({version.minor for version in running})
+    newest = max(running)
+    change = ChangeRelease(minor=newest.minor, version=str(newest))
+    return refusal(
+        f"{name} cannot join with etcd {wanted}, "
+        f"because the other members run {' and '.join(minors)}. "
+        "The release and the members change in separate runs.",
+        fix_option(change, UP, note=f"Change to {wanted} after {name} has joined."),
+        fix_option(PREVIOUS_MEMBERS, UP, when=f"{name} can wait until all members run {wanted}"),
+    )
+
+
+def lost_without_quorum(
+    names: Iterable[str], issues: Iterable[HealthIssue], restore: Fix
+) -> Refusal:
+    """Return the refusal for members that lost their data in a cluster without quorum."""
+    members = tuple(sorted(names))
+    problem = (
+        f"the data of {comma_list(members)} is missing, "
+        "and without quorum the cluster cannot replace a member. "
+        "Starting etcd without its data could lose acknowledged writes."
+    )
+    mount = ByHand(task="find_data", words="mount it at /opt/etcd/data", members=members)
+    find_data = fix_option(mount, AGAIN, when="the data is on a volume that is not mounted")
+    return _without_quorum(problem, issues, find_data, *restore)
+
+
+def only_a_minority_configured(removed: Collection[str], restore: Fix) -> Refusal:
+    """Return the refusal for a cluster that has no quorum without the `removed` members."""
+    return refusal(
+        f"the cluster has no quorum without {comma_list(removed)}, "
+        "which the configuration does not have any more. "
+        "Without quorum it cannot remove a member.",
+        *restore,
+    )
+
+
+def removing_from_a_weak_cluster(names: Iterable[str], issues: Iterable[HealthIssue]) -> Refusal:
+    """Refuse to remove members while a remaining member is unhealthy."""
+    return after_repair(
+        f"{comma_list(names)} cannot be removed yet: "
+        "members that stay are unhealthy, and the cluster could lose its quorum.",
+        issues,
+    )
+
+
+def leaving_unseen_cluster(
+    name: str, unreachable: Mapping[str, str], bring_back: FixOption, stack: str
+) -> Refusal:
+    """Return the refusal to remove a member that a cluster on unreachable hosts may need."""
+    reasons = "; ".join(group_by_text(sorted(unreachable.items())))
+    return refusal(
+        f"{name} cannot leave yet: no reachable host reports a cluster, "
+        f"and these hosts are unreachable: {reasons}. Their cluster may need {name}.",
+        bring_back,
+        _status_option(stack),
+        fix_option(DESTROY, when="you want to delete the cluster", loses_data=True),
+        retryable=True,  # hosts that boot answer later
+    )
+
+
+def leaving_without_quorum(
+    member: DesiredMember, others: Iterable[str], issues: Iterable[HealthIssue], stack: str
+) -> Refusal:
+    """Return the refusal to remove a member from a cluster that has no quorum."""
+    return refusal(
+        f"{member.name} cannot leave: the cluster of {comma_list(others)} has no quorum, "
+        "and without quorum it cannot remove a member.",
+        _postpone_option(member),
+        _status_option(stack),
+        issues=filter(_can_bring_vote, issues),
+    )
+
+
+def leaving_a_weak_cluster(
+    member: DesiredMember, absent: Collection[str], issues: Iterable[HealthIssue]
+) -> Refusal:
+    """Return the refusal to remove a member while others are `absent` or unhealthy."""
+    problem = (
+        f"{member.name} cannot leave yet: "
+        "other members are missing or unhealthy, and the cluster could lose its quorum."
+    )
+    missing = [
+        HealthIssue(member=other, words="the member is not in the cluster at the moment")
+        for other in sorted(absent)
+    ]
+    # Pulumi starts all replacements of a run at once, so the absent members may join shortly.
+    issues = dict.fromkeys([*missing, *issues])
+    return refusal(problem, _postpone_option(member), issues=issues, retryable=bool(absent))
+
+
+def leaving_last(member: DesiredMember) -> Refusal:
+    """Return the refusal to remove a member when no other voting member responds."""
+    name = member.name
+    snapshot = ByHand(task="take_snapshot", words="take a snapshot")
+    return refusal(
+        f"{name} cannot leave: no other voting member answers, "
+        f"and without {name} the cluster and its data are lost.",
+        fix_option(set_back_action(member), UP),
+        fix_option(snapshot, DESTROY, when="you want to delete the cluster", loses_data=True),
+    )
+
+
+def stopping_needed_member(
+    name: str, size: int, healthy: int, issues: Iterable[HealthIssue]
+) -> Refusal:
+    """Refuse to stop a member that the cluster needs for quorum."""
+    problem = (
+        f"{name} cannot be stopped: {healthy} of the other members are healthy, "
+        f"but a cluster of {size} needs {quorum_of(size)} for quorum."
+    )
+    if issues := tuple(dict.fromkeys(issues)):
+        repair = fix_option(repair_action(issues), AGAIN, when="no repair needs 'pulumi up'")
+        return refusal(problem, REPAIR_FIRST, repair, issues=issues)
+    wait = fix_option(Wait(until="the other members are healthy voters"), AGAIN)
+    return refusal(problem, wait, REPAIR_FIRST)
+
+
+def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: str) -> Refusal:
+    """Return the refusal to stop a member that a quorum on unreachable hosts may need."""
+    return _without_quorum(
+        f"{name} cannot be stopped: "
+        f"no reachable host reports a cluster, but a cluster may need {name}.",
+        issues,
+        copy_with(REPAIR_FIRST, when="the configuration has changed"),
+        fix_option(Pulumi(arguments=("refresh",)), AGAIN, when="VMs were deleted"),
+        _status_option(stack),
+    )
+
+
+def _without_quorum(
+    problem: str, issues: Iterable[HealthIssue], *fix_options: FixOption
+) -> Refusal:
+    """Build a refusal for a lost quorum. Its fix starts with member repairs, if they can help."""
+    if repairable := tuple(filter(_can_bring_vote, issues)):
+        return after_repair(problem, repairable, *fix_options)
+    return refusal(problem, *fix_options)
+
+
+def _can_bring_vote(issue: HealthIssue) -> bool:
+    """Return whether fixing this issue helps a cluster regain quorum.
+
+    Members without a fix only report that they have no leader. A host with a new SSH host key has
+    no data, so it cannot vote.
+    """
+    return bool(issue.fix) and not issue.has_other_host_key
+
+
+def _status_option(stack: str) -> FixOption:
+    """Return the fix option to run `status`, which shows how to restore the cluster.
+
+    The commands that remove or stop a member lack the full configuration, so they cannot show that.
+    """
+    return fix_option(
+        Command(arguments=("status",), stack=stack),
+        when="a majority of the members is lost for good",
+        note="It shows how the cluster can continue.",
+    )
+
+
+def _postpone_option(member: DesiredMember) -> FixOption:
+    """Return the fix option that reverts this member's change, to repair the others first.
+
+    A member leaves its machine before the plan starts, so the repair needs a separate run.
+    """
+    note = f"That run repairs the cluster, or shows how to. Change {member.name} again after it."
+    return fix_option(set_back_action(member), UP, note=note)

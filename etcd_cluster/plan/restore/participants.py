@@ -1,0 +1,215 @@
+"""Decides which members take part in a restore, and refuses if others could return. Pure.
+
+Two of three hosts with the previous data would form a quorum of the previous cluster.
+"""
+
+from collections.abc import Collection, Iterable
+
+from etcd_cluster.advice.fixes import (
+    AGAIN,
+    Again,
+    BringBack,
+    ByHand,
+    Command,
+    Fix,
+    MoveAway,
+    SwitchOff,
+    fix_option,
+)
+from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.plan.lost_quorum import install_before_restore, restore_options
+from etcd_cluster.plan.questions import restoring_members, with_only
+from etcd_cluster.plan.refusals import RESTORE, comma_list, mixed_up_hosts, refusal
+from etcd_cluster.plan.restore.unfinished import (
+    abort_obstacle,
+    begun_restore,
+    has_restored_majority,
+    is_committed,
+    original_members,
+    refuse_during_abort,
+    restore_command,
+    restore_participants,
+)
+from etcd_cluster.plan.steps import Refusal
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.member_list import without_members
+from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.restores import RestoreRecord
+from etcd_cluster.state.subject import is_in_program
+from etcd_cluster.state.unreachable import RECORD_LOGIN, bring_back_option
+
+BY_HAND_PAGE = manual_page("recovery-by-hand")
+
+
+def participants(
+    observation: Observation, desired: Desired, lost: Collection[str]
+) -> Desired | Refusal:
+    """Return the desired state limited to the members that get the snapshot, or a refusal.
+
+    `lost` contains the names given with --lost.
+    """
+    if aborting := refuse_during_abort(observation, desired):
+        return aborting
+    if begun := begun_restore(observation):
+        return _participants_of_begun(observation, desired, lost, begun)
+    return _participants_of_new(observation, desired, lost)
+
+
+def _participants_of_new(
+    observation: Observation, desired: Desired, lost: Collection[str]
+) -> Desired | Refusal:
+    """Return the participants of a new restore: all members except lost and reinstalled hosts.
+
+    Without quorum, the member of a reinstalled host cannot leave, so `pulumi up` installs nothing
+    there. Such a host has no data that could form a second cluster. It is skipped, and joins after
+    the restore.
+    """
+    configured = set(desired.names)
+    peers = {name for host in observation.hosts for name in host.peers}
+    if unconfigured := peers - configured - set(lost):
+        return _refuse_removed_members(unconfigured.union(observation.why_unreachable), lost)
+    bare = set(reinstalled_members(observation))
+    usable = set(observation.reached) - bare
+    if wrong_lost := refuse_wrong_lost(
+        observation, desired, lost, expected=configured, usable=usable
+    ):
+        return wrong_lost
+    if remaining := configured - set(lost) - bare:
+        return with_only(desired, remaining)
+    return _refuse_no_host(observation, desired, lost)
+
+
+def _participants_of_begun(
+    observation: Observation, desired: Desired, lost: Collection[str], begun: RestoreRecord
+) -> Desired | Refusal:
+    """Return the participants of an unfinished restore: the members that it started with.
+
+    A host that was rebuilt since then no longer takes part, and rejoins after the restore.
+    """
+    original = original_members(begun)
+    with_part = restore_participants(observation, begun.token)
+    usable = with_part.difference(reinstalled_members(observation))
+    if wrong_lost := refuse_wrong_lost(
+        observation, desired, lost, expected=original, usable=usable
+    ):
+        return wrong_lost
+    without_part = frozenset(original - with_part)
+    if not has_restored_majority(observation, begun):
+        return _refuse_too_few(observation, desired, without_part)
+    return without_members(observation, with_only(desired, original), without_part)
+
+
+def reinstalled_members(observation: Observation) -> tuple[str, ...]:
+    """Return the members that a restore skips because their hosts have no etcd installed."""
+    return tuple(sorted(host.name for host in observation.hosts if host.is_bare))
+
+
+def refuse_wrong_lost(
+    observation: Observation,
+    desired: Desired,
+    lost: Collection[str],
+    *,
+    expected: set[str],
+    usable: set[str],
+) -> Refusal | None:
+    """Return a refusal if --lost names a `usable` host or omits an unreachable `expected` one."""
+    if answering := usable.intersection(lost):
+        really_lost = sorted(set(lost) - answering)
+        option = ("--lost", ",".join(really_lost)) if really_lost else ()
+        return refusal(
+            f"the hosts of {comma_list(answering)} answer, so they are not lost.",
+            fix_option(Again(remove=("--lost",), add=option)),
+        )
+    needed = expected.difference(lost)
+    if unreachable := tuple(host for host in observation.unreachable if host.name in needed):
+        relevant = Observation(hosts=observation.hosts, unreachable=unreachable)
+        return refuse_unreachable_hosts(relevant, desired, lost)
+    return None
+
+
+def refuse_unreachable_hosts(
+    observation: Observation, desired: Desired, lost: Collection[str] = ()
+) -> Refusal:
+    """Refuse a restore because unreachable hosts could return and form a second cluster."""
+    if mixed_up := mixed_up_hosts(observation.mixed_up):
+        return mixed_up
+    # The new host key of a member cannot be configured if the member itself is not.
+    if reinstalled := [
+        name for name in desired.unconfigured if observation.has_other_host_key(name)
+    ]:
+        return _refuse_removed_members(reinstalled, lost)
+    return refusal(
+        "a restore needs the hosts of all members, "
+        f"and these are unreachable: {observation.unreachable_text}. "
+        "If they return later with their old data, "
+        "they can become a second cluster that accepts writes.",
+        *_options_to_reach(observation, desired, lost),
+        fix_option(
+            _again_with_lost(observation.why_unreachable, lost), when="they are lost for good"
+        ),
+    )
+
+
+def _options_to_reach(observation: Observation, desired: Desired, lost: Collection[str]) -> Fix:
+    """Return the fix options for reaching the unreachable hosts during a restore.
+
+    A restore cannot read the user's Pulumi program, and without quorum the preview stops `up`.
+    """
+    if not is_in_program(desired):
+        return (bring_back_option(observation, desired),)
+    reinstalled = [host.name for host in observation.unreachable if host.has_other_host_key]
+    if reinstalled and observation.hosts:
+        note = "Their members join after the restore."
+        when = f"you have reinstalled {comma_list(reinstalled)}"
+        return (fix_option(_again_with_lost(reinstalled, lost), when=when, note=note),)
+    fix_options = [bring_back_option(observation, desired)]
+    if any(host.refused for host in observation.unreachable):
+        fix_options.append(RECORD_LOGIN)
+    return tuple(fix_options)
+
+
+def _again_with_lost(names: Iterable[str], lost: Collection[str]) -> Again:
+    all_lost = ",".join(sorted({*lost, *names}))
+    return Again(remove=("--lost",) if lost else (), add=("--lost", all_lost))
+
+
+def _refuse_removed_members(names: Iterable[str], lost: Collection[str]) -> Refusal:
+    members = tuple(sorted(names))
+    return refusal(
+        "the cluster has members that are unreachable, "
+        f"or not in the configuration any more: {comma_list(members)}. "
+        "With their data, they can become a second cluster that accepts writes.",
+        fix_option(SwitchOff(members=members), _again_with_lost(members, lost)),
+    )
+
+
+def _refuse_no_host(observation: Observation, desired: Desired, lost: Collection[str]) -> Refusal:
+    if bare := reinstalled_members(observation):
+        return refusal(
+            f"a restore needs a host with etcd, and etcd is not installed on {comma_list(bare)}.",
+            install_before_restore(observation),
+        )
+    return refusal(
+        f"a restore needs at least one of the hosts ({comma_list(desired.names)}).",
+        fix_option(BringBack(members=tuple(sorted(lost))), Again(remove=("--lost",))),
+        *restore_options(observation, desired),
+    )
+
+
+def _refuse_too_few(
+    observation: Observation, desired: Desired, without_part: Iterable[str]
+) -> Refusal:
+    problem = (
+        f"the restore of {desired.cluster} that has started cannot be finished: "
+        f"{comma_list(without_part)} lost the restored data, "
+        "and the other members are not a majority."
+    )
+    if not abort_obstacle(observation):
+        return refusal(problem, fix_option(restore_command(desired, "--abort"), AGAIN))
+    if is_committed(observation):  # so the restored data is in place on the remaining hosts
+        forget = MoveAway(members=restoring_members(observation), paths=(RESTORE,))
+        status = Command(arguments=("status",), stack=desired.stack)
+        note = "It shows how the cluster can continue with the restored data."
+        return refusal(problem, fix_option(forget, status, note=note))
+    words = f"restore the snapshot by hand, as {BY_HAND_PAGE} describes"
+    return refusal(problem, fix_option(ByHand(task="restore_by_hand", words=words)))

@@ -1,0 +1,143 @@
+"""Tracks the progress of an unfinished restore, and refuses other changes until it ends. Pure."""
+
+from collections.abc import Iterable
+
+from etcd_cluster.advice.fixes import Command, Fix, fix_option
+from etcd_cluster.plan.questions import names_of, quorum_of, restoring_members
+from etcd_cluster.plan.refusals import comma_list, refusal
+from etcd_cluster.plan.steps import Refusal
+from etcd_cluster.state.desired import Desired, DesiredMember
+from etcd_cluster.state.observed import Observation, ObservedHost
+from etcd_cluster.state.restores import RestoreRecord, Undo
+
+
+def refuse_during_restore(observation: Observation, desired: Desired) -> Refusal | None:
+    """Return a refusal if a restore or its abort is unfinished."""
+    if aborting := refuse_during_abort(observation, desired):
+        return aborting
+    begun = restoring_members(observation)
+    if not begun:
+        return None
+    return refusal(
+        f"the restore of {desired.cluster} is not finished on {comma_list(begun)}, "
+        "so nothing else is changed.",
+        *options_to_end_restore(observation, desired),
+    )
+
+
+def refuse_during_abort(observation: Observation, desired: Desired) -> Refusal | None:
+    """Return a refusal if `restore --abort` has started and is unfinished."""
+    if not _is_aborting(observation):
+        return None
+    return refusal(
+        f"the restore of {desired.cluster} is being aborted, and this is not finished on "
+        f"{comma_list(restoring_members(observation))}, so nothing else is changed.",
+        fix_option(restore_command(desired, "--abort")),
+    )
+
+
+def options_to_end_restore(observation: Observation, desired: Desired) -> Fix:
+    """Return the fix options that finish or, if possible, abort an unfinished restore."""
+    finish = restore_command(desired)
+    if abort_obstacle(observation):
+        return (fix_option(finish, note="This finishes it."),)
+    abort = restore_command(desired, "--abort")
+    return (
+        fix_option(finish, when="you want to finish it"),
+        fix_option(abort, when="you want to abort it and get the previous data back"),
+    )
+
+
+def restore_command(desired: Desired, *options: str) -> Command:
+    """Return the `restore` command for this stack, with these options."""
+    return Command(arguments=("restore", *options), stack=desired.stack)
+
+
+def abort_obstacle(observation: Observation) -> str:
+    """Return why the unfinished restore cannot be aborted; "" if it can, or if there is none."""
+    begun = begun_restore(observation)
+    if begun is None:
+        return ""
+    if is_committed(observation):
+        return (
+            "it has started to open the client ports, "
+            "so clients may have written to the restored data"
+        )
+    if not all(undo_state(observation[name]) for name in restoring_members(observation)):
+        return (
+            "an earlier version of this program started it, "
+            "and did not keep the previous identities of the members"
+        )
+    lost = names_of(
+        host for host in observation.hosts if host.restore and host.restore.former_data_lost
+    )
+    # If the restore cannot be finished either, only the other hosts' previous data is left.
+    if lost and not _is_aborting(observation) and has_restored_majority(observation, begun):
+        return f"the previous data of {comma_list(lost)} does not exist any more"
+    return ""
+
+
+def begun_restore(observation: Observation) -> RestoreRecord | None:
+    """Return the details that a host saved about an unfinished restore, or None if none has."""
+    return next((host.restore for host in observation.hosts if host.has_begun_restore), None)
+
+
+def members_still_restoring(
+    observation: Observation, removed: Iterable[DesiredMember]
+) -> tuple[DesiredMember, ...]:
+    """Return the `removed` members that take part in an unfinished restore.
+
+    They cannot leave until it ends.
+    """
+    begun = begun_restore(observation)
+    if begun is None:
+        return ()
+    return tuple(target for target in removed if target.name in original_members(begun))
+
+
+def original_members(begun: RestoreRecord) -> set[str]:
+    """Return the names of the members with which the restore started."""
+    return {member.partition("=")[0] for member in begun.members.split(",")}
+
+
+def restore_participants(observation: Observation, token: str) -> set[str]:
+    """Return the members whose hosts have prepared or completed the restore with this token."""
+    return {host.name for host in observation.hosts if _has_part(host, token)}
+
+
+def has_restored_majority(observation: Observation, begun: RestoreRecord) -> bool:
+    """Return whether a majority of the original members still takes part in the restore."""
+    original = original_members(begun)
+    return len(original & restore_participants(observation, begun.token)) >= quorum_of(
+        len(original)
+    )
+
+
+def is_finished_somewhere(observation: Observation, token: str) -> bool:
+    """Return whether the restore has finished on some host, so that its client port is open."""
+    return any(host.restore is None and _has_part(host, token) for host in observation.hosts)
+
+
+def is_committed(observation: Observation) -> bool:
+    """Return whether a restore has started to open client ports, so that it cannot be aborted."""
+    begun = begun_restore(observation)
+    is_finished = begun is not None and is_finished_somewhere(observation, begun.token)
+    return is_finished or "impossible" in map(undo_state, observation.hosts)
+
+
+def undo_state(host: ObservedHost) -> Undo:
+    """Return whether the restore on this host can be aborted, or how far its abort has got.
+
+    The result is "" if the host has no unfinished restore.
+    """
+    return host.restore.undo if host.restore else ""
+
+
+def _is_aborting(observation: Observation) -> bool:
+    return any(undo_state(host) in {"begun", "returned"} for host in observation.hosts)
+
+
+def _has_part(host: ObservedHost, token: str) -> bool:
+    has_record = host.restore is not None and host.restore.token == token
+    has_identity = host.identity is not None and host.identity.token == token
+    return has_record or has_identity

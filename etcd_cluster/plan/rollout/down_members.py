@@ -1,0 +1,135 @@
+"""Plans to start or repair unresponsive members, before anything else changes. Pure."""
+
+from collections.abc import Collection
+
+from etcd_cluster.plan.questions import (
+    can_repairs_bring_quorum,
+    has_healthy_majority,
+    names_of,
+    outdated_members,
+    reached_members,
+)
+from etcd_cluster.plan.steps import Plan, RepairOwner, RestartFrozen, Start, SwitchFileSet
+from etcd_cluster.state.desired import Desired, DesiredMember
+from etcd_cluster.state.health import is_outdated
+from etcd_cluster.state.member_list import listed_entry, matches_entry
+from etcd_cluster.state.observed import Observation, ObservedHost
+from etcd_cluster.state.rebuilds import is_repaired_by_rebuild
+
+
+def can_start(observation: Observation, desired: Desired, target: DesiredMember) -> bool:
+    """Return whether the member is stopped and has its data, current files and a writable disk."""
+    host = observation[target.name]
+    if host.unit.is_started or host.read_only or is_outdated(host, target):
+        return False
+    return _has_member_data(observation, desired, target.name)
+
+
+def plan_starts(observation: Observation, desired: Desired) -> Plan:
+    """Plan the starts and repairs that need no new files, so they can precede a join."""
+    reached = reached_members(observation, desired)
+    if stopped := names_of(target for target in reached if can_start(observation, desired, target)):
+        return (Start(members=stopped, reason="not running"),)
+    return plan_frozen_restart(observation, desired) or plan_owner_repair(observation, desired)
+
+
+def down_and_outdated(observation: Observation, desired: Desired) -> list[str]:
+    """Return the members that are down, have their data and are not on the desired file set."""
+    return [
+        name
+        for name in outdated_members(observation, desired)
+        if observation[name].status is None and not observation[name].read_only
+        if _has_member_data(observation, desired, name)
+    ]
+
+
+def plan_start_outdated(observation: Observation, down: Collection[str]) -> Plan:
+    """Plan to start the members in `down` without a health check, which needs all of them back.
+
+    An interrupted run may have left a member on a file set that was never healthy. This may be why
+    the member is down, so it switches to the desired file set. A stopped member starts with the
+    file set that it has, but only if the cluster has quorum: without quorum nothing is changed.
+    """
+    if untested := tuple(name for name in down if _has_untested_file_set(observation[name])):
+        return (SwitchFileSet(members=untested, reason="down since an interrupted change"),)
+    stopped = tuple(name for name in down if not observation[name].unit.is_started)
+    if stopped and observation.has_quorum:
+        return (Start(members=stopped, reason="not running"),)
+    return ()
+
+
+def plan_frozen_restart(observation: Observation, desired: Desired) -> Plan:
+    """Plan to kill and restart members whose etcd process hangs, keeping their current files.
+
+    They do not vote, so the restart needs no quorum and may restore it.
+    """
+    frozen = tuple(
+        name
+        for name in names_of(reached_members(observation, desired))
+        if observation[name].frozen
+        and observation[name].current
+        and _has_member_data(observation, desired, name)
+    )
+    return (RestartFrozen(members=frozen, reason="etcd is frozen"),) if frozen else ()
+
+
+def plan_owner_repair(observation: Observation, desired: Desired) -> Plan:
+    """Plan to repair members that crash or do not answer because their files have the wrong owner.
+
+    This program repairs the owner when it starts a member, but systemd does not. The step comes
+    before all steps that need healthy members, because those may need the quorum that it restores.
+    """
+    hosts = [
+        observation[name]
+        for name in names_of(reached_members(observation, desired))
+        if observation[name].has_wrong_owner and _has_member_data(observation, desired, name)
+    ]
+    if failed := names_of(host for host in hosts if host.unit.has_failed):
+        return (Start(members=failed, reason="the user etcd gets its files back"),)
+    # etcd reads its certificates at each handshake, so it needs no restart.
+    silent = names_of(host for host in hosts if host.runs_without_answer and not host.runs_as_other)
+    return (RepairOwner(members=silent),) if silent else ()
+
+
+def members_to_renew(observation: Observation, desired: Desired) -> tuple[str, ...]:
+    """Return the running but unresponsive members that need only new certificates.
+
+    Members with expired certificates still vote over open connections, which a restart would close.
+    If their certificates were changed one at a time, no member would pass its health check. Without
+    quorum, the expired ones cannot be told from the others, so all running members with outdated
+    certificates are returned. If too few members are left for a quorum, renewal does not help.
+    """
+    outdated = outdated_members(observation, desired)
+    renewable = tuple(
+        name for name in outdated if _can_renew(observation[name], desired.target(name))
+    )
+    if not observation.has_quorum and not has_healthy_majority(observation, desired):
+        return renewable if can_repairs_bring_quorum(observation, desired) else ()
+    return tuple(name for name in renewable if _is_rejected_by_clients(observation[name]))
+
+
+def _has_member_data(observation: Observation, desired: Desired, name: str) -> bool:
+    """Return whether the host has the data of the member that is in etcd's member list."""
+    host = observation[name]
+    if not host.data:
+        return False
+    if not observation.has_quorum:
+        return True  # the member list cannot be read
+    entry = listed_entry(observation, desired, name)
+    if entry is None or is_repaired_by_rebuild(host, desired):
+        return False
+    return host.identity is None or matches_entry(host, entry)
+
+
+def _has_untested_file_set(host: ObservedHost) -> bool:
+    """Return whether neither the member's active nor its running files are marked as healthy."""
+    return host.last_good is None or host.last_good not in {host.current, host.running}
+
+
+def _can_renew(host: ObservedHost, target: DesiredMember) -> bool:
+    """Return whether the member is running and can switch file sets without a restart."""
+    return host.unit.is_started and host.restart == target.file_set.restart
+
+
+def _is_rejected_by_clients(host: ObservedHost) -> bool:
+    return host.status is None and any(certificate.is_wrong for certificate in host.served)

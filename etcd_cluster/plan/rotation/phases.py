@@ -1,0 +1,114 @@
+"""Decides the phases in which a running cluster gets new certificate authorities (CAs). Pure.
+
+Every input has a result. Each `pulumi up` does one phase. A phase is complete only after a rollout
+in which every member was healthy, in a process started with the trust bundles of that phase.
+"""
+
+from etcd_cluster.state.authorities import Rotation
+
+
+def next_phase(
+    last: Rotation, generation: int, *, revoked: bool, new_clients: bool = False
+) -> Rotation | str:
+    """Return the CA rotation phase that follows `last`, or why `generation` is not allowed.
+
+    `new_clients` means that clients may be connected that the last `check` phase did not accept.
+    """
+    if last.phase == "done" and generation == last.generation + 1:
+        return Rotation(generation=generation, phase="trust", revoked=revoked, attempt=last.attempt)
+    if last.phase == "trust" and generation == last.generation - 1:
+        return Rotation(generation=generation)  # the rotation is cancelled
+    if generation != last.generation:
+        return _why_refused(last)
+    revoked = revoked or last.revoked  # otherwise, members trust a stolen key again
+    if last.phase == "trust":
+        return Rotation(generation=generation, phase="sign", revoked=revoked, attempt=0)
+    needs_check = new_clients or not last.has_passed_check
+    if last.phase != "done" and needs_check and not revoked:
+        attempt = last.attempt + 1
+        return Rotation(generation=generation, phase="check", revoked=False, attempt=attempt)
+    return Rotation(generation=generation, phase="done", revoked=False, attempt=0)
+
+
+def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
+    """Return the phase from which a CA rotation continues: `last`, unless it was being cancelled.
+
+    `last` is a completed `trust` phase.
+    `begun` is the phase that the last run started. If that was a cancellation, some members may
+    trust only the previous CA, so the result is the state before `trust`. It has a new attempt
+    number, so `trust` counts again only once that attempt is complete.
+    """
+    if begun == last or begun.phase == "sign":
+        return last
+    return Rotation(generation=last.generation - 1, attempt=last.attempt + 1)
+
+
+def _why_refused(last: Rotation) -> str:
+    current = last.generation
+    match last.phase:
+        case "done":
+            reason = "the CAs have"
+            purpose = f"to keep them, or {current + 1} to replace them"
+        case "trust":
+            reason = f"generation {current - 1} is being replaced by"
+            purpose = f"to continue, or {current - 1} to cancel this"
+        case _:
+            reason = "certificates are already signed by"
+            purpose = "to finish the rotation"
+    return f"is not possible, because {reason} generation {current}. Write {current} {purpose}"
+
+
+def describe_phase(last: Rotation, now: Rotation, quiet: str, *, by_hand: bool = True) -> str:
+    """Describe what this run does for a CA rotation, or return "" if there is none.
+
+    `quiet` is limits.quiet as text. `by_hand` means that some client has no configured hosts.
+    """
+    if now.phase == last.phase == "done":
+        return ""
+    text = f"rotation of the certificate authorities, {now}: {_effect_of_phase(last, now, quiet)}"
+    if now.phase == "done":
+        return text
+    has_new_client_files = now.trust("client").signs > last.trust("client").signs
+    files = "give every client its new files, then " if has_new_client_files and by_hand else ""
+    return f"{text}. After this run, {files}run 'pulumi up' again for the next phase"
+
+
+def _effect_of_phase(last: Rotation, now: Rotation, quiet: str) -> str:
+    previous = f"generation {now.generation - 1}"
+    new = f"generation {now.generation}"
+    match now.phase:
+        case "trust" if now.revoked:
+            return (
+                f"each member restarts once, "
+                f"and then refuses all clients with files of {previous}. "
+                f"Members still accept {previous} from each other, "
+                "because the cluster would lose its quorum without it"
+            )
+        case "trust":
+            return f"each member restarts once, and then trusts {previous} and {new}"
+        case "sign" if now.revoked:
+            restart = "" if last.revoked else "Each member restarts once. "
+            return (
+                f"all members get new keys, and certificates of {new}. "
+                f"{restart}Clients with files of {previous} are refused"
+            )
+        case "sign":
+            return (
+                f"all members and clients get new keys, and certificates of {new}. "
+                f"No member restarts. Clients with files of {previous} can still connect"
+            )
+        case "check":
+            return (
+                f"each member in turn trusts only {new}, the first one for {quiet}, "
+                f"to find clients that still use {previous}. Each restarts before and after that. "
+                f"All members keep {previous} in this run"
+            )
+        case "done" if now.generation < last.generation:
+            return (
+                f"the rotation is cancelled. Each member restarts once, and then trusts only {new}"
+            )
+        case _:
+            return (
+                f"each member restarts once, and then trusts only {new}. "
+                f"Clients with files of {previous} are refused"
+            )

@@ -1,0 +1,94 @@
+"""Loads SSH certificates and public keys from this machine.
+
+A certificate is often valid for only a few hours, so a stack stores its path and each login reads
+the file again.
+"""
+
+import base64
+import os
+from collections.abc import Sequence
+from contextlib import suppress
+from copy import copy
+from pathlib import Path
+
+from etcd_cluster.common.decoding import read_user_text
+from etcd_cluster.ssh.library import asyncssh
+
+CERTIFICATE = "-cert.pub"
+FIDO = b"sk-"  # algorithm prefix of security keys, which can sign only through an agent
+USER_CERTIFICATE = 1
+
+
+def identity_keys(name: str, known: Sequence[asyncssh.SSHKeyPair]) -> list[asyncssh.SSHKeyPair]:
+    """Return the key pairs for a certificate or public key file, the certified one first.
+
+    The private key must be in `known` or next to the file. Otherwise the result is empty.
+    """
+    path = _public_path(name)
+    certificate = _read_certificate(path)
+    try:
+        public = certificate.key if certificate else asyncssh.import_public_key(_content(path))
+    except (OSError, ValueError):
+        return []
+    with suppress(OSError, ValueError):  # a key with a passphrase must come from the agent
+        private_path = Path(str(path).removesuffix(CERTIFICATE).removesuffix(".pub"))
+        beside = asyncssh.import_private_key(_content(private_path))
+        if not beside.algorithm.startswith(FIDO):
+            known = [*known, *asyncssh.load_keypairs([beside])]
+    key = next((key for key in known if key.public_data == public.public_data), None)
+    if key is None or certificate is None:
+        return [key] if key else []
+    certified = copy(key)
+    certified.set_certificate(certificate)
+    return [certified, key]
+
+
+def identity_problem(name: str | None, offered: Sequence[asyncssh.SSHKeyPair]) -> str:
+    """Return why the SSH identity file `name` or an offered certificate is unusable, or ""."""
+    if name:
+        path = _public_path(name)
+        if problem := _validity_problem(_read_certificate(path), name):
+            return problem
+        if not os.path.isfile(path):
+            return f"this machine has no file {name}. Get this file, or correct `identity_file`"
+        if not identity_keys(name, offered):
+            return (
+                f"{name} is no certificate or public key, or its private key is missing. "
+                "Load the private key into the SSH agent, or correct `identity_file`"
+            )
+    for key in offered:
+        with suppress(ValueError):
+            line = key.algorithm + b" " + base64.b64encode(key.public_data)
+            if problem := _validity_problem(asyncssh.import_certificate(line), "in the SSH agent"):
+                return problem
+    return ""
+
+
+def _validity_problem(certificate: asyncssh.SSHCertificate | None, name: str) -> str:
+    try:
+        if isinstance(certificate, asyncssh.public_key.SSHOpenSSHCertificate):
+            certificate.validate(USER_CERTIFICATE, None)
+    except ValueError as error:
+        if "expired" in str(error):
+            return f"the SSH certificate {name} has expired. Get a new certificate"
+        if "not yet valid" in str(error):
+            return f"the SSH certificate {name} is not valid yet. Check the clocks"
+    return ""
+
+
+def _public_path(name: str) -> Path:
+    """Return the path of the certificate next to a private key, as ssh does, or else `name`."""
+    path = os.path.expanduser(name)
+    return Path(path + CERTIFICATE if os.path.isfile(path + CERTIFICATE) else path)
+
+
+def _read_certificate(path: Path) -> asyncssh.SSHCertificate | None:
+    try:
+        return asyncssh.import_certificate(_content(path))
+    except (OSError, ValueError):
+        return None
+
+
+def _content(path: Path) -> bytes:
+    """Return a key file in UTF-8. asyncssh rejects a string with a non-ASCII comment."""
+    return read_user_text(path).encode()

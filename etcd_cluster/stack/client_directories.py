@@ -1,0 +1,79 @@
+"""Manages the client directories on the operator's machine, and tells which cluster owns them."""
+
+from collections.abc import Collection, Iterable
+from contextlib import suppress
+from pathlib import Path
+
+from pydantic import Field
+
+from etcd_cluster.common.record import Record
+from etcd_cluster.stack.folders import Folders
+from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD, authority_digests
+
+REMOVAL = "-client-files"  # name suffix of the command whose input is `ClientFiles`
+FILES = (CA, CERTIFICATE, KEY)
+ARCHIVE = "clients"  # dated directories in `.recovery`, for keys that another stack displaced
+
+
+class ClientFiles(Record):
+    """Identifies a cluster's local client credentials, so that `pulumi destroy` can delete them.
+
+    It keeps the values of earlier runs, because a colleague's files can be of any age.
+    """
+
+    cluster: str  # as in Folders
+    stacks: tuple[str, ...]  # every name that the stack has had
+    authorities: tuple[str, ...]  # the digests of all CAs that have signed client certificates
+    # Descriptions of the directories on client hosts. Their files are not removed.
+    places: tuple[str, ...] = Field(default=(), exclude_if=lambda places: not places)
+
+
+def own_places(places: Iterable[str], delivered: Collection[str] | None) -> list[str]:
+    """Return the "HOST: PATH" locations whose host is in `delivered`, or all if it is None.
+
+    The other locations may be in use by another cluster.
+    """
+    return [one for one in places if delivered is None or one.partition(": ")[0] in delivered]
+
+
+def files_stay_note(places: Iterable[str], reason: str, *, is_certain: bool = True) -> str:
+    """Return the notice that client files remain on hosts that are no longer managed."""
+    condition = (
+        "If a host" if is_certain else "If they are not those of another cluster, and a host"
+    )
+    lines = "".join(f"\n  - {place}" for place in places)
+    return (
+        f"the files of these clients stay on their hosts, and no client is stopped:{lines}\n"
+        f"But {reason}. {condition} does not need them any more, delete them there"
+    )
+
+
+def trusts_any(directory: Path, authorities: Collection[str]) -> bool:
+    """Return whether the client in `directory` trusts any of the CAs with these digests."""
+    path = directory / CA
+    trusted = path.read_text(errors="replace") if path.exists() else ""
+    return not authority_digests(trusted).isdisjoint(authorities)
+
+
+def remove_client(directory: Path) -> None:
+    """Remove the client's files, and its directory if that leaves it empty."""
+    for name in (PASSWORD, *reversed(FILES)):  # the CA goes last: it identifies the owner
+        (directory / name).unlink(missing_ok=True)
+    if not any(directory.iterdir()):
+        directory.rmdir()
+
+
+def remove_own_clients(folders: Folders, authorities: Collection[str]) -> None:
+    """Remove the local files of clients that trust these CAs, sparing other stacks' clients."""
+    for folder in (folders.clients, *folders.recovery.glob(f"{ARCHIVE}-*/")):
+        for directory in sorted(folder.glob("*/")):
+            if trusts_any(directory, authorities):
+                remove_client(directory)
+        remove_if_empty(folder)
+
+
+def remove_if_empty(folder: Path) -> None:
+    """Remove a directory below `.clients` or `.recovery`, and its parents, if they are empty."""
+    with suppress(OSError):
+        for directory in (folder, *folder.parents[:-2]):
+            directory.rmdir()

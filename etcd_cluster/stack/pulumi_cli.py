@@ -1,0 +1,118 @@
+"""Runs the Pulumi CLI.
+
+Secrets are passed through pipes or a private file, never in arguments or environment variables.
+"""
+
+import os
+import subprocess
+from collections.abc import Iterator, Mapping
+from concurrent.futures import Future
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from threading import Thread
+
+from etcd_cluster.stack.checkpoint import read_between_writes
+from etcd_cluster.stack.passphrase import ask_after, passphrase_variables, typed_passphrase
+
+Finished = subprocess.CompletedProcess[str]
+NOT_FOUND = "pulumi is not on PATH. Install Pulumi, or correct PATH"
+CONFIG_FILE = "PULUMI_OPTION_CONFIG_FILE"  # overrides the stack file, so it suits only one stack
+READ_STATE = ("stack", "export", "--show-secrets")
+READ_CONFIG = ("config", "--json", "--show-secrets")
+
+_shared_reads: dict[tuple[str, ...], Future[Finished]] = {}  # by the stack and the arguments
+
+
+@contextmanager
+def read_stack_once(stack: str) -> Iterator[None]:
+    """Prefetch the stack's state and configuration, and reuse them within the `with` block.
+
+    Each read starts Pulumi and derives the key from the passphrase, which takes up to a second. Use
+    this only for a short command that changes nothing: it does not see later changes.
+    """
+    for arguments in (READ_STATE, READ_CONFIG):
+        _shared_reads[stack, *arguments] = _start_read(arguments, stack)
+    try:
+        yield
+    finally:
+        _shared_reads.clear()
+
+
+def _start_read(arguments: tuple[str, ...], stack: str) -> Future[Finished]:
+    read: Future[Finished] = Future()
+
+    def run() -> None:
+        try:
+            read.set_result(_run(arguments, stack))
+        except Exception as error:
+            read.set_exception(error)
+
+    # An executor would not let a signal end this process while the backend hangs.
+    Thread(target=run, daemon=True).start()
+    return read
+
+
+def run_pulumi(
+    *arguments: str,
+    stack: str = "",
+    stdin: str = "",
+    variables: Mapping[str, str] | None = None,
+    may_be_other_stack: bool = False,
+) -> Finished:
+    """Run `pulumi` non-interactively and return the finished process.
+
+    If it lacks the passphrase, prompt for it in a terminal, and run it again. If it cannot start,
+    return a failed process with the reason in `stderr`.
+    """
+    while True:
+        if read := _shared_reads.get((stack, *arguments)):
+            done = read.result()
+        else:
+            done = _run(arguments, stack, stdin, variables, may_be_other_stack=may_be_other_stack)
+        if not done.returncode or _is_in_background() or not ask_after(done.stderr, stack):
+            return done
+        for key in _shared_reads:
+            _shared_reads[key] = _start_read(key[1:], key[0])
+
+
+def _run(
+    arguments: tuple[str, ...],
+    stack: str,
+    stdin: str = "",
+    variables: Mapping[str, str] | None = None,
+    *,
+    may_be_other_stack: bool = False,
+) -> Finished:
+    argv = ["pulumi", *arguments, "--non-interactive"]
+    if stack:
+        argv += ["--stack", stack]
+    environment = {**os.environ, "PULUMI_SKIP_UPDATE_CHECK": "true", **(variables or {})}
+    if may_be_other_stack:
+        environment.pop(CONFIG_FILE, None)
+
+    def run() -> Finished:
+        # In the foreground, Ctrl-C must reach Pulumi, and a credential helper may ask a question.
+        return subprocess.run(
+            argv,
+            input=stdin,
+            capture_output=True,
+            text=True,
+            env=environment,
+            start_new_session=_is_in_background(),
+        )
+
+    try:
+        with passphrase_variables(typed_passphrase()) as passphrase:
+            environment.update(passphrase)
+            return read_between_writes(run, lambda done: done.stderr if done.returncode else "")
+    except FileNotFoundError:
+        return Finished(argv, 127, "", NOT_FOUND)
+    except OSError as error:
+        return Finished(argv, 126, "", f"pulumi cannot start: {error.strerror}")
+
+
+def _is_in_background() -> bool:
+    """Return whether this process has a terminal that another process group controls."""
+    with suppress(OSError), Path("/dev/tty").open("rb") as terminal:
+        return os.tcgetpgrp(terminal.fileno()) != os.getpgrp()
+    return False

@@ -1,0 +1,42 @@
+"""Finds the fix for an error with which Pulumi refuses to read a stack. Pure.
+
+tests/toolchain/test_unreadable_stack.py gets these errors from the real Pulumi.
+"""
+
+import re
+
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.advice.fixes import AGAIN, Action, ByHand, Local, Pulumi, fix_option
+from etcd_cluster.stack.checkpoint import BEING_WRITTEN
+from etcd_cluster.stack.passphrase import EXPORT_PASSPHRASE, INCORRECT, MISSING
+
+
+def _repair(words: str) -> ByHand:
+    return ByHand(task="repair_stack_access", words=words)
+
+
+EXPORT = Local(command=EXPORT_PASSPHRASE)
+# A pattern of Pulumi's error, the reason to print instead if any, and the fix. The first one wins.
+KNOWN: tuple[tuple[str, str, Action], ...] = (
+    (MISSING, "its passphrase is not set", EXPORT),
+    (INCORRECT, "the passphrase is incorrect", EXPORT),
+    ("unable to read PULUMI_CONFIG_PASSPHRASE_FILE", "", EXPORT),
+    ("no Pulumi.yaml", "there is no Pulumi.yaml here", _repair("change to the project directory")),
+    (
+        "no stack named",
+        "",
+        _repair("name a stack that 'pulumi stack ls' lists"),
+    ),
+    ("must be set for login|pulumi login|invalid access token", "", Pulumi(arguments=("login",))),
+    ("update your version|unsupported checkpoint", "", _repair("install a newer Pulumi CLI")),
+    (BEING_WRITTEN, "", _repair("delete the stack's empty .json.attrs file in .pulumi/stacks/")),
+    ("secrets manager|decrypt", "", _repair("restore your access to the stack's secrets provider")),
+    ("", "", _repair("check the stack's files, and your access to Pulumi's backend")),
+)
+
+
+def unreadable_error(subject: str, printed: str) -> OperationError:
+    """Return the error that says why `subject` cannot be read, given what Pulumi has `printed`."""
+    _, reason, action = next(known for known in KNOWN if re.search(known[0], printed))
+    reason = reason or printed.strip().removeprefix("error: ")
+    return OperationError(f"{subject} cannot be read: {reason}", fix_option(action, AGAIN))

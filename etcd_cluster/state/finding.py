@@ -1,0 +1,59 @@
+"""A finding: what needs attention in a cluster, with its evidence and its fix."""
+
+from typing import Literal
+
+from pydantic import Field
+
+from etcd_cluster.advice.fixes import Fix
+from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.common.record import Record
+
+# Any of these means that the cluster needs attention, and `status` exits with code 4.
+Trouble = Literal[
+    "broken_link",
+    "client_port",
+    "changed_files",
+    "denied",
+    "open_gateway",
+    "client_host",
+    "not_checked",
+    "disabled",
+    "unreadable_files",
+    "passing_mount",
+    "passing_rule",
+]
+Notice = Literal[
+    "rejected_client",
+    "authentication",
+    "expiring",
+    "due",
+    "risk",
+    "kubeadm_reset",
+    "backups",
+    "space",
+    "process_ends",
+    "slow_disk",
+    "elections",
+]
+
+
+class ClusterFinding(Record):
+    """Something that needs attention. Commands only format findings, and never filter them."""
+
+    kind: Trouble | Notice
+    members: tuple[str, ...] = ()  # none: it is about the cluster, or about a client
+    words: str  # the description, which names the members
+    fix: Fix = ()  # empty if `words` or the plan contains the advice
+    detail: str = Field(default="", exclude=True)  # `words` without the leading member names
+
+    def __str__(self) -> str:
+        """Return the description, followed by the fix."""
+        return problem_with_fix(self.words, self.fix)
+
+
+def member_finding(
+    kind: Trouble | Notice, members: tuple[str, ...], detail: str, fix: Fix
+) -> ClusterFinding:
+    """Return a finding whose description is the names of the members, followed by `detail`."""
+    words = f"{', '.join(members)}: {detail}"
+    return ClusterFinding(kind=kind, members=members, words=words, fix=fix, detail=detail)

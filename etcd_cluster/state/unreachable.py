@@ -1,0 +1,117 @@
+"""Builds the fixes for unreachable hosts. Pure."""
+
+from collections.abc import Collection
+
+from etcd_cluster.advice.fixes import (
+    AGAIN,
+    REFRESH,
+    UP,
+    UP_WITHOUT_PREVIEW,
+    Action,
+    BringBack,
+    Fix,
+    FixOption,
+    ReplaceHosts,
+    WriteHostKey,
+    fix_option,
+)
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.member_fixes import add_again_action
+from etcd_cluster.state.mixups import mixup_fix
+from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.vms import VmState
+
+# For a cluster whose keys are arguments in a program.
+RECORD_LOGIN = fix_option(
+    UP_WITHOUT_PREVIEW,
+    AGAIN,
+    when="the program has newer SSH credentials than the last run had",
+    note="Without quorum, Pulumi records the credentials and then refuses to continue.",
+)
+
+
+def unreachable_fix(
+    observation: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True
+) -> Fix:
+    """Return how to bring back or replace the named unreachable hosts, by default all of them."""
+    away = sorted(names or observation.why_unreachable)
+    if any(host.name in away for host in observation.mixed_up):
+        return mixup_fix(host.name for host in observation.mixed_up)
+    bring_back = bring_back_option(observation, desired, away, again=again)
+    vms = _vm_states(observation, away)
+    fix_options = (bring_back, *(one for vm in vms.values() for one in vm.alternatives))
+    maybe_lost = [name for name in away if name not in vms]
+    if (
+        not observation.has_quorum or not maybe_lost
+    ):  # only a cluster with quorum can replace a host
+        return fix_options
+    return (*fix_options, *replace_lost_fix(desired, maybe_lost))
+
+
+def _vm_states(observation: Observation, names: Collection[str]) -> dict[str, VmState]:
+    return {name: vm for name in names if (vm := observation.unreachable_host(name).vm)}
+
+
+def bring_back_option(
+    observation: Observation, desired: Desired, names: Collection[str] = (), *, again: bool = True
+) -> FixOption:
+    """Return the procedure that brings back the named unreachable hosts, by default all."""
+    away = sorted(names or observation.why_unreachable)
+    existing = _on_existing_hosts(desired, away)
+    reinstalled = [name for name in existing if observation.has_other_host_key(name)]
+    vms = {name: vm for name, vm in _vm_states(observation, away).items() if not vm.alternatives}
+    silent = tuple(name for name in away if name not in {*reinstalled, *vms})
+    actions: list[Action] = [
+        *dict.fromkeys(one for vm in vms.values() for one in vm.shared_actions)
+    ]
+    actions += [one for vm in vms.values() for one in vm.actions]
+    if silent:
+        actions.append(BringBack(members=silent))
+    if unconfigured := set(reinstalled).intersection(desired.unconfigured):
+        actions.append(add_again_action(unconfigured, desired))  # needed to configure their keys
+    if reinstalled:
+        # Commands use the recorded keys, so a new key needs `pulumi up`.
+        actions += [WriteHostKey(member=name) for name in reinstalled]
+        return fix_option(*actions, UP, when=f"you have reinstalled {', '.join(reinstalled)}")
+    if any(vm.is_undefined for vm in vms.values()):
+        note = "The refresh shows Pulumi that the domain is gone, so that it creates a new one."
+        return fix_option(*actions, REFRESH, UP, note=note)
+    if again:
+        actions.append(AGAIN)
+    return fix_option(*actions)
+
+
+def replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
+    """Return the fix that replaces permanently lost hosts."""
+    existing = _on_existing_hosts(desired, away)
+    actions: list[Action] = []
+    if existing:
+        actions.append(ReplaceHosts(members=existing))
+    if len(existing) < len(away):
+        actions.append(REFRESH)  # only this shows Pulumi that a VM is gone
+    hosts_are = "the host is" if len(away) == 1 else "the hosts are"
+    return (fix_option(*actions, UP, when=f"{hosts_are} lost for good"),)
+
+
+def fix_before_new_cluster(observation: Observation, desired: Desired) -> Fix:
+    """Return how to recover or replace unreachable hosts before a new cluster is bootstrapped.
+
+    It is empty if no existing host is unreachable (this stack's VMs do not count). An unreachable
+    host blocks the bootstrap, and may have the newest data.
+    """
+    away = _on_existing_hosts(desired, observation.why_unreachable)
+    if not away:
+        return ()
+    note = (
+        "When every host answers, the refusal lists the steps that keep the data. "
+        "Do not stop etcd before that."
+    )
+    bring_back = copy_with(bring_back_option(observation, desired, away), note=note)
+    return (bring_back, *replace_lost_fix(desired, away))
+
+
+def _on_existing_hosts(desired: Desired, names: Collection[str]) -> tuple[str, ...]:
+    """Return the named members that run on user-provided machines, not on VMs of this stack."""
+    existing = {target.name for target in desired.members if not target.data_volume}
+    return tuple(sorted(existing.intersection(names)))

@@ -1,0 +1,15 @@
+"""What libvirt reports about a VM whose host is unreachable. Pure."""
+
+from etcd_cluster.advice.fixes import Action, Fix
+from etcd_cluster.common.record import Record
+
+
+class VmState(Record):
+    """The state of one VM, and the actions that bring it back."""
+
+    words: str  # continues a sentence about the member
+    has_data: bool  # nothing shows that its data volume is gone
+    shared_actions: tuple[Action, ...] = ()  # for its pool and its network, before all others
+    actions: tuple[Action, ...] = ()
+    is_undefined: bool = False  # only Pulumi can create the domain again
+    alternatives: Fix = ()  # fixes to try if libvirt shows no cause

@@ -1,0 +1,247 @@
+"""`vacate` uninstalls etcd from a host, and changes nothing else."""
+
+import asyncio
+from collections.abc import Iterable
+from pathlib import Path
+
+import asyncssh
+import pytest
+
+from etcd_cluster.advice.errors import ScriptError, UnreachableError
+from etcd_cluster.cli.members.vacate import uninstall_etcd
+from etcd_cluster.common.lines import values_by_word
+from etcd_cluster.shell import library
+from etcd_cluster.ssh.auth import failure_reason
+from etcd_cluster.ssh.script import Script
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.uninstall import failed_parts_warnings
+from tests.helpers.desired_states import desired
+from tests.helpers.directory import CLUSTER_FILES, Place
+
+WRITE = Path(__file__).parents[3] / "etcd_cluster/etcd/textfile/write"
+OURS = "# Put here by etcd-cluster; and so on\n[Service]\n"
+
+
+@pytest.fixture
+def place(tmp_path: object) -> Place:
+    made = Place(tmp_path)  # type: ignore[arg-type]
+    made.settings("s")
+    made.upload("settings/s/etcd.service", OURS)
+    assert made.run("bootstrap", **REVISION, **CLUSTER_FILES | {"FIREWALL_SERVICE": OURS}).returncode == 0
+    made.upload("data/member/wal/0.wal", "x")
+    made.upload("backup/bin/check", "x")
+    for unit in ("etcd-backup.service", "etcd-backup.timer"):
+        (made.root.parent / unit).write_text(OURS)
+    (made.root / "proved").symlink_to("revisions/one")
+    (made.root / "data/.keep").unlink()
+    return made
+
+
+REVISION = {
+    "REVISION": "one",
+    "SETTINGS": "s",
+    "CREDENTIALS": "c",
+    "RELEASE": "1",
+    "RESTART": "r",
+    "INITIAL": 'initial-cluster-token: "c-stamp-1"',
+}
+
+
+def test_only_archived_data_stay(place: Place) -> None:
+    done = place.run("uninstall", DATA="keep", TOKEN_PREFIX="")
+    assert (done.returncode, done.stderr) == (0, "")
+    assert [path.name for path in place.root.iterdir()] == ["data"]
+    [kept] = (place.root / "data").glob("left-*/wal/0.wal")
+    assert kept.read_text() == "x"
+    assert place.hosts.read_text() == "127.0.0.1 localhost\n"
+    assert sorted(path.name for path in place.root.parent.iterdir()) == ["bin", "hosts", "lock", "opt"]
+    asked = (place.bin / "systemctl.log").read_text()
+    assert "disable --now --quiet etcd.service" in asked
+    assert "disable --now --quiet etcd-firewall.service" in asked
+    assert "disable --now --quiet etcd-backup.timer" in asked
+
+
+def test_the_metrics_for_node_exporter_are_deleted(place: Place) -> None:
+    metrics = place.bin / "etcd-cluster.prom"
+    for path in (metrics, place.bin / "node.prom", place.root.parent / "etcd-metrics.timer"):
+        path.write_text(OURS)
+    place.upload("textfile/settings", f"DIRECTORY={place.bin}\n")
+    place.upload("textfile/write", library.program_text(WRITE))
+    (place.root / "textfile/write").chmod(0o755)
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").stderr == ""
+    assert not place.root.exists()
+    assert [path.name for path in place.bin.glob("*.prom")] == ["node.prom"]
+    assert not (place.root.parent / "etcd-metrics.timer").exists()
+
+
+def test_an_incomplete_upload_is_deleted(place: Place) -> None:
+    home = place.bin / "home"
+    home.mkdir()
+    (home / ".etcd-cluster-3.6.16-0c5e1f2a.archive").write_text("x")
+    (home / ".profile").write_text("theirs")
+    assert place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stderr == ""
+    assert [path.name for path in home.iterdir()] == [".profile"]
+
+
+def test_nothing_stays_if_the_data_are_deleted_too(place: Place) -> None:
+    place.upload("data/left-20260101T000000Z/wal/0.wal", "x")
+    place.upload("snapshots/before.db", "x")
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").returncode == 0
+    assert not place.root.exists()
+
+
+def test_the_copies_of_a_restore_are_deleted_and_the_data_before_it_are_archived_data(place: Place) -> None:
+    for name in ("restore/etcd.db", "data/restored-c-1/member/snap/db", "data/restored-c-2.new/x", "data/rescue/x"):
+        place.upload(name, "a copy")
+    place.upload("data/before-c-1/wal/0.wal", "x")
+    place.upload("snapshots/rescued.db", "x")
+    assert place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stderr == ""
+    assert sorted(path.name for path in place.root.iterdir()) == ["data", "snapshots"]
+    assert sorted(path.name.partition("-")[0] for path in (place.root / "data").iterdir()) == ["before", "left"]
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").stderr == ""
+    assert not place.root.exists()
+
+
+def test_archived_data_can_be_deleted_too(place: Place) -> None:
+    place.run("archive_data")
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").returncode == 0
+    assert not place.root.exists()
+
+
+def test_a_second_run_changes_nothing(place: Place) -> None:
+    place.run("uninstall", DATA="keep", TOKEN_PREFIX="")
+    assert place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stderr == ""
+    assert len(list((place.root / "data").iterdir())) == 1
+
+
+def test_a_host_of_another_stack_is_not_changed(place: Place) -> None:
+    done = place.run("uninstall", DATA="delete", TOKEN_PREFIX="c-other")
+    assert (done.returncode, done.stdout) == (0, "foreign\n")
+    assert (place.root / "data/member/wal/0.wal").exists()
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="c-stamp").stdout == ""
+    assert not place.root.exists()
+
+
+def test_a_host_whose_member_was_renamed_is_not_changed(place: Place) -> None:
+    place.upload("revisions/one/cfg/etcd.yml", 'name: "m1"\ndata-dir: "/opt/etcd/data"\n')
+    done = place.run("uninstall", DATA="delete", TOKEN_PREFIX="c-stamp", MEMBER="a")
+    assert (done.returncode, done.stdout) == (0, "m1\n")
+    assert (place.root / "data/member/wal/0.wal").exists()
+    assert "disable" not in (place.bin / "systemctl.log").read_text()
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="c-stamp", MEMBER="m1").stdout == ""
+    assert not place.root.exists()
+
+
+def test_files_of_other_programs_stay(tmp_path: object) -> None:
+    place = Place(tmp_path)  # type: ignore[arg-type]
+    place.upload("data/member/wal/0.wal", "theirs")
+    place.upload("ssl/ca.crt", "theirs")
+    place.upload("backup/monday.db", "theirs")
+    place.upload("restore/monday.db", "theirs")
+    unit, wrapper = place.root.parent / "etcd.service", place.root.parent / "etcdctl"
+    for path in (unit, wrapper):
+        path.write_text("theirs")
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").stderr == ""
+    assert unit.read_text() == wrapper.read_text() == (place.root / "ssl/ca.crt").read_text() == "theirs"
+    assert (place.root / "data/member/wal/0.wal").exists()
+    assert (place.root / "backup/monday.db").exists()
+    assert (place.root / "restore/monday.db").exists()
+    assert "disable" not in (place.bin / "systemctl.log").read_text()
+
+
+def warnings_after(place: Place, program: str, argument: str) -> str:
+    """The warnings of an uninstall in which this program fails for this argument."""
+    real = "true" if program == "systemctl" else f"/bin/{program}"
+    refuse = f'[[ "$*" != *"{argument}"* ]] || {{ echo Read-only file system >&2; exit 1; }}'
+    (place.bin / program).write_text(f'#!/bin/bash\n{refuse}\nexec {real} "$@"\n')
+    (place.bin / program).chmod(0o755)
+    failures = values_by_word(place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stdout)["failed"]
+    return "\n".join(failed_parts_warnings("m1", failures, desired(1)))
+
+
+@pytest.mark.parametrize(
+    ("program", "argument", "words"),
+    [
+        ("rm", "/etcdctl", "remove the link /usr/local/bin/etcdctl by hand"),
+        ("mv", "/hosts.new", "remove the etcd-cluster block in /etc/hosts by hand"),
+        ("systemctl", "etcd-backup.timer", "remove the timers"),
+        ("systemctl", "daemon-reload", "etcd-firewall.service"),
+    ],
+)
+def test_a_failed_part_is_named_and_all_others_are_done(place: Place, program: str, argument: str, words: str) -> None:
+    assert words in warnings_after(place, program, argument)
+    assert [path.name for path in place.root.iterdir()] == ["data"]
+
+
+@pytest.mark.parametrize(("program", "argument"), [("systemctl", "etcd.service"), ("mv", "/data/member")])
+def test_data_that_cannot_be_archived_stay_usable_but_no_key_stays(place: Place, program: str, argument: str) -> None:
+    assert "Read-only file system. The private keys of m1 were deleted" in warnings_after(place, program, argument)
+    names = ("credentials", "backup", "data/member", "initial.yml")
+    assert [name for name in names if (place.root / name).exists()] == ["data/member", "initial.yml"]
+
+
+def test_keys_that_cannot_be_deleted_are_named(place: Place) -> None:
+    assert "The private keys of m1 are still on the host" in warnings_after(place, "rm", "/credentials")
+
+
+def test_a_member_is_installed_without_the_link_to_etcdctl(tmp_path: Path) -> None:
+    place = Place(tmp_path)
+    place.settings("s")
+    place.values["WRAPPER"] = str(tmp_path / "missing/etcdctl")
+    assert place.bootstrap("one", "s").returncode == 0
+    assert (place.root / "current").exists()
+
+
+class Answer:
+    """A host on which every script raises this error."""
+
+    names = ("m1",)
+
+    def __init__(self, error: Exception) -> None:
+        self.error = error
+
+    async def run(self, name: str, script: Script, seconds: float | None = None) -> str:  # noqa: ARG002
+        raise self.error
+
+    async def lock(self, names: Iterable[str]) -> bool:  # noqa: ARG002
+        return False
+
+    async def sleep(self, seconds: float) -> None:  # noqa: ARG002
+        raise AssertionError
+
+    def clock(self) -> float:
+        return 0
+
+
+def failing(error: Exception, wanted: Desired | None = None) -> None:
+    asyncio.run(uninstall_etcd("m1", wanted or desired(1), Answer(error)))
+
+
+def test_an_unreachable_host_causes_a_warning_with_the_remaining_files(capsys: pytest.CaptureFixture[str]) -> None:
+    failing(UnreachableError("m1", "no route to host"))
+    said = capsys.readouterr().err
+    assert "no route to host\netcd was not uninstalled from this host, which still has the keys of m1" in said
+    assert "systemctl disable --now etcd" in said
+
+
+def test_the_advice_for_an_unreachable_host_keeps_its_data_and_stops_its_timers(capsys) -> None:
+    failing(UnreachableError("m1", "no route to host"))
+    said = capsys.readouterr().err
+    assert "etcd-*.timer" in said
+    assert said.index("Move /opt/etcd/data and /opt/etcd/snapshots to a safe place") < said.index(". Delete ")
+
+
+def test_a_reinstalled_host_gets_no_advice_that_would_delete_its_new_member(capsys) -> None:
+    failing(
+        UnreachableError("m1", failure_reason(asyncssh.HostKeyNotVerifiable("not trusted")), has_other_host_key=True)
+    )
+    said = capsys.readouterr().err
+    assert "has another SSH host key now" in said
+    assert not [word for word in ("systemctl", "delete", "/opt/etcd") if word in said]
+
+
+def test_a_rejected_login_or_a_failed_script_is_an_error() -> None:
+    with pytest.raises(UnreachableError, match=r"Correct the user and ssh\.private_key in the configuration"):
+        failing(UnreachableError("m1", "the host rejects the SSH user or key", refused=True))
+    with pytest.raises(ScriptError):
+        failing(ScriptError("m1", "uninstall", 75, "another run changes this host"))

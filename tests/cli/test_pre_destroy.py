@@ -1,0 +1,64 @@
+"""`pulumi destroy` stops before it deletes anything, if it could not finish."""
+
+import io
+import json
+from pathlib import Path
+
+import pytest
+
+from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.stack import export
+from etcd_cluster.stack.client_directories import REMOVAL, ClientFiles
+from etcd_cluster.state.recorded import HYPERVISOR, LOCAL_COMMAND
+from etcd_cluster.version import VERSION
+from tests.cli.calls import answer_of
+from tests.stack.two_clusters import component, stack, wanted
+
+INPUT = ClientFiles(cluster="", stacks=("production",), authorities=()).model_dump_json()
+
+
+def destroy_with_a_hypervisor_that_is_down(folder: Path, monkeypatch: pytest.MonkeyPatch, *types: str) -> int:
+    """The hypervisor has resources of these types."""
+    (folder / "virsh").write_text("#!/bin/sh\necho 'ssh: connect to host kvm1: No route to host' >&2; exit 1\n")
+    (folder / "virsh").chmod(0o755)
+    monkeypatch.setenv("PATH", str(folder), prepend=":")
+    return destroy(folder, monkeypatch, *types)
+
+
+def destroy(folder: Path, monkeypatch: pytest.MonkeyPatch, *types: str) -> int:
+    monkeypatch.chdir(folder)
+    resources = component(wanted("c"))
+    own = resources[0]["urn"]
+    resources += [
+        {"urn": f"{own}{REMOVAL}", "type": LOCAL_COMMAND, "parent": own, "inputs": {"stdin": INPUT}},
+        {"urn": f"{own}-kvm1", "type": HYPERVISOR, "parent": own, "outputs": {"uri": "qemu+ssh://kvm1/system"}},
+        *({"urn": f"{own}-disk", "type": one, "parent": f"{own}-kvm1"} for one in types),
+    ]
+    monkeypatch.setattr(export, "export_stack", lambda *_, **__: json.loads(json.dumps(stack(resources))))
+    monkeypatch.setattr("sys.stdin", io.StringIO(INPUT))
+    return answer_of("pre-destroy", "production", VERSION).code
+
+
+def test_a_hypervisor_that_is_down_is_named_first(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    with pytest.raises(RefusalError, match=r"(?s)the hypervisor kvm1 \(kvm1\) is unreachable.*Nothing was deleted"):
+        destroy_with_a_hypervisor_that_is_down(tmp_path, monkeypatch, "libvirt:index/volume:Volume")
+
+
+def test_a_lost_hypervisor_without_volumes_is_not_needed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert destroy_with_a_hypervisor_that_is_down(tmp_path, monkeypatch) == 0
+
+
+def test_without_virsh_the_hypervisor_is_not_checked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+    assert destroy(tmp_path, monkeypatch) == 0
+    assert "not checked" not in capsys.readouterr().err
+    assert destroy(tmp_path, monkeypatch, "libvirt:index/volume:Volume") == 0
+    assert "not checked whether the hypervisor kvm1 answers: virsh is not on PATH" in capsys.readouterr().err
+
+
+def test_a_stack_that_cannot_be_read_is_not_checked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("sys.stdin", io.StringIO(INPUT))
+    assert answer_of("pre-destroy", "production", VERSION).code == 0
+    assert "not checked whether the cluster has a hypervisor" in capsys.readouterr().err

@@ -1,0 +1,200 @@
+"""Clusters under the root and the issuing CA of a company, with clients in Go, C and Python."""
+
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.engine.conftest import VERSION, Machines, made
+from tests.engine.helpers.members import processes
+from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
+from tests.helpers.company_ca import CA, LAST_CA, as_pkcs7, root_ca
+from tests.helpers.released import FIFTH, checkout
+
+# In every version of Python, this context refuses a partial chain. pip has a copy of urllib3.
+URLLIB3 = """
+import ssl, sys
+from pip._vendor import urllib3
+url, ca, certificate, key = sys.argv[1:]
+context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+context.check_hostname = False  # urllib3 does that
+pool = urllib3.PoolManager(ssl_context=context, ca_certs=ca, cert_file=certificate, key_file=key, retries=False)
+assert pool.request("GET", url + "/health").status == 200
+"""
+FAILED_HANDSHAKE = 35  # an exit code of curl
+CURL = ("curl", "--disable", "--silent", "--show-error", "--fail", "--noproxy", "*")
+
+
+def run(*command: object) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(["./lab/run", *map(str, command)], cwd=PROJECT, capture_output=True, text=True, timeout=120)
+
+
+class Site:
+    """A stack, its machines, and the CAs of its company."""
+
+    def __init__(self, machines: Machines, folder: Path) -> None:
+        self.machines = machines
+        self.addresses = {machine["name"]: machine["address"] for machine in machines.machines}
+        self.folder = folder
+        self.requests = folder / "requests"
+        self.root = root_ca(folder)
+        self.issuing = self.root.issue("issuing", f"{CA},pathlen:1")
+        self.stack = Stack("company", folder, machines.config("test", allow=["no_backups"], limits={"quiet": "10s"}))
+        self.stack.secret("ssh.private_key", machines.key)
+        self.configure(1)
+
+    @property
+    def files(self) -> Path:
+        return self.stack.program / ".clients/company/admin"
+
+    @property
+    def processes(self) -> dict[str, str]:
+        return processes(self.machines, *self.addresses)
+
+    def configure(self, generation: int, **keys: str) -> None:
+        authority = {"generation": generation, "company_folder": str(self.requests), **keys}
+        self.stack.configure({"certificates": {"authority": authority}})
+
+    def sign(self, generation: int, extensions: str = LAST_CA) -> None:
+        """Answers one request with PEM in a wrong order, and the other with PKCS #7."""
+        for plane in ("peer", "client"):
+            request = self.requests / f"{plane}-g{generation}.csr"
+            text = f"{self.issuing.chain}Yours:\n{self.issuing.sign(request.read_text(), extensions)}"
+            request.with_suffix(".crt").write_bytes(text.encode() if plane == "peer" else as_pkcs7(self.folder, text))
+
+    def errors(self, certificate: Path, ca: Path) -> dict[str, str]:
+        """By the name of each client that cannot use every member."""
+        key = certificate.with_suffix(".key")
+        files = ("--cacert", ca, "--cert", certificate, "--key", key)
+        etcdctl = (f".cache/release/{VERSION}/etcdctl", "--dial-timeout=30s", "--command-timeout=30s")
+        errors = {}
+        for address in self.addresses.values():
+            url = f"https://{address}:2379"
+            results = {
+                "etcdctl": run(*etcdctl, *files, "--endpoints", url, "put", "a", "b"),
+                "curl": run(*CURL, *files, f"{url}/health"),
+                "urllib3": run(sys.executable, "-c", URLLIB3, url, ca, certificate, key),
+            }
+            errors |= {client: done.stderr for client, done in results.items() if done.returncode}
+        return errors
+
+    def assert_clients_work(self, *previous: Path) -> None:
+        for files in (self.files, *previous):
+            assert self.errors(files / "client.crt", files / "ca.crt") == {}
+        assert self.errors(self.files / "client.crt", self.root.file) == {}
+
+
+@pytest.fixture
+def site(the_lab: None, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Site]:  # noqa: ARG001
+    with made("company", getattr(request, "param", 3)) as machines:
+        created = Site(machines, tmp_path)
+        yield created
+        created.stack.forget()
+
+
+def assert_strangers_are_refused(site: Site) -> None:
+    named_root = site.issuing.issue("root", f"subjectAltName=IP:{site.addresses['m1']}")
+    key = named_root.file.with_suffix(".key").read_text()
+    site.machines.run("m1", f"cat >/root/stranger.pem <<'END'\n{named_root.chain}{key}END")
+    for port, plane, own in ((2379, "client", "tools"), (2380, "peer", "peer")):
+        # In TLS 1.2, a refusal is part of the handshake. The firewall lets only members reach the peer port.
+        url = f"https://{site.addresses['m1']}:{port}/version"
+        curl = f"cd /opt/etcd/ssl && curl -sS --noproxy '*' --http1.1 --tls-max 1.2 --cacert {plane}-ca.crt {url}"
+        assert "etcdserver" in site.machines.run("m1", f"{curl} --cert {own}.crt --key {own}.key")
+        assert site.machines.attempt("m1", f"{curl} --cert /root/stranger.pem").returncode == FAILED_HANDSHAKE
+
+
+def create(site: Site) -> None:
+    asked = site.stack.run("up", "--yes")
+    assert asked.code != 0
+    assert f"Hand {site.requests}/peer-g1.csr and {site.requests}/client-g1.csr to" in asked.text
+    assert "Traceback" not in asked.text
+    site.sign(1)
+    shutil.copy(site.requests / "peer-g1.crt", site.requests / "client-g1.crt")
+    refused = site.stack.run("preview")
+    assert refused.code != 0
+    assert "client-g1.crt has no certificate for the key" in refused.text
+    for name in site.addresses:
+        site.machines.run(name, "test ! -e /opt/etcd")
+    site.sign(1)
+    site.stack.up()
+    site.assert_clients_work()
+    assert_strangers_are_refused(site)
+
+
+@pytest.mark.parametrize("site", [1], indirect=True)
+def test_a_new_cluster_serves_its_clients_and_no_other_certificate_of_the_company(site: Site) -> None:
+    create(site)
+    assert site.stack.output("ca_certificate") == (site.files / "ca.crt").read_text()
+
+
+@pytest.mark.soak
+def test_clients_work_in_every_phase_of_a_rotation_with_pathlen_0(site: Site) -> None:
+    create(site)
+    site.stack.pulumi("preview", "--expect-no-changes")
+    previous = shutil.copytree(site.files, site.folder / "previous")
+    site.configure(2)
+    assert "need certificates from your company" in site.stack.up()
+    site.sign(2)
+    for phase in ("trust", "sign"):
+        assert f"generation 2, phase '{phase}'" in site.stack.up()
+        site.assert_clients_work(previous)
+        assert_strangers_are_refused(site)
+    site.stack.set_key("limits.quiet", "10m")
+    kill_up_at(site.stack, "has refused no client yet")  # one member stays without generation 1
+    site.assert_clients_work()
+    site.stack.set_key("limits.quiet", "10s")
+    assert "the check passed" in site.stack.up()
+    site.assert_clients_work(previous)
+    assert "generation 2, phase 'done'" in site.stack.up()
+    site.assert_clients_work()
+    assert_strangers_are_refused(site)
+    site.stack.operation("status")
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("site", [1], indirect=True)
+def test_a_released_stack_that_has_ignored_the_folder_stays_until_it_rotates(site: Site, tmp_path_factory) -> None:
+    site.stack.program = checkout(tmp_path_factory.mktemp("released"), FIFTH)
+    site.stack.up()
+    before, previous = site.processes, site.files
+    site.stack.program = PROJECT
+    assert "company_folder has no effect" in site.stack.up()
+    assert site.processes == before
+    site.configure(2)
+    site.stack.up()
+    site.sign(2)
+    for phase in ("trust", "sign", "check"):
+        assert f"generation 2, phase '{phase}'" in site.stack.up()
+        for files in (previous, site.files):
+            assert site.errors(files / "client.crt", files / "ca.crt") == {}
+    site.stack.up()
+    site.assert_clients_work()
+
+
+@pytest.mark.soak
+def test_a_released_stack_with_only_the_intermediate_gets_its_chain_without_a_restart(
+    site: Site, tmp_path_factory
+) -> None:
+    site.stack.program = checkout(tmp_path_factory.mktemp("released"), FIFTH)
+    site.stack.up()
+    site.configure(2, revoke_former="now")
+    site.stack.up()
+    for request in site.requests.glob("*.csr"):
+        request.with_suffix(".crt").write_text(site.issuing.sign(request.read_text(), options="-days 3650 -text"))
+    for _ in range(3):
+        site.stack.up()
+    before = site.processes
+    site.configure(2)
+    site.stack.program = PROJECT
+    assert "client-g2.crt has no chain" in site.stack.up()
+    assert "has no chain" in " ".join(site.stack.operation("status").stdout.split())
+    assert set(site.errors(site.files / "client.crt", site.files / "ca.crt")) == {"urllib3"}
+    answer = site.requests / "client-g2.crt"
+    answer.write_text(answer.read_text() + site.issuing.chain)
+    assert "has no chain" not in site.stack.up()
+    site.assert_clients_work()
+    assert site.processes == before

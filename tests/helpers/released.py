@@ -1,0 +1,36 @@
+"""The programs of earlier releases, from the git history."""
+
+import subprocess
+from pathlib import Path
+
+from tests.helpers.needs import require_programs, skip_outside_ci
+
+PROJECT = Path(__file__).parents[2]
+FIRST = "39062f2b1b98ac571926743bedba7cf402132d39"  # 0.1.0
+SECOND = "247e86da70db7081ff897b66886fec6d16dc615c"  # 0.2.0
+THIRD = "45237a2c4708377af04e4acf9e3408a17ba3cd1b"  # 0.3.0
+FOURTH = "29bbbdb90b9486a1ed072447a2699c148e1659b8"  # 0.4.0
+FIFTH = "34b6f3e7c4916f3f9c7714dd79a78ecdf24c3fd9"  # 0.5.0
+SIXTH = "bac8b31c09292f84942a6e4b4244cf4b6c3afe76"  # 0.6.0
+SEVENTH = "02f0764ea4e3c9df688205300aed9947bcd2c61c"  # 0.7.0
+VERSIONS = {
+    FIRST: "0.1.0",
+    SECOND: "0.2.0",
+    THIRD: "0.3.0",
+    FOURTH: "0.4.0",
+    FIFTH: "0.5.0",
+    SIXTH: "0.6.0",
+    SEVENTH: "0.7.0",
+}
+
+
+def checkout(folder: Path, commit: str = FIRST) -> Path:
+    """Extracts a release into the folder. It shares .venv and .cache with the current program."""
+    require_programs("git")
+    if subprocess.run(["git", "cat-file", "-e", commit], cwd=PROJECT, capture_output=True).returncode != 0:
+        skip_outside_ci("needs earlier releases from the git history, which only a full clone has")
+    archive = subprocess.run(["git", "archive", commit], cwd=PROJECT, capture_output=True, check=True).stdout
+    subprocess.run(["tar", "--extract", "--directory", folder], input=archive, check=True)
+    for shared in (".venv", ".cache"):
+        (folder / shared).symlink_to(PROJECT / shared)
+    return folder

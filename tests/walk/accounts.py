@@ -1,0 +1,94 @@
+"""The scripts for etcd's users on a simulated host."""
+
+import base64
+import json
+from datetime import UTC, datetime
+from functools import cache
+from typing import Any
+
+from cryptography import x509
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import ed25519
+
+from tests.walk.world import World
+
+READING = {"accounts", "adoption_accounts", "accounts_served", "try_tools", "tools_certificate"}
+DENIED = "etcdserver: permission denied"
+KINDS = {"read": 0, "write": 1, "readwrite": 2}
+
+
+@cache
+def _certificate(common_name: str) -> str:
+    key, now = ed25519.Ed25519PrivateKey.generate(), datetime.now(UTC)
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, common_name)])
+    made = x509.CertificateBuilder(name, name, key.public_key(), 1, now, now).sign(key, None)
+    return made.public_bytes(serialization.Encoding.PEM).decode()
+
+
+def tools_user(world: World, name: str) -> str:
+    return "root" if "-root" in world.machines[name].current.credentials else f"{name}-tools"
+
+
+def are_tools_root(world: World, name: str) -> bool:
+    return world.machines[name].data.users.allows(tools_user(world, name))
+
+
+def change_users(world: World, name: str, *requests: str, password: str = "") -> None:
+    """Sends these requests to a member with quorum."""
+    leader = world.machines[world.cluster_of(name).leader]
+    for request in requests:
+        leader.data = leader.data._replace(users=leader.data.users.after(request, password))
+
+
+def _encoded(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+class AccountScripts:
+    """A part of `Shell`."""
+
+    def is_root(self: Any) -> bool:
+        """For a script that takes the newest tools certificate of the host if it is denied."""
+        own = f"credentials/{self.world.stack.number}g"
+        has_newer = any(store.startswith(own) and "-root" in store for store in self.machine.installed)
+        return has_newer or are_tools_root(self.world, self.name)
+
+    def _inspect(self: Any) -> str:
+        if not (self.machine.opened and self.machine.data.users.is_enabled):
+            return ""
+        return f"authentication {'on' if are_tools_root(self.world, self.name) else 'denied'}\n"
+
+    def _accounts(self: Any) -> str:
+        if not self.is_root():
+            return f"list failed\tError: {DENIED}\t\n"
+        users = self.machine.data.users
+        lines = [("status", "on" if users.is_enabled else "off", "")]
+        lines += [("user", json.dumps({"roles": sorted(roles)}), name) for name, roles in users.roles_of.items()]
+        for role, ranges in users.permissions.items():
+            listed = [
+                {"permType": KINDS[kind], "key": _encoded(key), "range_end": _encoded(end)}
+                for (key, end), kind in ranges.items()
+            ]
+            lines.append(("role", json.dumps({"perm": listed}), role))
+        for name, password in map(str.split, self["LOGINS"].splitlines() if users.is_enabled else ()):
+            if (present := users.passwords.get(name)) is not None:
+                error = "authentication failed" + ("" if present else ", password was given for no password user")
+                lines.append(("login", "", name) if present == password else ("login failed", error, name))
+        return "".join("\t".join(line) + "\n" for line in lines)
+
+    _adoption_accounts = _accounts
+
+    def _accounts_served(self: Any) -> str:
+        return f"gateway on\nserver {_encoded(_certificate(self.name))}\n" if self.machine.current else ""
+
+    def _change_accounts(self: Any) -> None:
+        self.require(self.world.has_quorum(self.name), "context deadline exceeded", 1)
+        self.require(self.is_root(), DENIED, 1)
+        change_users(self.world, self.name, *self["REQUESTS"].splitlines(), password=self["PASSWORD"])
+
+    def _try_tools(self: Any) -> None:
+        self.require(self.world.has_quorum(self.name), "context deadline exceeded", 1)
+        self.require(are_tools_root(self.world, self.name), DENIED, 1)
+
+    def _tools_certificate(self: Any) -> str:
+        return _certificate(tools_user(self.world, self.name))

@@ -1,0 +1,412 @@
+"""What an administrator does for each action of a fix. A new class of action gets a case here.
+
+`work` returns None if the action is impossible in this world: a lost host does not come back.
+"""
+
+import base64
+import hashlib
+import re
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+from etcd_cluster.advice import fixes
+from tests.walk.accounts import change_users
+from tests.walk.commands import UP, Line
+from tests.walk.etcd import REFUSED
+from tests.walk.events import RELEASES, bring_back, lose_state
+from tests.walk.scripts import save_snapshot
+from tests.walk.stack import Configuration, Declared
+from tests.walk.users import CLIENT
+from tests.walk.vm_engine import new_world, refresh
+from tests.walk.world import Machine, Restore, World
+
+Work = Callable[[], object] | Line  # by hand, or a command
+RESTORE = ("restore", "--yes", "--json")  # the administrator agrees to what the advice has named
+ADOPTION_TASKS = {
+    "start_former",
+    "repair_former",
+    "remove_former_members",
+    "write_members",
+    "create_other_stack",
+    "end_former_restore",
+    "finish_former_upgrade",
+    "update_urls",
+}
+ADOPTION_KEYS = {"adopt", "adopted_certificates", "certificates.authority.revoke_former"}
+ACCOUNT_TASKS = {"disable_auth", "grant_root", "name_clients", "delete_users", "write_passwords"}
+CLIENT_TASKS = {"correct_client", "reach_members", "allow_kubeadm_config", "move_manifest_copies"}
+VALUED = ("--from", "--lost")
+
+
+def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
+    """`line` is the command that has printed the action."""
+    return _client_work(world, action) if _is_of_clients(action) else _cluster_work(world, action, line)
+
+
+def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
+    match action:
+        case fixes.Again():
+            return [_again(line, action)]
+        case fixes.Pulumi():
+            return _pulumi(world, action.arguments)
+        case fixes.Command():
+            return _command(action.arguments)
+        case fixes.Wait():
+            return []
+        case fixes.ByHand() if action.task in ADOPTION_TASKS:
+            return _adoption_task(world, action)
+        case fixes.ByHand():
+            return _account_task(world, action) if action.task in ACCOUNT_TASKS else _by_hand(world, action, line)
+        case fixes.BringBack():
+            machines = [world.machines[name] for name in action.members]
+            return [partial(bring_back, machine) for machine in machines if machine.power != "lost"] or None
+        case fixes.SwitchOff() | fixes.ReplaceHosts() | fixes.OnHost() | fixes.MoveAway():
+            works = [_on_host(world, action, name) for name in action.members]
+        case fixes.Mount() | fixes.FreeSpace() | fixes.WriteHostKey() | fixes.CopyFile():
+            works = [_on_host(world, action, action.member)]
+        case _:
+            works = [_edit(world, action)]
+    return None if None in works else works
+
+
+def _is_of_clients(action: fixes.Action) -> bool:
+    is_key = getattr(action, "key", "").startswith("clients.")
+    return is_key or isinstance(action, fixes.RepairClient) or getattr(action, "task", "") in CLIENT_TASKS
+
+
+def _client_work(world: World, action: fixes.Action) -> list[Work] | None:
+    match action:
+        case fixes.RepairClient(part="host") if world.nodes[action.host].power != "lost":
+            return [partial(setattr, world.nodes[action.host], "power", "on")]
+        case fixes.RepairClient(part="client") if world.nodes[action.host].is_broken:
+            return [partial(setattr, world.nodes[action.host], "is_broken", False)]
+        case fixes.ByHand(task="correct_client") if world.configuration.check != "check":
+            return [partial(_set, world, check="check")]
+        case fixes.ByHand(task="allow_kubeadm_config"):
+            return [partial(_set, world, update_kubeadm_config=True)]
+        case fixes.ByHand(task="move_manifest_copies"):
+            return [partial(setattr, world.nodes[action.words.split()[-1]], "has_copy", False)]
+        case fixes.SetKey():
+            return [partial(_set, world, switch_to=action.value)]
+        case fixes.RemoveKey():
+            return [partial(_remove_client_host, world, action.key.rpartition(".")[2])]
+        case _:
+            return None
+
+
+def _remove_client_host(world: World, name: str) -> None:
+    """Only a lost host is given up: any other one would be a way out of every fault."""
+    assert world.nodes[name].power == "lost", f"law 4: only the removal of {name} is left"
+    _set(world, clients=tuple(other for other in world.configuration.clients if other != name))
+
+
+def _again(line: Line, action: fixes.Again) -> Line:
+    words = list(line)
+    for option in {*action.remove, *({*action.add} & {*VALUED})} & {*words}:
+        place = words.index(option)
+        del words[place : place + 1 + (option in VALUED)]
+    return (*words, *action.add)
+
+
+def _pulumi(world: World, arguments: Line) -> list[Work] | None:
+    if arguments == ("refresh",) and world.configuration.vms:
+        return [partial(refresh, world)]
+    if arguments == ("destroy",) and not world.stack.cluster_id and not world.configuration.vms:
+        has_data = any(world.machines[name].good_data for name in world.stack.members)
+        return None if has_data else [partial(_destroy, world)]
+    return [("pulumi", *arguments)] if arguments[0] == "up" else None  # the data are needed
+
+
+def _destroy(world: World) -> None:
+    for name in world.stack.members:
+        if world.machines[name].power == "on":
+            world.machines[name] = Machine(key=world.machines[name].key)
+    lose_state(world)
+
+
+def _command(arguments: Line) -> list[Work] | None:
+    match arguments:
+        case ["status"]:
+            return [("status", "--json")]
+        case ["restore", "--from", "FILE", *_]:
+            return None  # the administrator has no file
+        case ["restore", *rest]:
+            return [(*RESTORE, *rest)]
+        case _:
+            return [arguments]
+
+
+def _on_host(world: World, action: fixes.Action, name: str) -> Work | None:
+    machine = world.machines[name]
+    match action:
+        case fixes.SwitchOff():
+            return partial(_switch_off, machine)
+        case fixes.ReplaceHosts():
+            return partial(_replace_host, world, name)
+        case _ if machine.power == "lost":
+            return None
+        case fixes.WriteHostKey():
+            return partial(_write_key, world, name)
+        case fixes.Mount():
+            return partial(setattr, machine, "disk", "mounted") if action.empty == (machine.disk == "lost") else None
+        case fixes.FreeSpace():
+            return partial(setattr, machine, "full", False)
+        case fixes.CopyFile():
+            return partial(_copy, world, name, action.to) if machine.data and machine.disk == "mounted" else None
+        case fixes.MoveAway():
+            return partial(_move_away, machine, action.paths)
+        case _:
+            return _shell(world, name, action.command)
+
+
+def _shell(world: World, name: str, command: str) -> Work | None:
+    machine = world.machines[name]
+    match command.split():
+        case ["systemctl", "disable", "--now", "etcd", *_]:
+            return partial(_disable, machine)
+        case ["systemctl", "start", *_]:
+            return machine.start
+        case ["systemctl", "stop", *_]:
+            return machine.stop
+        case ["/opt/etcd/check/snapshot", _]:
+            return _nothing if machine.opened else None  # `_copy` reads the data
+        case _:
+            raise NotImplementedError(f"tests/walk/actions.py cannot run '{command}'")
+
+
+def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:
+    match action.task:
+        case "stop_clients" | "set_backup_password":  # the model has no passwords
+            return []
+        case "add_former_members":
+            return [partial(_add_member, world, name) for name in action.members]
+        case "choose_source":
+            is_new = "--from" in line and "latest" not in line and any(one.backups for one in world.machines.values())
+            return [_again(line, fixes.Again(add=("--from", "latest")))] if world.store and is_new else None
+        case "correct_change" | "correct_configuration":
+            is_wrong = world.configuration.settings == "refused"
+            if action.task == "correct_configuration":  # it may be corrected already, but not recorded
+                is_wrong |= any(machine.error == REFUSED for machine in world.machines.values())
+            return [partial(_set, world, settings="plain")] if is_wrong else None
+        case "create_from_backup":
+            is_gone = not any(world.machines[name].good_data for name in world.configuration.names)
+            return [partial(_new_stack, world), UP, RESTORE] if is_gone and world.store else None
+        case "correct_addresses" | "destroy_other_stack" | "import_state" | "find_data" | "finish_restore_by_hand":
+            return None  # the condition of its way is never true in a walk
+        case "set_ssh_address":
+            return None  # SSH and etcd have the same address
+        case "restore_by_hand" | "take_snapshot" | "choose_backup" | "read_journal":
+            return None  # no walk needs an expert
+        case _:
+            raise NotImplementedError(f"tests/walk/actions.py has no task {action.task}")
+
+
+def _adoption_task(world: World, action: fixes.ByHand) -> list[Work] | None:
+    match action.task:
+        case "start_former" | "repair_former":
+            return _repair_by_hand(world)
+        case "remove_former_members":
+            return [partial(_remove_by_hand, world, action.members)]
+        case "write_members":
+            return _write_members(world)
+        case "create_other_stack":
+            return [partial(lose_state, world)]
+        case _:
+            return None  # that stack is lost, and all URLs have addresses
+
+
+def _account_task(world: World, action: fixes.ByHand) -> list[Work] | None:
+    """The administrator does not have the password of root, unless he adopts the cluster."""
+    name = next((name for name in world.configuration.names if world.has_quorum(name)), None)
+    if name is None or action.task == "disable_auth":
+        return None
+    users = world.machines[name].data.users
+    match action.task:
+        case "grant_root":
+            user = re.search(r"etcdctl user add (\S+)", action.words)[1]
+            requests = [f"user add --no-password {user}", f"user grant-role {user} root"]
+        case "name_clients" if "each of them" not in action.words:
+            requests = []
+        case "name_clients":
+            is_missing = "other" in users.roles_of and not world.configuration.other_client
+            return [partial(_set, world, other_client="read")] if is_missing else None
+        case "delete_users":
+            named = {"root", "admin", CLIENT, "other", *(f"{one}-tools" for one in world.configuration.names)}
+            requests = [f"user delete {user}" for user in users.roles_of.keys() - named]
+        case _:  # the client and the configuration get the same password
+            requests = ["user delete other", "user add --interactive=false other"]
+    return [partial(change_users, world, name, *requests, password="secret")]
+
+
+def _repair_by_hand(world: World) -> list[Work] | None:
+    """What an administrator can do for members without this program; None if that changes nothing."""
+    machines = [world.machines[name] for name in world.configuration.names]
+    stopped = [one for one in machines if one.good_data and one.identity and one.disk != "lost" and not one.running]
+    repairable = [one for one in stopped if not one.error or one.full or one.wrong_owner]
+    return [partial(_repair_host, machine) for machine in repairable if machine.has_power] or None
+
+
+def _repair_host(machine: Machine) -> None:
+    machine.disk, machine.full, machine.has_user, machine.wrong_owner = "mounted", False, True, False
+    machine.start()
+
+
+def _remove_by_hand(world: World, names: tuple[str, ...]) -> None:
+    for name in names:
+        world.clusters[int(world.configuration.adopt, 16)].entries.pop(name, None)
+
+
+def _write_members(world: World) -> list[Work] | None:
+    names = world.clusters[int(world.configuration.adopt, 16)].entries
+    if set(names) == set(world.configuration.names):
+        return None
+    return [partial(_set, world, members=tuple(Declared(name, world.machines[name].key) for name in sorted(names)))]
+
+
+def _with_adoption_key(now: Configuration, action: fixes.SetKey | fixes.RemoveKey) -> Configuration:
+    if action.key == "adopt":
+        return now._replace(adopt=getattr(action, "value", ""))
+    return now._replace(replace=True) if action.key == "adopted_certificates" else now._replace(revoke=True)
+
+
+def _edit(world: World, action: fixes.Action) -> Work | None:
+    now = world.configuration
+    is_of_adoption = getattr(action, "key", "") in ADOPTION_KEYS
+    edited = (
+        _with_adoption_key(now, action)
+        if is_of_adoption
+        else _with_named_value(now, action) or _edited(now, world.previous, action)
+    )
+    return None if edited is None or not edited.members else partial(_apply, world, now, edited)
+
+
+def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration | None:
+    """The administrator writes the value that the advice names, and not the one that he remembers."""
+    named = (getattr(action, "values", ()) or [action])[-1]
+    match isinstance(named, fixes.SetKey) and named.key.split("."):
+        case ["members", name, "rebuild"]:
+            return now.with_member(now.member(name)._replace(rebuild=int(named.value))) if now.member(name) else now
+        case ["members", name, "host_key"]:
+            key = int(base64.b64decode(named.value.split()[1]).partition(f"{name}-".encode())[2])
+            return now.with_member((now.member(name) or Declared(name))._replace(key=key))
+        case ["release", "version"]:
+            return now._replace(version=named.value, downgrade=now.downgrade * named.value.startswith(now.downgrade))
+    return None
+
+
+def _edited(now: Configuration, previous: Configuration | None, action: fixes.Action) -> Configuration | None:
+    match action, getattr(action, "key", "").split("."):
+        case fixes.RaiseKey(), ["members", name, "rebuild"]:
+            member = now.member(name)  # `status` does not know that it was just removed
+            return now.with_member(member._replace(rebuild=member.rebuild + 1)) if member else now
+        case fixes.RaiseKey(), ["settings", "quota"]:
+            return now._replace(quota=now.quota + 1)
+        case fixes.RemoveKey(), ["pause_after"]:
+            return now._replace(pause_after=0)
+        case fixes.SetKey(), ["authentication"]:
+            return now._replace(authentication=action.value == "true")
+        case fixes.SetKey(), ["probe"]:
+            return None  # it is never false
+        case fixes.SetKey(), ["release", "downgrade"]:
+            return now._replace(downgrade=action.value)
+        case fixes.RemoveMembers(), _:
+            return now.without(*action.members)
+        case fixes.ChangeRelease(), _:
+            version = action.version or max(one for one in RELEASES if one.startswith(action.minor))
+            return now._replace(version=version, downgrade=now.downgrade if now.downgrade == action.minor else "")
+        case fixes.RevertKeys(), _:
+            reverted = previous and _reverted(now, previous, action.keys)
+            # The release may have been restored by an earlier advice, and only the stack does not know it yet.
+            return None if reverted == now and action.keys != ("release",) else reverted
+        case _:
+            raise NotImplementedError(f"tests/walk/actions.py cannot {action}")
+
+
+def _reverted(now: Configuration, previous: Configuration, keys: tuple[str, ...]) -> Configuration:
+    for key in keys:
+        match key.split("."):
+            case ["release"]:
+                now = now._replace(version=previous.version, downgrade=previous.downgrade)
+            case ["image" | "machine", *_]:
+                now = now._replace(vms=previous.vms)
+            case ["members"]:
+                now = now._replace(members=previous.members)
+            case ["members", name]:
+                now = now.with_member(member) if (member := previous.member(name)) else now.without(name)
+    return now if keys else previous._replace(generation=now.generation, clients=now.clients, renewals=now.renewals)
+
+
+def _apply(world: World, before: Configuration, edited: Configuration) -> None:
+    """Writes only what this action changes: other actions of the same way may have edited the configuration."""
+    changed = {key: value for key, value in edited._asdict().items() if value != getattr(before, key)}
+    if members := changed.pop("members", None):
+        world.configuration = world.configuration.without(*({*before.names} - {*edited.names}))
+        for member in {*members} - {*before.members}:
+            world.configuration = world.configuration.with_member(member)
+    _set(world, **changed)
+
+
+def _set(world: World, **keys: object) -> None:
+    world.configuration = world.configuration._replace(**keys)
+
+
+def _add_member(world: World, name: str) -> None:
+    world.configuration = world.configuration.with_member(Declared(name, world.machines[name].key))
+
+
+def _write_key(world: World, name: str) -> None:
+    if member := world.configuration.member(name):
+        world.configuration = world.configuration.with_member(member._replace(key=world.machines[name].key))
+
+
+def _replace_host(world: World, name: str) -> None:
+    """The new host gets the address of the previous one."""
+    world.machines[name] = Machine(key=world.machines[name].key + 1)
+    _write_key(world, name)
+
+
+def _new_stack(world: World) -> None:
+    lose_state(world)
+    if world.configuration.vms:
+        world.machines = new_world(world.configuration).machines
+        return
+    for name in world.configuration.names:
+        _replace_host(world, name)
+
+
+def _switch_off(machine: Machine) -> None:
+    machine.power = "lost"
+    machine.stop()
+
+
+def _disable(machine: Machine) -> None:
+    machine.stop()
+    machine.enabled = False
+
+
+def _move_away(machine: Machine, paths: tuple[str, ...]) -> None:
+    for path in paths:
+        match path.removeprefix("/opt/etcd/"):
+            case "data/member":
+                machine.archive() if machine.disk == "mounted" else None
+            case "identity.json":
+                machine.identity = ""
+            case "initial.yml":
+                machine.initial = ""
+            case "restore":  # the previous data are in another directory, and stay
+                machine.archived += (machine.restore.previous,) if machine.restore.previous else ()
+                machine.restore = Restore()
+            case _:
+                raise NotImplementedError(f"tests/walk/actions.py cannot move {path} away")
+
+
+def _copy(world: World, name: str, to: str) -> None:
+    """Copies a snapshot or the database to the operator's machine. In damaged data, only the log is damaged."""
+    content = save_snapshot(world, world.machines[name].data._replace(damaged=False))
+    Path(to).write_bytes(content)
+    world.files[to] = hashlib.sha256(content).hexdigest()
+
+
+def _nothing() -> None:
+    """Work that changes nothing in the model."""

@@ -1,0 +1,266 @@
+"""The hosts of clients in a walk: two API servers and a plain client, and what their scripts do."""
+
+import base64
+import hashlib
+import json
+import re
+from dataclasses import dataclass
+
+from etcd_cluster.advice.errors import ScriptError
+from etcd_cluster.etcd import kubeadm
+from etcd_cluster.ssh.script import CHANGED, Script
+from tests.walk.observed import CLOCK
+from tests.walk.stack import address, pem_names, served_names
+from tests.walk.world import Cluster, Node, World
+
+READING = {"client_hosts_observe", "client_hosts_try", "client_hosts_names", "client_hosts_log"}
+MANIFEST = """\
+spec:
+  containers:
+  - command:
+    - kube-apiserver
+    - --etcd-cafile=/etc/kubernetes/pki/etcd/ca.crt
+    - --etcd-certfile=/etc/kubernetes/pki/apiserver-etcd-client.crt
+    - --etcd-keyfile=/etc/kubernetes/pki/apiserver-etcd-client.key
+    - --etcd-servers={}
+    name: kube-apiserver
+    volumeMounts:
+    - mountPath: /etc/kubernetes/pki
+      name: k8s-certs
+  volumes:
+  - hostPath:
+      path: /etc/kubernetes/pki
+    name: k8s-certs
+"""
+CLUSTER_CONFIGURATION = """\
+etcd:
+  external:
+    caFile: /etc/kubernetes/pki/etcd/ca.crt
+    certFile: /etc/kubernetes/pki/apiserver-etcd-client.crt
+    endpoints: {}
+    keyFile: /etc/kubernetes/pki/apiserver-etcd-client.key
+kind: ClusterConfiguration
+"""
+
+
+def url(member: str) -> str:
+    return f"https://{address(member)}:2379"
+
+
+def host_of(name: str) -> str:
+    """The host in `apiserver on cp1`; empty for a member."""
+    return name.partition(" on ")[2]
+
+
+def members_in(world: World, text: str) -> tuple[str, ...]:
+    return tuple(name for name in world.machines if url(name) in text or f"//{name}." in text)
+
+
+def endpoints(world: World, node: Node) -> tuple[str, ...]:
+    return members_in(world, node.manifest or node.files.get("endpoints", ""))
+
+
+def start(world: World, node: Node) -> None:
+    """A new process reads the authorities and the endpoints. It reads its certificate for each connection."""
+    node.loaded = node.files.get("ca.crt", ""), endpoints(world, node)
+    node.names = tuple(re.findall(r"//(m\d\.\w+)", node.manifest or node.files.get("endpoints", "")))
+    node.process += 1
+
+
+def kubeadm_init(world: World) -> None:
+    """Each control plane node that has its files gets an API server."""
+    for name, node in world.nodes.items():
+        if name.startswith("cp") and node.files and not node.manifest and name in world.configuration.clients:
+            node.manifest = MANIFEST.format(",".join(map(url, world.configuration.names)))
+            start(world, node)
+            if world.serving and not kubeadm_config(world):
+                write_kubeadm_config(world, CLUSTER_CONFIGURATION.format([*map(url, world.configuration.names)]))
+
+
+def kubeadm_config(world: World, member: str = "") -> str:
+    return world.machines[member or world.serving[0]].data.kubeadm_config
+
+
+def write_kubeadm_config(world: World, text: str, member: str = "") -> None:
+    for name in world.cluster_of(member or world.serving[0]).joined:
+        world.machines[name].data = world.machines[name].data._replace(kubeadm_config=text)
+
+
+def accepts(world: World, member: str, authorities: str, certificate: str) -> bool:
+    """Whether a client with these files can read at the member."""
+    machine, cluster = world.machines[member], world.cluster_of(member)
+    if not world.has_quorum(member) or member not in cluster.voters or machine.closed:
+        return False
+    signer, trusted = machine.certificates
+    if "-revoked" in machine.current.credentials or "-new" in machine.current.credentials:
+        signer, trusted = trusted[-1], trusted[-1:]
+    chain = [one for one in trusted if one[0] == signer[0] and one <= signer]
+    return bool({*chain} & {*pem_names(authorities)}) and certificate.partition(" ")[0] in trusted
+
+
+def _finds(world: World, node: Node, member: str) -> bool:
+    current = world.machines[member].current
+    served = served_names(member, current) if current and node.has_dns else ()
+    return all(name in served for name in node.names if name.startswith(member))
+
+
+def works(world: World, node: Node) -> bool:
+    if node.loaded is None or node.is_broken or node.power == "lost":
+        return False
+    mounts = tuple(re.findall(r"mountPath: (.*)", node.manifest))
+    if not all(path.startswith(mounts) for path in re.findall(r"file=(.*)", node.manifest)):
+        return False
+    authorities, members = node.loaded
+    members = [member for member in members if _finds(world, node, member)]
+    return any(accepts(world, member, authorities, node.files.get("client.crt", "")) for member in members)
+
+
+def working(world: World) -> list[str]:
+    return [name for name, node in world.nodes.items() if works(world, node)]
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def _encoded(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+@dataclass
+class ClientShell:
+    """One script on the host of a client. It fails the walk if it harms the client."""
+
+    world: World
+    name: str
+    script: Script
+
+    @property
+    def node(self) -> Node:
+        return self.world.nodes[host_of(self.name)]
+
+    def __getitem__(self, variable: str) -> str:
+        return self.script.values[variable]
+
+    def run(self) -> str:
+        return getattr(self, self.script.name.removeprefix("client_hosts"))() or ""
+
+    def _observe(self) -> str:
+        node = self.node
+        lines = [f"clock {int(CLOCK)}", f"record {_encoded(node.record)}"]
+        for name, text in node.files.items():
+            lines.append(f"file {name} {_digest(text)} {'600' if name in {'client.key', 'password'} else '644'} 0 root")
+        for word, name in {"authorities": "ca.crt", "endpoints": "endpoints"}.items():
+            lines.append(f"{word} {_encoded(node.files.get(name, ''))}")
+        lines += ["pending yes"] * (node.previous is not None) + ["reload yes"] * node.needs_reload
+        if node.manifest:
+            answer = "ok" if works(self.world, node) else "[-]etcd failed"
+            if answer == "ok" and node.slow_answers:
+                node.slow_answers -= 1
+                answer = "[-]informer-sync failed"
+            lines += [f"manifest {_encoded(node.manifest)}", "kubelet yes", f"readyz {_encoded(answer)}"]
+            flags = "\0".join(word for word in node.manifest.split() if word.startswith("--"))
+            lines.append("stopped yes" if node.is_stopped else f"process {node.process} {_encoded(flags)}")
+            lines += [f"real {kubeadm.PKI}{below} {node.pki}{below}" for below in ("", "/etcd")]
+            if answer == "ok":
+                lines.append(f"kubeadm_config {_encoded(self._config_map())}")
+        lines += [f"copy {kubeadm.MANIFEST}.bak"] * node.has_copy
+        return "\n".join(lines)
+
+    @property
+    def member(self) -> str:
+        """The one that answers the API server."""
+        return next(filter(self.world.has_quorum, self.node.loaded[1]))
+
+    def _config_map(self) -> str:
+        text = kubeadm_config(self.world, self.member)
+        config_map = {"metadata": {"uid": "u", "resourceVersion": "1"}, "data": {"ClusterConfiguration": text}}
+        return json.dumps(config_map if text else {"code": 404})
+
+    def _kubeadm_config(self) -> str:
+        text = json.loads(self["PATCH"])["data"]["ClusterConfiguration"]
+        voters = self.world.cluster_of(self.member).voters
+        assert {*members_in(self.world, text)} <= {*voters}, "kubeadm-config has got an endpoint that is of no voter"
+        write_kubeadm_config(self.world, text, self.member)
+        return self._config_map()
+
+    def _log(self) -> str:
+        return f"kube-apiserver: the log of process {self.node.process}"
+
+    def _try(self) -> str:
+        members = members_in(self.world, self["URLS"])
+        return "ok" if any(accepts(self.world, one, self["CA"], self["CERTIFICATE"]) for one in members) else "refused"
+
+    def _names(self) -> str:
+        return "\n".join(f"{name} {'open' if self.node.has_dns else 'closed'} " for name in self["NAMES"].split())
+
+    def _write(self) -> None:
+        node, known = self.node, endpoints(self.world, self.node)
+        if self["OLD_MANIFEST"] and node.is_stopped:
+            raise ScriptError(self.name, self.script.name, CHANGED, f"{kubeadm.MANIFEST} has changed")
+        if self["NEW_MANIFEST"] or self["RELOAD"] == "restart":
+            self._require_other_api_server()
+        texts = {line.split()[0]: self[f"TEXT_{index}"] for index, line in enumerate(self["WRITE"].splitlines())}
+        files, manifest, record = node.previous or (node.files, node.manifest, node.record)
+        node.previous = {name: texts[name] for name in self["MISSING"].split()} | files, manifest, record
+        removed = [line.split()[0] for line in self["REMOVE"].splitlines()]
+        node.files = {name: text for name, text in (node.files | texts).items() if name not in removed}
+        node.record, node.needs_reload = self["RECORD"], node.needs_reload or bool(self["RELOAD"])
+        self._set_manifest(self["NEW_MANIFEST"] or node.manifest)
+        for member in {*endpoints(self.world, node)} - {*known}:
+            cluster = self.world.cluster_of(member) or self._cluster_that_lists(member)
+            assert cluster, f"{self.name} has got the endpoint of {member}, which is no member"
+            assert member in cluster.voters, f"{self.name} has got the endpoint of the learner {member}"
+
+    def _cluster_that_lists(self, member: str) -> Cluster | None:
+        """No run can know that an unreachable voter has lost its data."""
+        machine, declared = self.world.machines[member], self.world.configuration.member(member)
+        if machine.power == "on" and (declared is None or declared.key == machine.key):
+            return None
+        return next((one for one in self.world.clusters.values() if one.leader and member in one.entries), None)
+
+    def _set_manifest(self, manifest: str) -> None:
+        if manifest != self.node.manifest:
+            assert not self.node.has_copy, f"{self.name} may run the copy of its manifest"
+            self.node.manifest = manifest
+            start(self.world, self.node)
+
+    def _restart(self) -> None:
+        if self["PROCESSES"] == str(self.node.process):
+            start(self.world, self.node)
+
+    def _require_other_api_server(self) -> None:
+        servers = [name for name in self.world.configuration.clients if self.world.nodes[name].manifest]
+        ready = [name for name in working(self.world) if self.world.nodes[name].manifest]
+        assert ready != [host_of(self.name)] or len(servers) < 2, f"{self.name} is the last API server that is ready"
+
+    def _command(self) -> str:
+        if self["COMMAND"] == "reload":
+            start(self.world, self.node)
+            return "0\n"
+        return "0\n" if self["COMMAND"] == "check" and works(self.world, self.node) else "1\nit does not work"
+
+    def _undo(self) -> str:
+        node = self.node
+        if node.previous is None:
+            return ""
+        files, manifest, node.record = node.previous
+        staying = self["STAY"].split()
+        files = {name: text for name, text in files.items() if name not in staying}
+        files |= {name: text for name, text in node.files.items() if name in staying}
+        changed = [name for name in node.files | files if files.get(name) != node.files.get(name)]
+        changed += ["kube-apiserver.yaml"] * (manifest != node.manifest)
+        node.files = dict(files)
+        self._set_manifest(manifest or node.manifest)
+        return "\n".join(changed)
+
+    def _finish(self) -> None:
+        self.node.previous, self.node.needs_reload = None, False
+
+    def _stop(self) -> None:
+        assert not self.node.has_copy, f"{self.name} starts again from the copy of its manifest"
+        self.node.is_stopped, self.node.loaded = True, None
+
+    def _start(self) -> None:
+        self.node.is_stopped, self.node.manifest = False, self["NEW_MANIFEST"] or self.node.manifest
+        start(self.world, self.node)

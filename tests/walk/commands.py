@@ -1,0 +1,112 @@
+"""The commands that an administrator types. The laws are checked after each one."""
+
+import io
+import json
+from collections.abc import Mapping
+from contextlib import redirect_stderr, redirect_stdout
+from dataclasses import dataclass, field, replace
+
+from pydantic import TypeAdapter
+
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.advice.fixes import Fix
+from etcd_cluster.cli.main import _run_and_print
+from etcd_cluster.cli.shared.arguments import parse_arguments
+from etcd_cluster.common.command import Answer
+from etcd_cluster.local import progress
+from tests.helpers.world import KilledError
+from tests.walk import edges, laws
+from tests.walk.agreement import preview_and_up
+from tests.walk.client_hosts import kubeadm_init
+from tests.walk.engine import Up, run_command
+from tests.walk.etcd import write
+from tests.walk.hosts import Run
+from tests.walk.layout import check_once, check_output
+from tests.walk.states import seen_states, state_of
+from tests.walk.vm_engine import UpOnVms
+from tests.walk.world import World
+
+Line = tuple[str, ...]
+UP = ("pulumi", "up")
+STATUS = ("status", "--json")
+KILLED = 137
+FIX = TypeAdapter(Fix)
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """What the administrator sees of a command."""
+
+    line: Line
+    code: int
+    words: str = ""  # the result, or the error
+    progress: str = ""
+    fix: Fix = ()
+    repairs: Mapping[str, Fix] = field(default_factory=dict)  # the fix of each unhealthy member
+
+
+def command(world: World, *line: str, killed_after: int | None = None) -> Outcome:
+    """Runs `pulumi up`, or a command of the product for the stack. It can be killed after a number of changes."""
+    before = world.copy()
+    outcome = _outcome(Run(world, killed_after), line)
+    ending = f"killed after {killed_after} changes" if outcome.code == KILLED else f"exit code {outcome.code}"
+    error = f": {outcome.words}" if outcome.code and outcome.words else ""
+    world.history.append(f"$ {' '.join(line)} -> {ending}{error}")
+    laws.check(before, world, outcome)
+    check_output(outcome.progress)
+    if line[:2] == UP and not outcome.code:
+        kubeadm_init(world)
+    write(world)
+    seen_states.add(state_of(world))
+    return outcome
+
+
+def _outcome(run: Run, line: Line) -> Outcome:
+    edges.runs[:] = [run]
+    progress._printed = 0
+    with redirect_stderr(io.StringIO()) as stderr:
+        try:
+            outcome = _answer(run, line)
+        except OperationError as error:
+            check_once(str(error))
+            repairs = {issue.member: issue.fix for issue in error.issues}
+            outcome = Outcome(line, error.exit_code, str(error), fix=error.fix, repairs=repairs)
+        except KilledError:
+            outcome = Outcome(line, KILLED)
+    return replace(Outcome(line, KILLED) if run.is_killed else outcome, progress=stderr.getvalue())
+
+
+def _answer(run: Run, line: Line) -> Outcome:
+    if line[:2] != UP:
+        answer = run_command(*line, "--stack", "s")
+        if line == STATUS:
+            return _status(answer)
+        if "--json" not in line:
+            check_once(answer.text)
+        fix = json.loads(answer.text).get("fix", ()) if "--json" in line else ()
+        return Outcome(line, answer.code, answer.text, fix=FIX.validate_python(fix))
+    up = UpOnVms(run) if run.world.configuration.vms else Up(run)
+    if "--skip-preview" in line:
+        up.update()
+    else:
+        preview_and_up(up)
+    run.world.previous = run.world.configuration
+    return Outcome(line, 0)
+
+
+def _status(answer: Answer) -> Outcome:
+    printed = json.loads(answer.text)
+    repairs = {member["name"]: FIX.validate_python(member["fix"]) for member in printed["members"]}
+    verdict = printed["verdict"]
+    words = " ".join(filter(None, (verdict[key] for key in ("steps", "refusal", "blind", "advice", "state"))))
+    return Outcome(STATUS, answer.code, words, fix=FIX.validate_python(verdict["fix"]), repairs=repairs)
+
+
+def ending(world: World, *line: str) -> tuple[int, str]:
+    """The exit code of the program, and both of its outputs in their order."""
+    edges.runs[:] = [Run(world)]
+    progress._printed = 0
+    with redirect_stderr(io.StringIO()) as output, redirect_stdout(output):
+        code = _run_and_print(*parse_arguments(line))
+    check_output(output.getvalue())
+    return code, output.getvalue()

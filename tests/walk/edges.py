@@ -1,0 +1,124 @@
+"""Connects the product to the simulated world. Only what leaves the process is replaced: SSH, and `pulumi`."""
+
+import asyncio
+import importlib
+import json
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, nullcontext
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.apply.interrupt import Interrupts
+from etcd_cluster.cli.status.model import ClusterStatus, with_edits
+from etcd_cluster.config.parse import parse
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.observe.client_hosts.parse import parse_client_host
+from etcd_cluster.observe.parse import parse_host
+from etcd_cluster.plan.preview.preview import Preview, preview
+from etcd_cluster.snapshot.contents import SnapshotContents
+from etcd_cluster.stack.pulumi_run import PulumiRun
+from etcd_cluster.state.accounts import Accounts
+from etcd_cluster.state.health import health_issues
+from tests.walk.hosts import Connections, Run
+from tests.walk.layout import check_status
+from tests.walk.preflight import run_preflight
+from tests.walk.stack import Configuration, written
+
+runs: list[Run] = []  # the last one is the command that runs now
+previews: list[RefusalError] = []  # the refusal of the last one: Pulumi gets only its text
+
+
+@cache
+def _spec(configuration: Configuration) -> ClusterSpec:
+    return parse(written(configuration))
+
+
+def _configured(*_: object) -> ClusterSpec:
+    configuration = runs[-1].world.configuration
+    clients = {"clients": configuration.clients, "check": configuration.check}
+    clients["update_kubeadm_config"] = configuration.update_kubeadm_config
+    return _spec(Configuration(configuration.members, configuration.version, vms=configuration.vms, **clients))
+
+
+def _connections(targets, *_: object, **__: object) -> Connections:
+    return Connections(runs[-1], targets)
+
+
+async def _contents(name: str, *_: object) -> SnapshotContents:
+    world = runs[-1].world
+    data = world.snapshots[world.machines[name].restore.snapshot]
+    minor = f"3.{data.minor}" if data.minor > 5 else ""
+    if not data.users.is_enabled:
+        return SnapshotContents(minor=minor)
+    return SnapshotContents(minor=minor, accounts=Accounts(users=data.users.roles_of), auth_switch=1)
+
+
+def _preview(seen, desired, *more: object) -> Preview:
+    found = preview(seen, desired, *more)
+    if found.refusal:
+        problem = found.refusal.removesuffix(problem_with_fix("", found.fix)).rstrip()
+        previews[:] = [RefusalError(problem, *found.fix, issues=health_issues(seen, desired))]
+    return found
+
+
+def _checked_status(*arguments) -> ClusterStatus:
+    status = with_edits(*arguments)
+    check_status(status)
+    return status
+
+
+def _without_lock(*arguments):
+    return arguments[-1]()
+
+
+async def _at_once(function, *arguments: object) -> object:
+    return function(*arguments)
+
+
+STAND_INS = {
+    "etcd_cluster.components.bridge.probe:preview": _preview,
+    "etcd_cluster.apply.members.departures:Connections": _connections,
+    "etcd_cluster.apply.members.departures:run_preflight": lambda *arguments: run_preflight(runs[-1], *arguments),
+    "etcd_cluster.cli.members.vacate:Connections": _connections,
+    "etcd_cluster.cli.shared.verdict:Connections": _connections,
+    "etcd_cluster.components.bridge.probe:Connections": _connections,
+    "etcd_cluster.cli.shared.on_hosts:Connections": _connections,
+    "etcd_cluster.cli.restore.command:Connections": _connections,
+    "etcd_cluster.cli.restore.prepare:read_on_host": _contents,
+    "etcd_cluster.stack.export:export_stack": lambda *_, **__: runs[-1].world.stack.exported(),
+    "etcd_cluster.stack.renamed:read_stack_names": list,
+    "etcd_cluster.stack.current_config:read_valid_spec": _configured,
+    # The engine of the walk repeats a command whose refusal is retryable, and runs one command at a time.
+    "etcd_cluster.cli.shared.on_hosts:change_under_lock": _without_lock,
+    "etcd_cluster.cli.restore.command:change_under_lock": _without_lock,
+    "etcd_cluster.cli.shared.diagnostics:current_run": PulumiRun,
+    "secrets:token_hex": lambda _: f"{runs[-1].world.count():08x}",
+    "etcd_cluster.cli.status.show:with_edits": _checked_status,
+    # These only save time.
+    "etcd_cluster.observe.cluster:parse_host": cache(parse_host),
+    "etcd_cluster.observe.client_hosts.parse:parse_client_host": cache(parse_client_host),
+    "asyncio:to_thread": _at_once,
+    "etcd_cluster.cli.members.join:without_garbage_collection": nullcontext,
+    "os:fsync": lambda _: None,
+}
+
+
+@contextmanager
+def simulated(folder: Path) -> Iterator[None]:
+    """In this context, commands work on simulated hosts. Their files on the operator's machine are in `folder`."""
+    with pytest.MonkeyPatch.context() as patch, closing(asyncio.new_event_loop()) as loop:
+        # No signal comes in a walk, and their handlers take a tenth of its time.
+        patch.setattr(asyncio, "run", loop.run_until_complete)
+        patch.setattr(Interrupts, "handled", nullcontext)
+        patch.chdir(folder)
+        for variable in ("XDG_STATE_HOME", "XDG_CACHE_HOME"):
+            patch.setenv(variable, str(folder))
+        patch.setenv("PULUMI_COMMAND_STDOUT", json.dumps({}))
+        for place, stand_in in STAND_INS.items():
+            module, _, name = place.partition(":")
+            patch.setattr(importlib.import_module(module), name, stand_in)
+        yield

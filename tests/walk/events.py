@@ -1,0 +1,447 @@
+"""Everything that can happen in a walk. To add an event, add a function with `@event` here.
+
+An event changes the world, or runs commands. It returns what has happened, or nothing if it only ran commands or is not
+possible in this state.
+"""
+
+from collections.abc import Callable
+from random import Random
+
+from tests.walk.accounts import change_users
+from tests.walk.commands import UP, command
+from tests.walk.scripts import back_up
+from tests.walk.stack import GIB, NAMES, Declared, Stack
+from tests.walk.users import CLIENT
+from tests.walk.vm_engine import refresh
+from tests.walk.world import Machine, World
+
+Event = Callable[[World, Random], str | None]
+EVENTS: dict[Event, int] = {}
+RELEASES = ("3.5.35", "3.6.16", "3.7.3")
+
+
+def event(weight: int) -> Callable[[Event], Event]:
+    """Adds the function to the walk. With a higher weight it happens more often."""
+
+    def add(function: Event) -> Event:
+        EVENTS[function] = weight
+        return function
+
+    return add
+
+
+def _host(world: World, random: Random) -> tuple[str, Machine]:
+    """The host of a member, if possible one that still exists."""
+    names = world.configuration.names
+    name = random.choice([name for name in names if world.machines[name].power != "lost"] or names)
+    return name, world.machines[name]
+
+
+def _run(world: World, random: Random, *line: str) -> None:
+    """Runs the command. Every third one is killed."""
+    killed_after = random.randrange(24) if random.random() < 1 / 3 else None
+    command(world, *line, killed_after=killed_after)
+
+
+def _change(world: World, random: Random, **keys: object) -> None:
+    """Edits the configuration, and mostly runs `pulumi up` at once."""
+    world.configuration = world.configuration._replace(**keys)
+    world.history.append(f"the configuration gets {', '.join(f'{key}={value}' for key, value in keys.items())}")
+    if random.random() < 0.8:
+        pulumi_up(world, random)
+
+
+# commands
+
+
+@event(6)
+def pulumi_up(world: World, random: Random) -> None:
+    _run(world, random, *UP, *(["--skip-preview"] if random.random() < 0.25 else []))
+
+
+@event(2)
+def backup(world: World, random: Random) -> None:
+    _run(world, random, "backup")
+
+
+@event(4)
+def restore(world: World, random: Random) -> None:
+    source = random.choice(["latest", _host(world, random)[0]])
+    lost = [name for name in world.configuration.names if world.machines[name].power == "lost"]
+    _run(world, random, "restore", "--yes", "--from", source, *(["--lost", ",".join(lost)] if lost else []))
+
+
+@event(2)
+def a_restore_is_killed(world: World, random: Random) -> None:
+    source = "latest" if world.store else _host(world, random)[0]
+    changes = random.randrange(2 * len(world.configuration.members), 9 * len(world.configuration.members))
+    command(world, "restore", "--yes", "--from", source, killed_after=changes)
+    if random.random() < 0.4:
+        _run(world, random, "restore", "--abort")
+
+
+# the configuration
+
+
+@event(2)
+def settings_change(world: World, random: Random) -> None:
+    _change(world, random, settings=random.choice(["plain", "faster", "refused"]))
+
+
+@event(1)
+def a_change_pauses(world: World, random: Random) -> None:
+    if len(world.configuration.members) > 2:
+        _change(world, random, pause_after=1, settings=random.choice(["faster", "slower"]))
+
+
+@event(3)
+def the_release_changes(world: World, random: Random) -> None:
+    version = random.choice(RELEASES)
+    is_earlier = version[:3] < world.configuration.version[:3]
+    _change(world, random, version=version, downgrade=version[:3] if is_earlier and random.random() < 0.7 else "")
+
+
+@event(2)
+def a_member_is_added(world: World, random: Random) -> None:
+    usable = [name for name in NAMES if world.configuration.vms or world.machines[name].power == "on"]
+    free = [name for name in usable if name not in world.configuration.names]
+    if free:
+        name = random.choice(free)
+        added = world.configuration.with_member(Declared(name, world.machines[name].key))
+        _change(world, random, members=added.members)
+
+
+@event(2)
+def a_member_is_removed(world: World, random: Random) -> None:
+    if len(world.configuration.members) > 1:
+        rest = world.configuration.without(random.choice(world.configuration.names))
+        _change(world, random, members=rest.members, pause_after=rest.pause_after)
+
+
+@event(1)
+def a_member_is_rebuilt(world: World, random: Random) -> None:
+    member = random.choice(world.configuration.members)
+    _change(world, random, members=world.configuration.with_member(member._replace(rebuild=member.rebuild + 1)).members)
+
+
+@event(3)
+def the_authorities_are_replaced(world: World, random: Random) -> None:
+    completed = world.stack.completed
+    if world.stack.rollout and completed.phase == "done" and completed.generation == world.configuration.generation:
+        _change(world, random, generation=completed.generation + 1, revoke=random.random() < 0.2)
+    for _ in range(random.randrange(3)):
+        pulumi_up(world, random)
+
+
+@event(1)
+def the_state_is_lost(world: World, _: Random) -> str:
+    lose_state(world)
+    return "the state is lost, and a new stack gets the same configuration"
+
+
+def lose_state(world: World) -> None:
+    world.stack, world.previous = Stack(world.stack.number + 1), None
+    world.configuration = world.configuration._replace(adopt="", replace=False)
+
+
+def a_new_stack_adopts_the_cluster(world: World, random: Random) -> None:
+    if cluster_id := world.stack.cluster_id:
+        lose_state(world)
+        world.history.append("the state is lost")
+        _change(world, random, adopt=cluster_id)
+
+
+def the_adopted_certificates_are_replaced_or_kept(world: World, random: Random) -> None:
+    if world.stack.completed.adopted:
+        _change(world, random, replace=not world.configuration.replace)
+
+
+# In other walks, only the advice after a lost state leads to an adoption.
+ADOPTION_EVENTS: dict[Event, int] = {
+    a_new_stack_adopts_the_cluster: 20,
+    the_adopted_certificates_are_replaced_or_kept: 8,
+}
+
+
+# only in aimed walks: with `@event`, they would change the history of every seed
+
+
+def a_wrong_host_key_is_written(world: World, random: Random) -> None:
+    member = random.choice(world.configuration.members)
+    world.history.append(f"a wrong host key is pasted for {member.name}")
+    _change(world, random, members=world.configuration.with_member(member._replace(key=-world.count())).members)
+
+
+def certificates_of_members_are_renewed(world: World, random: Random) -> None:
+    _change(world, random, renewals=world.configuration.renewals + 1)
+
+
+# users
+
+
+def authentication_changes(world: World, random: Random) -> None:
+    _change(world, random, authentication=random.choice([True, True, True, False, None]))
+
+
+def the_rights_of_a_client_change(world: World, random: Random) -> None:
+    _change(world, random, authentication=True, other_client=random.choice(["", "read", "write"]))
+
+
+def authentication_is_switched_by_hand(world: World, random: Random) -> str | None:
+    if not world.serving:
+        return None
+    name = random.choice(world.serving)
+    if world.machines[name].data.users.is_enabled:
+        change_users(world, name, "auth disable")
+        return "somebody turns authentication off"
+    enable_by_hand(world, name)
+    return "somebody turns authentication on, and forgets the tools"
+
+
+def enable_by_hand(world: World, name: str) -> None:
+    for user in ("root", CLIENT, "stranger"):
+        if user not in world.machines[name].data.users.roles_of:
+            change_users(world, name, f"user add --interactive=false {user}", password="theirs")
+        change_users(world, name, f"user grant-role {user} root")
+    change_users(world, name, "auth enable")
+
+
+def a_user_is_replaced_by_hand(world: World, random: Random) -> str | None:
+    name = random.choice(world.serving or [""])
+    if not name or "other" not in world.machines[name].data.users.roles_of:
+        return None
+    change_users(world, name, "user delete other", "user add --no-password other", "user grant-role other root")
+    return "somebody replaces the user of a client"
+
+
+def maintenance(world: World, random: Random) -> None:
+    _run(world, random, random.choice(["defrag", "free-space"]))
+
+
+ACCOUNT_EVENTS: dict[Event, int] = {
+    authentication_changes: 8,
+    the_rights_of_a_client_change: 8,
+    authentication_is_switched_by_hand: 6,
+    a_user_is_replaced_by_hand: 3,
+    maintenance: 2,
+    a_new_stack_adopts_the_cluster: 2,
+}
+
+
+# clients
+
+
+def certificates_are_renewed(world: World, random: Random) -> None:
+    _change(world, random, leaf=world.configuration.leaf + 1)
+
+
+def a_check_is_wrong(world: World, random: Random) -> None:
+    _change(world, random, check="false", leaf=world.configuration.leaf + random.randrange(2))
+
+
+def the_host_of_a_client_fails(world: World, random: Random) -> str | None:
+    name = random.choice(sorted(world.nodes))
+    if world.nodes[name].power == "lost":
+        return None
+    world.nodes[name].power = random.choice(["silent", "silent", "lost"])
+    return f"the host {name} is {world.nodes[name].power}"
+
+
+def a_client_breaks(world: World, random: Random) -> str:
+    name = random.choice(sorted(world.nodes))
+    world.nodes[name].is_broken = True
+    return f"the client on {name} breaks"
+
+
+def a_file_of_a_client_is_deleted(world: World, random: Random) -> str:
+    name, file = random.choice(sorted(world.nodes)), random.choice(["ca.crt", "client.crt", "endpoints"])
+    world.nodes[name].files.pop(file, None)
+    return f"{file} is deleted on {name}"
+
+
+# For walks whose configuration has `clients`.
+CLIENT_EVENTS: dict[Event, int] = {
+    certificates_are_renewed: 3,
+    a_check_is_wrong: 1,
+    the_host_of_a_client_fails: 5,
+    a_client_breaks: 2,
+    a_file_of_a_client_is_deleted: 2,
+    a_member_is_added: 5,
+    a_member_is_removed: 5,
+    a_member_is_rebuilt: 3,
+    the_authorities_are_replaced: 6,
+}
+
+
+# hosts
+
+
+@event(2)
+def the_timer_makes_a_backup(world: World, random: Random) -> str | None:
+    name, _ = _host(world, random)
+    return f"the timer of {name} makes a backup" if back_up(world, name) else None
+
+
+@event(3)
+def a_host_fails(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    if machine.power == "lost":
+        return None
+    machine.power = random.choice(["off", "silent", "lost"])
+    if not machine.has_power:
+        machine.stop()
+    return f"the host of {name} is {machine.power}"
+
+
+@event(1)
+def a_host_comes_back(world: World, random: Random) -> str | None:
+    away = [name for name, machine in world.machines.items() if machine.power in {"off", "silent"}]
+    if not away:
+        return None
+    name = random.choice(away)
+    bring_back(world.machines[name])
+    return f"the host of {name} is back"
+
+
+@event(2)
+def a_host_is_reinstalled_with_its_key(world: World, random: Random) -> str:
+    name, machine = _host(world, random)
+    world.machines[name] = Machine(key=machine.key)
+    return f"the host of {name} is reinstalled with its previous key"
+
+
+@event(2)
+def a_host_is_reinstalled_with_a_new_key(world: World, random: Random) -> str:
+    name, machine = _host(world, random)
+    key = machine.key + 1
+    world.machines[name] = Machine(key=key)
+    if random.random() < 0.5:
+        return f"the host of {name} is reinstalled with a new key"
+    world.configuration = world.configuration.with_member(world.configuration.member(name)._replace(key=key))
+    return f"the host of {name} is reinstalled, and its new key is written"
+
+
+@event(1)
+def most_hosts_are_reinstalled(world: World, random: Random) -> str:
+    members = random.sample(world.configuration.members, len(world.configuration.members) // 2 + 1)
+    for member in members:
+        key = world.machines[member.name].key + 1
+        world.machines[member.name] = Machine(key=key)
+        world.configuration = world.configuration.with_member(member._replace(key=key))
+    return f"the hosts of {', '.join(member.name for member in members)} are reinstalled, and their keys are written"
+
+
+@event(1)
+def etcd_is_stopped(world: World, random: Random) -> str:
+    name, machine = _host(world, random)
+    machine.stop()
+    return f"etcd is stopped on {name}"
+
+
+@event(1)
+def the_user_is_deleted(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    if not machine.current:
+        return None
+    machine.has_user, machine.wrong_owner = False, True
+    if machine.started:
+        machine.start()
+    return f"the user etcd is deleted on {name}"
+
+
+# disks
+
+
+@event(2)
+def a_disk_is_not_mounted(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    if not machine.current or machine.disk == "lost":
+        return None
+    machine.disk = random.choice(["unmounted", "detached", "lost"])
+    machine.stop()
+    if machine.disk == "lost":
+        _erase(machine)
+    return f"{name} has booted, and its disk is {machine.disk}"
+
+
+@event(1)
+def a_disk_is_full(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    machine.full = bool(machine.data)
+    return f"the disk of {name} is full" if machine.full else None
+
+
+@event(2)
+def data_are_damaged(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    machine.data = machine.data and machine.data._replace(damaged=True)
+    return f"the data of {name} are damaged" if machine.data else None
+
+
+@event(1)
+def data_are_deleted(world: World, random: Random) -> str:
+    name, machine = _host(world, random)
+    _erase(machine)
+    if machine.started:
+        machine.start()
+    return f"the data of {name} are deleted"
+
+
+@event(1)
+def the_database_is_full(world: World, random: Random) -> str | None:
+    if not world.serving:
+        return None
+    name = random.choice(world.serving)
+    world.cluster_of(name).size = int(world.machines[name].running.settings.rpartition("-")[2]) * GIB
+    return "the database has reached its quota"
+
+
+# VMs
+
+
+def the_image_changes(world: World, random: Random) -> None:
+    vms = world.configuration.vms
+    _change(world, random, vms=vms._replace(image=vms.image + 1))
+
+
+def the_vms_are_resized(world: World, random: Random) -> None:
+    vms = world.configuration.vms
+    _change(world, random, vms=vms._replace(memory=vms.memory + 1))
+
+
+def a_vm_is_deleted_with_its_volumes(world: World, random: Random) -> str:
+    name, _ = _host(world, random)
+    world.machines[name] = Machine(power="lost")
+    return f"the VM of {name} is deleted with its volumes"
+
+
+def pulumi_refresh(world: World, _: Random) -> str:
+    refresh(world)
+    return "$ pulumi refresh"
+
+
+def on_vms(weights: dict[Event, int]) -> dict[Event, int]:
+    """The events for a configuration with `vms`. The stack has the keys and the disks of its VMs."""
+    impossible = (
+        a_host_is_reinstalled_with_its_key,
+        a_host_is_reinstalled_with_a_new_key,
+        most_hosts_are_reinstalled,
+        a_wrong_host_key_is_written,
+        a_disk_is_not_mounted,
+        the_state_is_lost,
+        *ADOPTION_EVENTS,
+    )
+    own = {the_image_changes: 4, the_vms_are_resized: 5, a_vm_is_deleted_with_its_volumes: 4, pulumi_refresh: 2}
+    return weights | dict.fromkeys(impossible, 0) | own
+
+
+def _erase(machine: Machine) -> None:
+    machine.data, machine.archived = None, ()
+    machine.restore.beside = machine.restore.previous = None
+
+
+def bring_back(machine: Machine) -> None:
+    """The host answers again. If it was off, it boots."""
+    was_off, machine.power = machine.power == "off", "on"
+    if was_off and machine.enabled:
+        machine.start()

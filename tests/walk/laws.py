@@ -1,0 +1,201 @@
+"""The laws, checked after each command against the truth. Where the advice leads, the administrator finds out."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.plan.steps import WaitHealthy
+from etcd_cluster.stack.clusters import find_cluster
+from etcd_cluster.stack.export import newest_desired
+from etcd_cluster.state.accounts import OPEN_WATCHES
+from etcd_cluster.state.recorded import exported_resources
+from tests.walk.client_hosts import working
+from tests.walk.etcd import settle
+from tests.walk.scripts import token_of
+from tests.walk.world import Machine, Restore, World
+
+if TYPE_CHECKING:
+    from tests.walk.commands import Outcome
+
+
+class BrokenLawError(AssertionError):
+    """The product has broken one of the four laws."""
+
+
+def check(before: World, after: World, outcome: "Outcome") -> None:
+    for law in (
+        a_refusal_changes_nothing,
+        success_is_what_a_client_sees,
+        up_succeeds_only_if_a_write_does,
+        a_content_status_survives_a_power_loss,
+        success_means_the_configured_rights,
+        our_hand_never_makes_it_worse,
+        no_endless_wait,
+        no_client_is_locked_out,
+    ):
+        for words in law(before, after, outcome):
+            raise BrokenLawError(f"{words}\n{outcome.progress}")
+
+
+def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """A run that has printed its plan was not refused at first: it may do these steps, and meet an obstacle then.
+
+    The same applies to a run in which Pulumi has created a VM. But no run may then say that nothing was changed.
+    """
+    has_begun = "  plan: " in outcome.progress or bool(_domains(after) - _domains(before))
+    denies_changes = "nothing was changed" in outcome.words.lower()
+    is_refused = denies_changes or (outcome.code == RefusalError.exit_code and not has_begun)
+    for name, machine in before.machines.items():
+        token = token_of(machine)
+        # A new voter has the data of the cluster before it has an identity.
+        cluster_ids = machine.identity + (f'"cluster_id": "{machine.data.cluster:x}"' if machine.data else "")
+        is_adopted = not before.stack.rollout and f'"cluster_id": "{before.configuration.adopt}"' in cluster_ids
+        is_foreign = token and not token.startswith(before.stack.prefix) and not is_adopted
+        if is_foreign and after.machines[name] != machine:
+            yield f"law 1: the host of {name} belongs to another stack, and was changed"
+        if is_refused and _without_uploads(after.machines[name]) != _without_uploads(machine):
+            yield f"law 1: the command was refused, and has changed the host of {name}"
+    if is_refused and after.nodes != before.nodes:
+        yield "law 1: the command was refused, and has changed the host of a client"
+    if is_refused and after.store != before.store:
+        yield "law 1: the command was refused, and has changed the store"
+
+
+def _domains(world: World) -> set[str]:
+    return {vm.domain for vm in world.stack.vms.values() if vm.domain}
+
+
+def _without_uploads(machine: Machine) -> Machine:
+    """Files that no member uses yet do not count: `pulumi up` installs them before it plans."""
+    restore = machine.restore if machine.restore.begun else Restore()
+    return replace(machine, installed=frozenset(), backups=False, has_user=True, restore=restore)
+
+
+def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    if outcome.code:
+        return
+    match outcome.line:
+        case ["pulumi", *_] if not _has_warning(outcome):  # such as a pause, or an unreachable host
+            left_out = re.findall("were skipped: (.*)", outcome.progress)
+            claimed = [name for name in after.configuration.names if f"{name}: " not in "".join(left_out)]
+        case ["status", *_]:
+            claimed = list(outcome.repairs)
+        case ["restore", *options] if "--abort" not in options:
+            claimed = after.serving or ["any member"]
+        case ["backup", *_] if not any(after.snapshots[one].writes for one in after.store[-1:]):
+            yield "law 2: the backup has succeeded, but the store has no data"
+            return
+        case _:
+            return
+    if failing := [name for name in claimed if name not in after.serving]:
+        yield f"law 2: the command has succeeded, but a client cannot write at {', '.join(failing)}"
+
+
+def up_succeeds_only_if_a_write_does(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """Whatever it warns of. The rights of the client are a matter of the next law."""
+    if outcome.line[:2] == ("pulumi", "up") and not outcome.code and not _accepting(after):
+        yield "law 2: 'pulumi up' has succeeded, but the cluster takes no write"
+
+
+def a_content_status_survives_a_power_loss(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    if outcome.line[0] != "status" or outcome.code:
+        return
+    later = after.copy()
+    for machine in later.machines.values():
+        machine.stop()
+        if machine.enabled:
+            machine.start()
+    settle(later)
+    if missing := {*outcome.repairs}.difference(_accepting(later)):
+        yield f"law 2: status has succeeded, but after a power loss these members take no write: {sorted(missing)}"
+
+
+def _accepting(world: World) -> list[str]:
+    joined = [name for name in world.machines if world.has_quorum(name)]
+    return [name for name in joined if not world.cluster_of(name).alarm and not world.machines[name].closed]
+
+
+def _has_warning(outcome: "Outcome") -> bool:
+    return "warning: " in outcome.progress.replace(f"warning: {OPEN_WATCHES}", "")
+
+
+def success_means_the_configured_rights(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """Commands know the configuration that the last `pulumi up` has recorded."""
+    is_restored = outcome.line[0] == "restore" and "open the client port on" in outcome.progress
+    is_claimed = outcome.line[0] == "status" or (outcome.line[0] == "pulumi" and not _has_warning(outcome))
+    if outcome.code or not after.stack.root_tools or not (is_claimed or is_restored):
+        return
+    if "--abort" in outcome.line or any(one.restore.undo == "impossible" for one in before.machines.values()):
+        return  # the data are those of an earlier run
+    desired = newest_desired(find_cluster(exported_resources(after.stack.exported()), "c"))
+    if desired.authentication is None:
+        return
+    users = after.machines[after.serving[0]].data.users
+    if users.is_enabled != desired.authentication:
+        yield f"law 2: the command has succeeded, but authentication is {'on' if users.is_enabled else 'off'}"
+    for user in desired.users:
+        rights = {*(f"read {one}" for one in user.read), *(f"readwrite {one}" for one in user.write)}
+        has_password = not user.gateway or users.passwords.get(user.name) == user.password.get_secret_value()
+        if users.rights(user.name) != ({"root"} if user.has_all else rights) or not has_password:
+            yield f"law 2: the command has succeeded, but {user.name} has another password or other rights"
+    unwanted = {"other", *(["stranger"] if is_restored and not desired.adopt else [])}
+    if desired.users and (left := unwanted & users.roles_of.keys() - {user.name for user in desired.users}):
+        yield f"law 2: the command has succeeded, but these users are left: {left}"
+
+
+def our_hand_never_makes_it_worse(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    if lost := writes_in(before) - writes_in(after):
+        yield f"law 3: the only copy of {len(lost)} writes was deleted"
+    if len({after.machines[name].data.cluster for name in after.serving}) > max(1, len(_served(before))):
+        yield "law 3: a second cluster accepts writes"
+    if before.serving and not after.serving and not _may_interrupt(before, after, outcome):
+        yield "law 3: the cluster served before the command, and does not serve after it"
+
+
+def no_client_is_locked_out(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """Also one whose host is unreachable. A killed run can leave one unchecked, and a restore can lose its members."""
+    declared = after.configuration.clients
+    is_restoring = any(machine.restore.begun for machine in after.machines.values())
+    lost = {*working(before)}.intersection(declared).difference(working(after))
+    for name in sorted(lost) if after.serving and not is_restoring and not after.configuration.revoke else ():
+        node = after.nodes[name]
+        is_left_by_restore = outcome.line[0] == "restore" and (
+            node.power != "on" or not node.manifest or "ca.crt" not in node.files
+        )
+        if not (node.previous and outcome.code > 128) and not is_left_by_restore:
+            yield f"law 3: the client on {name} worked before the command, and does not work after it"
+    for name, node in after.nodes.items():
+        if node.is_stopped and not before.nodes[name].is_stopped and not is_restoring:
+            yield f"law 3: the API server on {name} stays stopped"
+        is_in_reach = node.manifest and node.power == "on" and name in working(before) and name in declared
+        is_restored = before.serving and after.serving and _served(before) != _served(after)
+        if is_in_reach and is_restored and node.process == before.nodes[name].process:
+            yield f"law 3: the API server on {name} has run through a restore"
+
+
+def no_endless_wait(_: World, __: World, outcome: "Outcome") -> Iterator[str]:
+    """In the model, everything that ends by itself has ended before a command looks."""
+    if (
+        outcome.line[0] == "status"
+        and outcome.words.startswith(WaitHealthy.template)
+        and outcome.fix == (fix_option(UP),)
+    ):
+        yield "law 4: the plan is to wait for something that does not end by itself"
+
+
+def writes_in(world: World) -> set[int]:
+    return {write for data in world.copies() if not data.damaged for write in data.writes}
+
+
+def _served(world: World) -> set[int]:
+    return {world.machines[name].data.cluster for name in world.serving}
+
+
+def _may_interrupt(before: World, after: World, outcome: "Outcome") -> bool:
+    """A restore stops all members. One or two members have no quorum in a restart, which a killed run leaves undone."""
+    is_restoring = any(machine.restore.begun for machine in after.machines.values())
+    is_small = min(len(world.clusters[number].voters) for world in (before, after) for number in _served(before)) < 3
+    return is_restoring or (is_small and outcome.code > 128)

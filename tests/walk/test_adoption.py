@@ -1,0 +1,89 @@
+"""A new stack adopts the cluster of a lost one: killed anywhere, and with faults on the way."""
+
+from collections.abc import Callable
+
+import pytest
+
+from tests.helpers.bounds import KILL_STEP, walk_seeds
+from tests.walk.commands import KILLED, UP, command
+from tests.walk.events import ADOPTION_EVENTS, EVENTS
+from tests.walk.histories import add_m4, assert_leads_out, cluster, configure, damage_data, delete_data, lose_host
+from tests.walk.stack import Stack
+from tests.walk.walk import walk
+from tests.walk.world import Machine, World
+
+
+def to_adopt() -> World:
+    world = cluster()
+    configure(world, adopt=world.stack.cluster_id)
+    world.stack, world.previous = Stack(2), None
+    return world
+
+
+def adopted() -> World:
+    world = to_adopt()
+    assert command(world, *UP).code == 0
+    return world
+
+
+def lose(world: World) -> None:
+    lose_host(world, "m3")
+
+
+def reinstall(world: World) -> None:
+    world.machines["m3"] = Machine()
+
+
+def reinstall_two(world: World) -> None:
+    world.machines["m2"], world.machines["m3"] = Machine(), Machine()
+
+
+def nothing(_: World) -> None:
+    """No fault."""
+
+
+def test_the_cluster_keeps_its_id_from_the_takeover_to_the_certificates_of_the_new_stack() -> None:
+    world = adopted()
+    assert command(world, *UP).code == 0
+    assert world.stack.completed.phase == "trust"
+    configure(world, replace=True)
+    phases = [(command(world, *UP).code, world.stack.completed.phase) for _ in range(3)]
+    assert phases == [(0, "check"), (0, "sign"), (0, "done")]
+    assert world.stack.cluster_id == world.configuration.adopt
+    assert {world.machines[name].certificates for name in world.serving} == {("2g1", ("2g1",))}
+
+
+def test_a_member_that_does_not_start_is_given_back_and_the_others_are_not_changed() -> None:
+    world = to_adopt()
+    file_sets = [machine.current for machine in world.machines.values()]
+    configure(world, settings="refused")
+    assert "was given back to its former etcd, and is healthy again" in command(world, *UP).words
+    assert [machine.running for machine in world.machines.values()] == file_sets
+    assert_leads_out(world)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", [nothing, lose, damage_data])
+def test_a_run_that_is_killed_anywhere_is_finished_also_after_a_fault(fault: Callable[[World], None]) -> None:
+    for changes in range(0, 99, KILL_STEP):
+        world = to_adopt()
+        if command(world, *UP, killed_after=changes).code != KILLED:
+            break
+        fault(world)
+        assert_leads_out(world)
+    assert changes > 15
+
+
+@pytest.mark.parametrize("fault", [lose, reinstall, reinstall_two, damage_data, delete_data, add_m4])
+def test_advice_leads_out_of_a_fault_while_members_have_their_former_certificates(
+    fault: Callable[[World], None],
+) -> None:
+    world = adopted()
+    fault(world)
+    assert_leads_out(world)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", walk_seeds(quick=4, full=20))
+def test_no_command_breaks_a_law_in_walks_with_many_adoptions(seed: int) -> None:
+    walk(seed, set(), EVENTS | ADOPTION_EVENTS)

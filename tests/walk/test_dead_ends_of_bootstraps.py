@@ -1,0 +1,113 @@
+"""Histories that begin with an interrupted bootstrap, and in which the advice once led nowhere."""
+
+from collections.abc import Callable
+
+import pytest
+
+from tests.walk.commands import UP, command
+from tests.walk.histories import (
+    add_m4,
+    assert_leads_out,
+    boot_with_disk,
+    configure,
+    damage_data,
+    delete_data,
+    delete_user,
+    fill_database,
+    killed_when,
+    lose_host,
+    remove_m1,
+)
+from tests.walk.stack import NAMES, Configuration, Declared
+from tests.walk.world import World
+
+
+def new_stack() -> World:
+    return World(Configuration(tuple(map(Declared, NAMES[:3]))))
+
+
+def unrecorded_cluster() -> World:
+    """All members serve clients, and none is recorded."""
+    return killed_when(lambda world: len(world.serving) == 3, new_stack())
+
+
+def half_recorded_cluster() -> World:
+    """All members serve clients, and only m1 is recorded."""
+    return killed_when(lambda world: world.machines["m1"].identity, new_stack())
+
+
+def test_a_member_that_is_removed_before_the_bootstrap_has_ended_costs_no_writes() -> None:
+    world = unrecorded_cluster()
+    remove_m1(world)
+    assert [fix_option.loses_data for fix_option in command(world, *UP).fix] == [False, True]
+    assert_leads_out(world)
+
+
+def test_the_release_of_the_bootstrap_is_the_previous_one_although_no_run_has_succeeded() -> None:
+    world = half_recorded_cluster()
+    configure(world, version="3.7.3")
+    add_m4(world)
+    assert_leads_out(world)
+
+
+@pytest.mark.parametrize("version", ["3.5.35", "3.7.3"])
+def test_data_of_an_unfinished_bootstrap_are_not_started_with_another_minor_version(version: str) -> None:
+    world = killed_when(lambda later: later.serving, new_stack())
+    configure(world, version=version)
+    assert "started with etcd 3.6.16" in command(world, *UP, "--skip-preview").words
+    assert_leads_out(world)
+
+
+def test_a_database_that_is_full_before_the_members_are_recorded_has_the_fix_of_the_alarm() -> None:
+    world = unrecorded_cluster()
+    fill_database(world)
+    assert_leads_out(world)
+
+
+def test_a_member_that_is_recorded_while_its_settings_change_can_be_rolled_back() -> None:
+    world = half_recorded_cluster()
+    configure(world, settings="refused")
+    assert "is healthy again" in command(world.copy(), *UP).words
+    assert_leads_out(killed_when(lambda later: len(later.serving) < 3, world))
+
+
+@pytest.mark.parametrize("fault", [delete_user, delete_data, damage_data])
+def test_a_member_that_breaks_before_it_is_recorded_costs_no_writes(fault: Callable[[World], None]) -> None:
+    world = unrecorded_cluster()
+    fault(world)
+    assert_leads_out(world)
+
+
+def test_a_cluster_that_serves_before_all_members_have_started_does_not_restart_them_at_once() -> None:
+    world = killed_when(lambda later: later.serving, new_stack())
+    configure(world, settings="refused")
+    assert "is healthy again" in command(world, *UP).words
+    assert len(world.serving) == 3
+
+
+def test_a_member_that_has_never_started_gets_its_files_from_a_new_user_etcd() -> None:
+    world = killed_when(lambda later: later.machines["m3"].current, new_stack())
+    delete_user(world, "m1")
+    assert_leads_out(world)
+
+
+def test_members_that_serve_are_not_restarted_at_once_while_the_third_host_is_away() -> None:
+    world = unrecorded_cluster()
+    configure(world, settings="refused")
+    world.machines["m3"].power = "silent"
+    assert "these hosts are unreachable: m3" in command(world, *UP, "--skip-preview").words
+    assert {"m1", "m2"} <= set(world.serving)
+
+
+def test_a_host_that_is_lost_before_any_member_is_recorded_can_be_replaced() -> None:
+    world = unrecorded_cluster()
+    lose_host(world, "m2")
+    assert "If the host is lost for good" in command(world.copy(), *UP).words
+    assert_leads_out(world)
+
+
+def test_the_disk_of_a_member_that_is_not_recorded_is_mounted_before_a_restore() -> None:
+    world = half_recorded_cluster()
+    lose_host(world, "m3")
+    boot_with_disk(world, "m2", "detached")
+    assert_leads_out(world)

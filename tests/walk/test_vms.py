@@ -1,0 +1,154 @@
+"""Members on VMs, which Pulumi replaces in turn."""
+
+import re
+
+import pytest
+
+from etcd_cluster.cli.members import guard, shutdown
+from tests.helpers.bounds import KILL_STEP, bound
+from tests.walk.commands import KILLED, UP, command
+from tests.walk.etcd import settle
+from tests.walk.events import EVENTS, enable_by_hand, on_vms
+from tests.walk.histories import add_m4, assert_leads_out, cluster, configure, lose_host, rebuild_m1, remove_m1
+from tests.walk.laws import BrokenLawError
+from tests.walk.vm_engine import refresh
+from tests.walk.vm_state import Hardware
+from tests.walk.walk import walk
+from tests.walk.world import Machine, World
+
+ALL = ["m1", "m2", "m3"]
+NEW_IMAGE, RESIZED = Hardware(image=2), Hardware(memory=2)
+
+
+@pytest.fixture
+def world() -> World:
+    return cluster(vms=Hardware())
+
+
+def replaced_by_up(world: World) -> tuple[list[str], list[str]]:
+    """Who gets another VM, and who becomes another member."""
+    before = world.copy()
+    assert command(world, *UP).code == 0
+    assert world.serving == ALL
+    return (
+        [name for name in ALL if world.stack.vms[name].domain != before.stack.vms[name].domain],
+        [name for name in ALL if world.cluster_of(name).entries[name] != before.cluster_of("m3").entries[name]],
+    )
+
+
+def test_a_run_without_changes_leaves_the_state_as_it_is(world: World) -> None:
+    before = world.copy()
+    assert replaced_by_up(world) == ([], [])
+    assert world.stack == before.stack
+
+
+def test_resized_vms_keep_their_members(world: World) -> None:
+    configure(world, vms=RESIZED)
+    assert replaced_by_up(world) == (ALL, [])
+
+
+def test_a_rebuilt_vm_keeps_the_previous_data_on_its_volume(world: World) -> None:
+    previous = world.machines["m1"].data
+    rebuild_m1(world)
+    assert replaced_by_up(world) == (["m1"], ["m1"])
+    assert world.machines["m1"].archived == (previous,)
+
+
+def test_with_a_new_image_a_vm_stops_only_after_the_guard_of_the_one_before(world: World) -> None:
+    configure(world, vms=NEW_IMAGE)
+    progress = command(world, *UP, "--skip-preview").progress
+    found = re.findall(r"stop m\d$|m\d is a member|m\d and all members", progress, re.MULTILINE)
+    turns = [(f"stop {name}", f"{name} is a member", f"{name} and all members") for name in ALL]
+    assert list(dict.fromkeys(found)) == [words for turn in turns for words in turn]
+
+
+def test_only_the_guard_keeps_a_deleted_vm_from_being_created_before_its_turn(monkeypatch: pytest.MonkeyPatch) -> None:
+    def is_m3_created_before_m2_serves(changes: int) -> bool:
+        copy = world.copy()
+        command(copy, *UP, killed_after=changes)
+        return copy.machines["m3"].power == "on" and "m2" not in copy.serving
+
+    world = cluster(5, vms=Hardware())
+    world.machines |= {name: Machine(power="lost") for name in ("m2", "m3")}
+    settle(world)
+    refresh(world)
+    assert not any(map(is_m3_created_before_m2_serves, range(5)))
+    monkeypatch.setattr(guard, "awaited_issues", lambda *_, **__: ())
+    assert any(map(is_m3_created_before_m2_serves, range(5)))
+
+
+def test_without_a_probe_shutdown_keeps_a_vm_that_the_quorum_needs(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("etcd_cluster.components.bridge.probe.early_refusal", lambda *_: None)
+    world.machines["m3"].stop()
+    settle(world)
+    configure(world, vms=RESIZED)
+    assert "m1 cannot be stopped" in command(world, *UP, "--skip-preview").words
+    monkeypatch.setattr(shutdown, "refuse_stop", lambda *_: None)
+    with pytest.raises(BrokenLawError, match="law 3: the cluster served before"):
+        command(world, *UP, "--skip-preview", killed_after=3)
+
+
+@pytest.mark.parametrize("keeps_volumes", [True, False])
+def test_a_deleted_vm_comes_back_only_after_a_refresh(world: World, *, keeps_volumes: bool) -> None:
+    lose_host(world, "m2")
+    if not keeps_volumes:
+        world.machines["m2"] = Machine(power="lost")
+    assert_leads_out(world)
+    command(world, *UP)
+    assert world.serving == ["m1", "m3"]
+    refresh(world)
+    assert replaced_by_up(world) == (["m2"], [] if keeps_volumes else ["m2"])
+
+
+def test_the_vm_of_a_removed_member_is_deleted_with_its_volumes(world: World) -> None:
+    add_m4(world)
+    remove_m1(world)
+    assert command(world, *UP).code == 0
+    assert world.serving == ["m2", "m3", "m4"]
+    assert world.machines["m1"] == Machine(power="lost")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("hardware", [NEW_IMAGE, RESIZED], ids=["image", "memory"])
+def test_the_next_run_finishes_a_replacement_that_was_killed_at_any_point(world: World, hardware: Hardware) -> None:
+    configure(world, vms=hardware)
+    for changes in range(0, 100, KILL_STEP):
+        copy = world.copy()
+        if command(copy, *UP, killed_after=changes).code != KILLED:
+            return
+        assert (command(copy, *UP).code, copy.serving) == (0, ALL), str(copy)
+    pytest.fail("the run does not end")
+
+
+def test_the_advice_leads_out_of_a_new_image_for_the_only_member() -> None:
+    world = cluster(1, vms=Hardware())
+    configure(world, vms=NEW_IMAGE)
+    assert_leads_out(world)
+
+
+def test_the_advice_leads_out_of_a_new_image_while_a_later_vm_is_deleted(world: World) -> None:
+    lose_host(world, "m3")
+    configure(world, vms=NEW_IMAGE)
+    assert_leads_out(world)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(7, bound(quick=10, full=15)))  # other seeds meet the expected failures above
+def test_no_command_breaks_a_law_in_walks_on_vms(seed: int) -> None:
+    walk(seed, set(), on_vms(EVENTS), vms=Hardware())
+
+
+def test_the_advice_leads_out_of_a_rebuild_while_the_tools_are_locked_out(world: World) -> None:
+    enable_by_hand(world, "m1")
+    rebuild_m1(world)
+    assert_leads_out(world)
+
+
+def test_a_restore_says_how_lost_vms_come_back(world: World) -> None:
+    world.machines |= {"m1": Machine(power="lost"), "m2": Machine(power="lost")}
+    settle(world)
+    restored = command(world, "restore", "--yes", "--from", "m3", "--lost", "m1,m2")
+    assert "If their VMs are deleted, in the project directory, run:\n  pulumi refresh\n" in restored.words
+    assert_leads_out(world)

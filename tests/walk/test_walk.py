@@ -1,0 +1,33 @@
+"""Seeded histories that cross all features. WALKS=1000 runs more of them, SEED=17 repeats one."""
+
+import pytest
+
+from etcd_cluster.cli.shared import inputs
+from tests.helpers.bounds import walk_seeds
+from tests.walk import engine, stack
+from tests.walk.states import seen_states
+from tests.walk.walk import walk
+
+SEEDS = walk_seeds(quick=10, full=80)
+
+
+@pytest.mark.slow
+def test_no_command_breaks_a_law_and_the_advice_leads_out_of_every_state(capsys: pytest.CaptureFixture[str]) -> None:
+    seen_states.clear()
+    solved = set()
+    for seed in SEEDS:
+        walk(seed, solved)
+    with capsys.disabled():
+        print(f"\n{len(SEEDS)} walks, {len(seen_states)} states, {len(solved)} ways out")  # noqa: T201
+    assert len(solved) >= len(SEEDS), "the walks end too early"
+
+
+@pytest.mark.slow
+def test_the_laws_hold_for_a_cluster_whose_keys_are_arguments_in_a_program(monkeypatch: pytest.MonkeyPatch) -> None:
+    common = stack.common
+    for module in (stack, engine):
+        monkeypatch.setattr(module, "common", lambda state: common(state) | {"by_name": True})
+    monkeypatch.setattr(inputs, "cluster_to_name", lambda *_, **__: "")  # the administrator types no --cluster
+    solved = set()
+    for seed in SEEDS[: max(1, len(SEEDS) // 8)]:
+        walk(seed, solved)

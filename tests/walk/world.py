@@ -1,0 +1,247 @@
+"""The truth of a walk: hosts, their disks, the clusters that etcd has made on them, the store, and the stack.
+
+It uses no rule of the product.
+"""
+
+import pickle
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from textwrap import shorten
+from typing import NamedTuple
+
+from etcd_cluster.state.desired import FileSet
+from tests.walk.stack import NAMES, Configuration, Stack, pem_names
+from tests.walk.users import CLIENT, CLIENT_PREFIX, Users
+
+WIDTH = 220  # of a line of the history
+
+
+class Data(NamedTuple):
+    """The directory `member` of a host, or a snapshot of it."""
+
+    cluster: int
+    member: int
+    minor: int  # the version of etcd that the data need
+    writes: frozenset[int] = frozenset()
+    damaged: bool = False
+    users: Users = Users()
+    kubeadm_config: str = ""  # the ClusterConfiguration in that ConfigMap
+
+
+@dataclass
+class Restore:
+    """The directory /opt/etcd/restore, and the restored data beside those of the member."""
+
+    snapshot: str = ""  # its checksum
+    prepared: str = ""
+    begun: str = ""
+    beside: Data | None = None
+    undo: str = ""
+    saved: "Machine | None" = None  # the host when the restore began
+    previous: Data | None = None  # its data, after they were moved aside
+
+
+@dataclass(frozen=True)
+class Kept:
+    """The directory /opt/etcd/former: the record of a takeover, and what the member had before."""
+
+    stage: str
+    token: str
+    record: str
+    signer: str  # the authority of its certificates
+    trusted: tuple[str, ...]
+    identity: str
+    initial: str
+    file_set: FileSet
+
+
+@dataclass
+class Machine:
+    """One host. A new one is what a reinstallation leaves."""
+
+    key: int = 1
+    power: str = "on"  # or "silent": it runs, but nobody can log in; "off"; "lost": it never comes back
+    disk: str = "mounted"  # or "unmounted"; "detached": it cannot be mounted before it is attached; "lost"
+    full: bool = False
+    has_user: bool = True
+    wrong_owner: bool = False
+    installed: frozenset[str] = frozenset()  # releases, settings and credentials
+    backups: bool = False  # it has the programs for backups
+    data: Data | None = None
+    archived: tuple[Data, ...] = ()
+    identity: str = ""
+    initial: str = ""
+    rebuild: str = ""
+    files: str = ""  # the texts of the firewall
+    closed: bool = False  # the firewall keeps clients out
+    current: FileSet | None = None
+    last_good: FileSet | None = None
+    enabled: bool = False  # etcd starts at boot
+    started: bool = False  # systemd keeps etcd running
+    running: FileSet | None = None
+    opened: bool = False  # the process has had a quorum, and answers clients since then
+    frozen: bool = False  # the process exists, but does nothing
+    error: str = ""  # with which etcd ends again and again
+    last_error: str = ""  # the journal ends with it until the next start, also if the data are gone
+    restarts: int = 0  # the unit keeps the number after a stop, until a start or `systemctl reset-failed`
+    restore: Restore = field(default_factory=Restore)
+    kept: Kept | None = None
+
+    def __str__(self) -> str:
+        data = self.data and f"data of cluster {self.data.cluster:x}{', damaged' if self.data.damaged else ''}"
+        etcd = self.error or ("runs" if self.opened else "waits" if self.started else "stopped")
+        restore = self.restore.begun and f"restore begun, undo {self.restore.undo}"
+        facts = [self.power, self.disk, data, self.identity and "identity", self.current and self.current.restart]
+        return ", ".join(filter(None, [*facts, "frozen" if self.frozen else etcd, restore]))
+
+    @property
+    def certificates(self) -> tuple[str, tuple[str, ...]]:
+        """The authority of its peer certificate, and those that it trusts after its next start."""
+        signer, trusted, *_ = self.current.credentials.split("-")
+        return self.kept.signer if "-former" in self.current.credentials else signer, tuple(trusted.split("+"))
+
+    @property
+    def has_power(self) -> bool:
+        return self.power in {"on", "silent"}
+
+    @property
+    def good_data(self) -> Data | None:
+        """Its data, if an administrator can get at them."""
+        return self.data if self.data and not self.data.damaged and self.power != "lost" else None
+
+    def stop(self) -> None:
+        self.started, self.running, self.opened, self.error = False, None, False, ""
+        self.frozen = False
+
+    def freeze(self) -> None:
+        self.frozen, self.opened = self.frozen or self.opened, False
+
+    def start(self) -> None:
+        """Starts etcd, or restarts it. Without its disk, systemd does not try."""
+        self.stop()
+        self.started, self.restarts = self.has_power and self.disk == "mounted", 0
+
+    def archive(self) -> None:
+        self.archived, self.data = (*self.archived, *filter(None, [self.data])), None
+
+    def copy(self) -> "Machine":
+        return replace(self, restore=Restore())
+
+
+@dataclass
+class Node:
+    """The host of a client."""
+
+    power: str = "on"  # or "silent", or "lost"
+    files: dict[str, str] = field(default_factory=dict)
+    manifest: str = ""
+    slow_answers: int = 0  # so often, /readyz of a working API server still fails
+    has_copy: bool = False  # of its manifest, beside it
+    pki: str = "/etc/kubernetes/pki"  # where that path leads
+    is_stopped: bool = False  # its manifest is moved away
+    record: str = ""
+    previous: tuple[dict[str, str], str, str] | None = None  # files, manifest and record before an unchecked change
+    needs_reload: bool = False
+    process: int = 0
+    loaded: tuple[str, tuple[str, ...]] | None = None  # the authorities and the members that the process has read
+    names: tuple[str, ...] = ()  # the DNS names in the endpoints that the process has read
+    has_dns: bool = True
+    is_broken: bool = False  # for a reason of its own
+
+    def __str__(self) -> str:
+        facts = {"stopped": self.is_stopped, "unchecked": self.previous, "broken": self.is_broken}
+        loaded = self.loaded and f"trusts {pem_names(self.loaded[0])}, uses {self.loaded[1]}"
+        return ", ".join(filter(None, [self.power, self.files.get("client.crt"), loaded, *filter(facts.get, facts)]))
+
+
+@dataclass
+class Entry:
+    """One entry of a member list."""
+
+    member: int
+    learner: bool = False
+    started: bool = False
+
+
+@dataclass
+class Cluster:
+    """What the members of one cluster agree on."""
+
+    number: int
+    token: str
+    entries: dict[str, Entry]
+    minor: int
+    downgrade: int = 0  # the minor version to which a downgrade is enabled
+    leader: str = ""  # empty without quorum
+    joined: tuple[str, ...] = ()  # the members that are connected to the leader
+    size: int = 1  # of the database, in bytes
+    alarm: bool = False
+
+    @property
+    def voters(self) -> list[str]:
+        return [name for name, entry in self.entries.items() if not entry.learner]
+
+
+@dataclass
+class World:
+    """Everything at one moment."""
+
+    configuration: Configuration
+    stack: Stack = field(default_factory=Stack)
+    machines: dict[str, Machine] = field(default_factory=lambda: {name: Machine() for name in NAMES})
+    nodes: dict[str, Node] = field(default_factory=dict)
+    clusters: dict[int, Cluster] = field(default_factory=dict)
+    snapshots: dict[str, Data] = field(default_factory=dict)  # all that were ever saved, by their checksums
+    store: list[str] = field(default_factory=list)  # the checksums of the backups, the oldest first
+    files: dict[str, str] = field(default_factory=dict)  # the checksums of the administrator's snapshots, by path
+    previous: Configuration | None = None  # of the last run that succeeded, or else of the bootstrap or the takeover
+    in_use: int = 0  # the cluster to which a client has written last
+    counted: int = 0
+    history: list[str] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        self.nodes = {name: Node() for name in self.configuration.clients}
+
+    def __str__(self) -> str:
+        """The history, with the whole output of only its last command, and the hosts that are in use."""
+        *earlier, last = self.history
+        lines = [*(shorten(line, WIDTH, placeholder=" ...") for line in earlier), last.replace("\n", "\n    ")]
+        hosts = [f"{name}: {machine}" for name, machine in self.machines.items() if machine != Machine()]
+        hosts += [f"{name}: {node}" for name, node in self.nodes.items()]
+        return "\n".join(["history:", *(f"  {line}" for line in lines), "hosts:", *(f"  {line}" for line in hosts)])
+
+    def count(self) -> int:
+        """A number that was never used."""
+        self.counted += 1
+        return self.counted
+
+    def copy(self) -> "World":
+        return pickle.loads(pickle.dumps(self))  # noqa: S301
+
+    def cluster_of(self, name: str) -> Cluster | None:
+        """The cluster whose member list has the data of this host."""
+        data = self.machines[name].data
+        cluster = self.clusters[data.cluster] if data else None
+        entry = cluster.entries.get(name) if cluster else None
+        return cluster if data and entry and entry.member == data.member else None
+
+    def has_quorum(self, name: str) -> bool:
+        cluster = self.cluster_of(name)
+        return cluster is not None and name in cluster.joined
+
+    def serves(self, name: str) -> bool:
+        """Whether a client can write at this member."""
+        cluster = self.cluster_of(name)
+        votes = cluster is not None and name in cluster.joined and name in cluster.voters
+        has_right = votes and self.machines[name].data.users.allows(CLIENT, f"readwrite {CLIENT_PREFIX}")
+        return has_right and not cluster.alarm and not self.machines[name].closed
+
+    @property
+    def serving(self) -> list[str]:
+        return [name for name in self.machines if self.serves(name)]
+
+    def copies(self) -> Iterator[Data]:
+        """All data that exist anywhere."""
+        for machine in self.machines.values():
+            yield from filter(None, [machine.data, machine.restore.previous, *machine.archived])
+        yield from (self.snapshots[checksum] for checksum in (*self.store, *self.files.values()))
