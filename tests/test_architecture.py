@@ -146,6 +146,14 @@ def test_every_module_is_in_a_package_with_a_rule() -> None:
     assert {path.name for path in sources_of("operations")} == {"__init__.py", "__main__.py"}
 
 
+def test_every_package_says_in_one_sentence_what_it_is_for() -> None:
+    """Its `__init__.py` contains nothing else, so that importing one module never imports the others."""
+    for folder in {path.parent for package in MAY_IMPORT for path in sources_of(package)}:
+        file = folder / "__init__.py"
+        assert file.exists(), f"add {file.relative_to(PROJECT)}"
+        assert re.fullmatch(r'"""(?:(?!\. ).)+\."""\n', file.read_text()), file.relative_to(PROJECT)
+
+
 def test_a_folder_of_components_imports_only_those_below_it() -> None:
     floor_of = {name: floor for floor, names in enumerate(FLOORS) for name in names}
     for module, tree in package_modules().items():

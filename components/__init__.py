@@ -1,0 +1,1 @@
+"""The Pulumi program, with all resources of a cluster."""

@@ -1,0 +1,1 @@
+"""Reads and records a running cluster that the stack takes over."""

@@ -1,0 +1,1 @@
+"""Downloads and verifies releases and images on the machine that runs Pulumi."""

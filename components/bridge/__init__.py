@@ -1,0 +1,1 @@
+"""Connects the Pulumi program to the planner: local commands, their input, and the probe."""

@@ -1,0 +1,1 @@
+"""Provides clients with their credentials, etcd users and files."""

@@ -1,0 +1,1 @@
+"""The resources that bootstrap and change the cluster, and the checks before them."""

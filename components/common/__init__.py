@@ -1,0 +1,1 @@
+"""The base class of components, and helpers for Outputs and private files."""

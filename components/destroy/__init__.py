@@ -1,0 +1,1 @@
+"""The checks and the backup that run before `pulumi destroy` deletes anything."""

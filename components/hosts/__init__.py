@@ -1,0 +1,1 @@
+"""The resources for the machines of members, which are VMs or existing hosts."""

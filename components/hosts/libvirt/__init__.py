@@ -1,0 +1,1 @@
+"""The resources for libvirt VMs, with their volumes and cloud-init documents."""

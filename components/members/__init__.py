@@ -1,0 +1,1 @@
+"""Installs the release, settings and credentials of each member on its host."""

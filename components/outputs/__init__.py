@@ -1,0 +1,1 @@
+"""Builds the outputs of a cluster and of its stack."""

@@ -1,0 +1,1 @@
+"""The resources for certificate authorities (CAs), keys and certificates."""

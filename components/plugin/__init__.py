@@ -1,0 +1,1 @@
+"""Provides `Cluster` to Pulumi programs in other languages."""

@@ -1,0 +1,1 @@
+"""The resources that upload files to hosts and install systemd units there."""

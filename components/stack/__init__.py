@@ -1,0 +1,1 @@
+"""Reads what earlier runs recorded, and checks the configuration against it."""

@@ -1,0 +1,1 @@
+"""The configuration schema, and the rules that validate a configuration."""

@@ -1,0 +1,1 @@
+"""The validation rules that cover several configuration keys."""

@@ -1,0 +1,1 @@
+"""Executes the steps of a plan on the hosts, in a loop that observes and plans again."""

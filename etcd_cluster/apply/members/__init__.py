@@ -1,0 +1,1 @@
+"""Adds, promotes and removes members, and checks their hosts before a removal."""

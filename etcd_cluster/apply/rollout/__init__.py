@@ -1,0 +1,1 @@
+"""Restarts members with new settings, certificates or releases, one at a time."""

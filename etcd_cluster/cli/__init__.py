@@ -1,0 +1,1 @@
+"""The `etcd-cluster` command line, with one module or folder for each command."""

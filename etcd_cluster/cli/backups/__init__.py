@@ -1,0 +1,1 @@
+"""The commands that create, list and test backups."""

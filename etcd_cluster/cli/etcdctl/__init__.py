@@ -1,0 +1,1 @@
+"""The commands that run etcdctl with a stack's endpoints and certificates."""

@@ -1,0 +1,1 @@
+"""The commands that list etcd keys, and restore them from a backup."""

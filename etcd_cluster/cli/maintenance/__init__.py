@@ -1,0 +1,1 @@
+"""The commands that defragment members, free space and reboot hosts."""

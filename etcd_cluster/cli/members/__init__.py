@@ -1,0 +1,1 @@
+"""The commands that Pulumi runs for a single member, such as `join` and `leave`."""

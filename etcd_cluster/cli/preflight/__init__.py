@@ -1,0 +1,1 @@
+"""The `preflight` command, which checks hosts before anything is installed."""

@@ -1,0 +1,1 @@
+"""The `report` command, which prints an anonymous bug report."""

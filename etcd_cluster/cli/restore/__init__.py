@@ -1,0 +1,1 @@
+"""The `restore` command, which replaces the cluster's data with a snapshot."""

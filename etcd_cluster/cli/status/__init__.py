@@ -1,0 +1,1 @@
+"""The `status` command, with its table, JSON and HTML page."""

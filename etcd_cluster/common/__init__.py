@@ -1,0 +1,1 @@
+"""General helpers for text, units, names and immutable records."""

@@ -1,0 +1,1 @@
+"""Compares the configurations of stacks, and decides whether a change may be promoted."""

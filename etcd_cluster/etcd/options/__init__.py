@@ -1,0 +1,1 @@
+"""The etcd options that have no configuration key of their own."""

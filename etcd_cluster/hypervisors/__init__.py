@@ -1,0 +1,1 @@
+"""Inspects libvirt hypervisors and their VMs with virsh."""

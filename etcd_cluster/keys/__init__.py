@@ -1,0 +1,1 @@
+"""Decides which etcd keys `restore-keys` writes, and in which order."""

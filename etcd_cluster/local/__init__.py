@@ -1,0 +1,1 @@
+"""Processes, downloads and terminal output on the operator's machine."""

@@ -1,0 +1,1 @@
+"""Reads the current state of hosts and members over SSH."""

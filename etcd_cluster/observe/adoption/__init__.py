@@ -1,0 +1,1 @@
+"""Reads a running cluster that this stack did not create."""

@@ -1,0 +1,1 @@
+"""The former entry point of the CLI, which stacks have recorded."""

@@ -1,0 +1,1 @@
+"""Decides how to reach the desired state: a list of steps, or a refusal."""

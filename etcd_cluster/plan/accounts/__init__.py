@@ -1,0 +1,1 @@
+"""Plans changes to etcd's users, roles and authentication."""

@@ -1,0 +1,1 @@
+"""Plans how a stack takes over a running cluster."""

@@ -1,0 +1,1 @@
+"""Plans updates of the hosts that run clients."""

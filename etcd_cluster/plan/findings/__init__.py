@@ -1,0 +1,1 @@
+"""Derives the warnings about a cluster, and whether it is healthy."""

@@ -1,0 +1,1 @@
+"""Plans `defrag`, `free-space` and `reboot`."""

@@ -1,0 +1,1 @@
+"""Plans how members join and leave the cluster."""

@@ -1,0 +1,1 @@
+"""Predicts and describes the plan for `pulumi preview`."""

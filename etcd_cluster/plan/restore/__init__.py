@@ -1,0 +1,1 @@
+"""Plans a restore from a snapshot, and how to abort one."""

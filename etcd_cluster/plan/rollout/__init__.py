@@ -1,0 +1,1 @@
+"""Plans rolling restarts, upgrades and downgrades."""

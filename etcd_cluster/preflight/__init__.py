@@ -1,0 +1,1 @@
+"""Checks that a host can run a member, before anything is installed."""

@@ -1,0 +1,1 @@
+"""Sets up a Pulumi project (`init`) or an offline installation (`bundle`)."""

@@ -1,0 +1,1 @@
+"""Collects and installs everything that a site without internet access needs."""

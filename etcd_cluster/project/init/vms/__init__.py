@@ -1,0 +1,1 @@
+"""Inspects hypervisors, and proposes VMs for the members of a new cluster."""

@@ -1,0 +1,1 @@
+"""The library of shell functions that scripts on hosts use."""

@@ -1,0 +1,1 @@
+"""Reads the contents of etcd snapshot files."""

@@ -1,0 +1,1 @@
+"""SSH connections, host locks, and the scripts that commands run on hosts."""

@@ -1,0 +1,1 @@
+"""The observed state of a cluster that a stack takes over."""

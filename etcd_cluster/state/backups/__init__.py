@@ -1,0 +1,1 @@
+"""The backups that hosts and the backup store report, and their problems."""

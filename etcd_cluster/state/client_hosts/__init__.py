@@ -1,0 +1,1 @@
+"""The desired and the observed state of the hosts that run clients."""
