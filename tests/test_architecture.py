@@ -154,6 +154,13 @@ def test_every_package_says_in_one_sentence_what_it_is_for() -> None:
         assert re.fullmatch(r'"""(?:(?!\. ).)+\."""\n', file.read_text()), file.relative_to(PROJECT)
 
 
+def test_the_map_has_the_sentence_of_every_package() -> None:
+    tree = (PROJECT / "docs/architecture.md").read_text().split("```")[1]
+    docstrings = {name: ast.get_docstring(parsed(PROJECT / PACKAGE / name / "__init__.py")) for name in MAY_IMPORT}
+    listed = dict(re.findall(r"^ *(\w+)/ +(.+)", tree, re.MULTILINE))
+    assert listed == {name: text.replace("`", "") for name, text in docstrings.items()}
+
+
 def test_a_folder_of_components_imports_only_those_below_it() -> None:
     floor_of = {name: floor for floor, names in enumerate(FLOORS) for name in names}
     for module, tree in package_modules().items():
