@@ -3,7 +3,6 @@
 import asyncio
 
 from etcd_cluster.advice.errors import OperationError, RefusalError
-from etcd_cluster.cli.shared.diagnostics import report_to_engine
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.observe.findings import with_inspections
@@ -39,21 +38,24 @@ def print_verdict(desired: Desired) -> int:
 
 
 def state_after_failure(desired: Desired, error: OperationError) -> tuple[str, str]:
-    """Check the cluster, and print the warnings that `error` does not report.
+    """Check the cluster, and return its state and any advice to run `status`.
 
-    Return its state, and the advice to run `status` if that would add a cause or a fix.
+    The advice is empty unless `status` has a cause or a fix that `error` lacks.
     """
     verdict = _verdict_or_reason(desired)
     if isinstance(verdict, str):
         return verdict, ""
-    for finding in verdict.findings:
-        if is_reported(finding, error.issues, error.fix):
-            continue
-        if not (is_trouble(finding) and report_to_engine(str(finding), "WARNING")):
-            print_progress(f"warning: {finding}")
-    unexplained = verdict.issues.keys() - {issue.member for issue in error.issues}
-    is_incomplete = not error.fix or (unexplained and not isinstance(error, RefusalError))
-    pointer = status_advice(desired) if verdict.issues and is_incomplete else ""
+    members = set(verdict.issues)
+    if error.fix:  # a refusal reports all members that matter, but not always as issues
+        reported = {issue.member for issue in error.issues}
+        members = set() if isinstance(error, RefusalError) else members - reported
+    troubles = filter(is_trouble, verdict.findings)
+    has_other_trouble = not all(is_reported(one, error.issues, error.fix) for one in troubles)
+    pointer = (
+        status_advice(desired, "To see what needs attention, run")
+        if members or has_other_trouble
+        else ""
+    )
     return state_text(verdict, desired), pointer
 
 

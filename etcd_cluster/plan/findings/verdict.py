@@ -82,11 +82,9 @@ def verdict_text(verdict: Verdict, desired: Desired) -> str:
     return f"{desired.cluster} needs attention: {problems}. {status_advice(desired)}"
 
 
-def status_advice(desired: Desired) -> str:
+def status_advice(desired: Desired, lead: str = "For the cause and the fix, run") -> str:
     """Return the advice to run `status`."""
-    return with_commands(
-        "For the cause and the fix, run", command_line("status", desired.stack)
-    ).rstrip()
+    return with_commands(lead, command_line("status", desired.stack)).rstrip()
 
 
 def state_text(verdict: Verdict, desired: Desired) -> str:

@@ -27,7 +27,7 @@ def last_screen(title: str, output: str) -> str:
     assert [line for line in ours if len(line) > 100 and not line.startswith(" " * 6)] == []
     text = "\n".join(ours)
     assert not POOR_ADVICE.search(text)
-    assert not re.search("converge|unhandled|etcd-cluster status.*\n.*Cause", text)
+    assert not re.search("converge|unhandled", text)
     return text
 
 
@@ -62,7 +62,7 @@ def test_each_last_screen_says_what_happened_once(
         machines.run(name, f"printf '{REJECTS}' >{DROP_IN} && systemctl daemon-reload")
     screen = last_screen("a rollback", stack.in_terminal(f"{UP} --skip-preview"))
     assert re.search(r"(?s)pulumi up failed. m\d was rolled back.*3 of 3 members healthy.*Cause: .*Remove", screen)
-    assert "etcd-cluster status" not in screen
+    assert screen.index("Remove") < screen.index("etcd-cluster status"), "only it reports the drop-in"
     for name in ("m1", "m2", "m3"):
         machines.run(name, f"rm {DROP_IN} && systemctl daemon-reload")
 
