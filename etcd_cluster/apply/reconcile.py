@@ -222,12 +222,7 @@ async def _do_steps(
         )
         observation = await with_vm_states(observation, desired)
         peer_urls.update(entry.peer_url for entry in observation.member_list)
-        account_steps = {step for step in done if isinstance(step, AccountStep)}
-        most_steps = (
-            len(peer_urls) * (STEPS_PER_MEMBER + STEPS_PER_CLIENT * len(observation.client_hosts))
-            + SPARE_STEPS
-        )
-        if turn - len(account_steps) >= most_steps:
+        if turn >= _most_turns(len(peer_urls), len(observation.client_hosts), done):
             break
 
         observation = (
@@ -276,6 +271,13 @@ async def _do_steps(
         f"{desired.cluster}: the plan is not empty after more steps than a change needs.\n"
         f"Run {typed_command()} again, and report this bug."
     )
+
+
+def _most_turns(members: int, client_hosts: int, done: list[Step]) -> int:
+    """Return after how many turns the loop gives up. Changes of users and roles do not count."""
+    account_steps = {step for step in done if isinstance(step, AccountStep)}
+    per_member = STEPS_PER_MEMBER + STEPS_PER_CLIENT * client_hosts
+    return members * per_member + SPARE_STEPS + len(account_steps)
 
 
 async def _with_users(

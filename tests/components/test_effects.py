@@ -10,6 +10,7 @@ import pytest
 from etcd_cluster.etcd.effects import Effect
 from tests.config.edits import DECLARED, EXAMPLES, PLAIN, Together, with_values
 from tests.helpers.program import PROJECT
+from tests.helpers.wrapping import one_line
 
 # These keys act only with real files, hosts or another stack. Each has the test that edits it.
 ELSEWHERE = {
@@ -59,7 +60,7 @@ def fitting_effects(key: str, seen: dict[str, Any]) -> set[Effect]:
     if error := seen.get("error"):
         is_refusal = key.rpartition(".")[2] in error and "Pulumi.test.yaml has" not in error
         return {Effect.FIXED} if is_refusal else set()
-    if seen["rebuilds"] != ("join again without their data" in " ".join(seen["says"].split())):
+    if seen["rebuilds"] != ("join again without their data" in one_line(seen["says"])):
         return set()
     most = {"rebuilds": Effect.REBUILD, "replaces_vm": Effect.NEW_VM, "restarts": Effect.RESTART}
     for sign, effect in (most | {"switches_files": Effect.LIVE}).items():

@@ -17,6 +17,7 @@ from etcd_cluster.etcd.options.reserved import reservation
 from etcd_cluster.etcd.render import render_config
 from etcd_cluster.etcd.versions import MINORS
 from tests.config.fixtures import FakeFiles, base, changed
+from tests.helpers.wrapping import one_line
 
 
 def configured(extra, version="3.6.18", **keys):
@@ -32,7 +33,7 @@ def rendered(extra, version="3.6.18"):
 def errors(extra, version="3.6.18", **keys):
     with pytest.raises(InvalidConfigError) as caught:
         configured(extra, version, **keys)
-    return [" ".join(str(one).split()).removeprefix("etcd-cluster:") for one in caught.value.violations]
+    return [one_line(str(one)).removeprefix("etcd-cluster:") for one in caught.value.violations]
 
 
 def test_each_key_of_etcd_is_either_accepted_or_refused_with_a_reason():

@@ -8,6 +8,7 @@ from textwrap import dedent
 import pytest
 
 from etcd_cluster.local.progress import bounded_text
+from tests.helpers.wrapping import one_line
 
 PROJECT = Path(__file__).parents[2]
 LONGEST_LINE = 64 * 1024  # bytes, of pulumi-command
@@ -24,13 +25,9 @@ def printed(code: str) -> str:
     return text
 
 
-def unwrapped(text: str) -> str:
-    return " ".join(text.split())
-
-
 @pytest.mark.parametrize("character", ["x", "└", "🙂"])
 def test_one_long_line_is_cut_and_keeps_its_beginning(character: str) -> None:
-    text = unwrapped(printed(f"print_progress('m1: the host printed ' + {character!r} * 200_000)"))
+    text = one_line(printed(f"print_progress('m1: the host printed ' + {character!r} * 200_000)"))
     assert f"m1: the host printed {character}" in text
     assert "more characters]" in text
 
@@ -67,5 +64,5 @@ def test_the_traceback_of_an_unexpected_error_is_cut_too() -> None:
         [sys.executable, "-c", dedent(code)], cwd=PROJECT, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True
     )
     assert done.returncode == 1
-    assert "ValueError: xxx" in unwrapped(done.stderr)
+    assert "ValueError: xxx" in one_line(done.stderr)
     assert len(done.stderr) < LONGEST_LINE

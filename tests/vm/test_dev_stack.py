@@ -12,6 +12,7 @@ import pytest
 from etcd_cluster.components.artifacts.artifacts import file_sha256
 from tests.engine.helpers.stack import start_program, wait_for_end
 from tests.helpers.released import checkout
+from tests.helpers.wrapping import one_line
 from tests.vm.dev import (
     PROJECT,
     SECONDS,
@@ -122,7 +123,7 @@ def test_a_vm_of_the_first_release_is_kept_and_up_explains_its_old_seed(first: d
     assert [name for name in first if machines().get(name) == first[name]]
     output = pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
     advice = "Until these VMs are rebuilt, run in the project directory: pulumi refresh --target"
-    assert f"a seed from an earlier release. {advice}" in " ".join(output.split())
+    assert f"a seed from an earlier release. {advice}" in one_line(output)
     pulumi("preview", "--expect-no-changes")
 
 

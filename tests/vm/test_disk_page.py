@@ -11,6 +11,7 @@ from tests.engine.conftest import Machines, made, start_lab
 from tests.engine.helpers.members import listed, voters
 from tests.engine.helpers.stack import Stack
 from tests.engine.helpers.writes import writing
+from tests.helpers.wrapping import one_line
 from tests.vm.dev import PROJECT, SECONDS, dev_configuration
 from tests.vm.plain_host import DISK, PlainHost
 
@@ -72,7 +73,7 @@ def move_a_running_member(stack: Stack, host: PlainHost) -> None:
 
 def boot_without_the_disk(stack: Stack, host: PlainHost) -> None:
     host.boot_without_disk()
-    assert f"{DATA} is not mounted" in " ".join(stack.attempt_operation("status").stdout.split())
+    assert f"{DATA} is not mounted" in one_line(stack.attempt_operation("status").stdout)
     assert f"{DATA} cannot be mounted" in stack.failed_up()
     assert host.run(f"ls -A {DATA}") == ""
 

@@ -8,6 +8,7 @@ import pytest
 
 from tests.engine.helpers.workstations import DESTROY, UP, Workstation
 from tests.engine.helpers.writes import writing_to
+from tests.helpers.wrapping import one_line
 from tests.vm.touched import REFRESH, SECONDS, STATUS, cluster_on_vms, follow_commands, wait_until_healthy
 
 pytestmark = [pytest.mark.vm, pytest.mark.soak]
@@ -35,7 +36,7 @@ def test_enlarged_data_volumes_and_a_deleted_image_rebuild_no_member(user: Works
     previews.append(user.succeed("pulumi preview"))
     user.succeed(UP)
     assert [preview.count("resize2fs /dev/vdb") for preview in previews] == [1, 3]
-    assert re.findall(r"\d+ to (?:replace|delete)|without their data", " ".join("".join(previews).split())) == []
+    assert re.findall(r"\d+ to (?:replace|delete)|without their data", one_line("".join(previews))) == []
     assert hypervisor.virsh("list --uuid").split() == before
 
 
@@ -64,7 +65,7 @@ def test_the_printed_commands_bring_back_all_vms_their_network_and_their_pool(us
     hypervisor.virsh(*(f"destroy {vm}" for vm in hypervisor.virsh("list --uuid").split()))
     hypervisor.virsh("net-destroy default", "pool-destroy default")
     outputs = [user.run(command).text for command in (STATUS, "pulumi preview", UP)]
-    for text in (" ".join(output.split()) for output in outputs):
+    for text in (one_line(output) for output in outputs):
         for cause in ("its VM is shut off", "the storage pool default is not active", "network default is not active"):
             assert cause in text
         assert "etcd-cluster restore" not in text

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.engine.helpers.workstations import UP, Workstation
+from tests.helpers.wrapping import one_line
 from tests.vm.touched import POOL, REFRESH, STATUS, cluster_on_vms, follow_commands, run_on, wait_until_healthy
 
 pytestmark = [pytest.mark.vm, pytest.mark.soak]
@@ -38,7 +39,7 @@ def only_vm(user: Workstation) -> str:
 
 
 def harmless_preview(user: Workstation) -> str:
-    preview = " ".join(user.succeed("pulumi preview").split())
+    preview = one_line(user.succeed("pulumi preview"))
     assert re.findall(r"\d+ to (?:replace|delete)|without their data", preview) == []
     return preview
 
@@ -97,7 +98,7 @@ def test_a_pool_that_fills_up_during_the_check_is_named_at_once(user: Workstatio
     user.hypervisor.run("fallocate -l $(($(df -B1 --output=avail /srv | tail -1) - 32000000)) /srv/other")
     status = user.run(STATUS)
     user.hypervisor.run("rm /srv/other")
-    text = " ".join(status.text.split())
+    text = one_line(status.text)
     assert status.code == 4
     assert "members healthy" not in text
     assert "m1: the host is unreachable: its VM is paused (I/O error)" in text

@@ -7,6 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from tests.helpers.bounds import KILL_STEP, walk_seeds
+from tests.helpers.wrapping import one_line
 from tests.walk.client_hosts import MANIFEST, endpoints, kubeadm_config, members_in, url, working, write_kubeadm_config
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.events import CLIENT_EVENTS, EVENTS, lose_state
@@ -369,7 +370,7 @@ def test_a_member_stays_until_the_new_endpoints_of_a_killed_run_have_passed_thei
 
 def status_of(world: World) -> tuple[int, str]:
     done = command(world, "status")
-    return done.code, " ".join(done.words.split())
+    return done.code, one_line(done.words)
 
 
 def with_snapshot_before_m4() -> World:

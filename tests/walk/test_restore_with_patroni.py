@@ -7,6 +7,7 @@ import pytest
 
 from etcd_cluster.cli.restore import prepare
 from etcd_cluster.state.restores import SnapshotClients
+from tests.helpers.wrapping import one_line
 from tests.walk import stack
 from tests.walk.commands import KILLED, command
 from tests.walk.etcd import settle
@@ -134,7 +135,7 @@ def test_a_restore_that_is_killed_anywhere_ends_the_locks_only_before_a_port_ope
         outside.closed_at_deletions.clear()
         if command(world, *RESTORE, killed_after=changes).code != KILLED:
             return
-        assert START in " ".join(command(world, *RESTORE).words.split())
+        assert START in one_line(command(world, *RESTORE).words)
         assert set(outside.closed_at_deletions) == {True}
     raise AssertionError("the restore never ends")
 
@@ -147,6 +148,6 @@ def test_a_begun_restore_does_not_go_on_beside_patroni_but_can_be_given_up(outsi
             break
     outside.runs_on = "m1"
     assert "Patroni runs on m1." in command(world, *RESTORE).words
-    words = " ".join(command(world, "restore", "--abort").words.split())
+    words = one_line(command(world, "restore", "--abort").words)
     assert START in words
     assert "These clients must log in again" in words

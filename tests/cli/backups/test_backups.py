@@ -19,6 +19,7 @@ from etcd_cluster.state.observed import Observation
 from tests.cli.backup_hosts import DRILL, ENDLESS, NEW, OLD, appears, connections, observed
 from tests.cli.calls import answer_on
 from tests.helpers.generated_observations import confirmed
+from tests.helpers.wrapping import one_line
 
 
 def answered(*argv: str, meanwhile: Callable[[Connections], Awaitable[None]] | None = None) -> Answer:
@@ -41,7 +42,7 @@ def test_the_list_comes_from_the_first_host_that_can_read_the_store(programs, ca
     table = [line.strip() for line in answered("backups").text.splitlines()]
     assert table[0] == "backups of c:"
     assert table[2].split("  ")[0] == "backup"
-    assert [" ".join(line.split()) for line in table[4:6]] == [
+    assert [one_line(line) for line in table[4:6]] == [
         "4f0c21ab 2 h 1970-01-01 10:00 1 MiB 7 m2 -",
         "99aa0011 8 h 1970-01-01 04:00 1 MiB 7 m2 3.6.16 passed 1 h ago",
     ]

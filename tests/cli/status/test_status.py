@@ -24,6 +24,7 @@ from tests.helpers.generated_observations import UNITS, confirmed
 from tests.helpers.golden import agrees_with
 from tests.helpers.observations import BARE, DOWN, changed, without
 from tests.helpers.symptoms import with_status
+from tests.helpers.wrapping import one_line
 
 HERE = Path(__file__).parent
 
@@ -113,7 +114,7 @@ def test_the_table_fits_100_columns_with_long_names_and_problems(length: int) ->
     told = status_table(copy_with(status, members=members, cluster="c" * 63))
     assert max(map(len, told.splitlines())) <= 100
     assert told.count("UNHEALTHY") == 3
-    assert " ".join(told.split()).count("it has a long problem;") == 12
+    assert one_line(told).count("it has a long problem;") == 12
 
 
 def test_outdated_members_are_named_although_the_table_has_no_file_set() -> None:

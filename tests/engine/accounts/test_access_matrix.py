@@ -13,6 +13,7 @@ from tests.engine.helpers.restores import restore
 from tests.engine.helpers.rights import BY_PASSWORD, NOTHING, assert_only_their_rights, by_gateway, by_grpc
 from tests.engine.helpers.stack import PROJECT, Stack
 from tests.helpers.released import THIRD, checkout
+from tests.helpers.wrapping import one_line
 
 CLIENTS = access.CLIENTS | {"viewer": {"access": {"read": ["/calico/"]}, "gateway": True}}
 # What an adoption has advised, and a password that the configuration does not have.
@@ -42,7 +43,7 @@ def test_no_client_gets_more_than_its_rights_after_a_creation_an_adoption_and_a_
 
     machines.run("m2", BY_HAND)
     status = lost.attempt_operation("status")
-    shown = " ".join(status.stdout.split())
+    shown = one_line(status.stdout)
     assert (status.returncode, "has the permissions of m2 without a password" in shown) == (4, True)
     assert "remove the password of calico" in shown
     lost.operation("backup")

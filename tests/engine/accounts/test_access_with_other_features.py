@@ -19,6 +19,7 @@ from tests.engine.helpers.members import processes, voters
 from tests.engine.helpers.releases import FIRST, LAST, release
 from tests.engine.helpers.restores import restore
 from tests.engine.helpers.stack import PROJECT, Stack, kill_tree, kill_up_at
+from tests.helpers.wrapping import one_line
 
 pytestmark = [pytest.mark.soak, pytest.mark.usefixtures("the_lab")]
 ON = {"clients": CLIENTS, "authentication": True}
@@ -108,7 +109,7 @@ def test_maintenance_timers_a_rotation_and_destroy_work_with_it(tmp_path: Path) 
 def test_a_lockout_by_hand_a_killed_run_and_broken_tools_all_end_with_the_configured_rights(tmp_path: Path) -> None:
     with cluster("byhand", tmp_path) as (stack, machines):
         machines.run("m1", ENABLE_BY_HAND)
-        assert "etcd-cluster:authentication false" in " ".join(stack.attempt_operation("status").stdout.split())
+        assert "etcd-cluster:authentication false" in one_line(stack.attempt_operation("status").stdout)
         stack.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")
         # The gateway restarts the members, so leadership moves before the leader has its new certificate.
         stack.configure({"authentication": False, "clients": CLIENTS})
@@ -158,7 +159,7 @@ def test_a_foreign_snapshot_is_restored_also_after_an_abort_and_without_a_lost_h
 
         lab("machines", "--set", machines.name, "kill", "m3")
         proposal = restore(stack, "--from", snapshot, "--lost", "m3").stderr
-        assert "Other users of the snapshot are deleted" in " ".join(proposal.split())
+        assert "Other users of the snapshot are deleted" in one_line(proposal)
         assert machines.run("m1", "etcdctl get foreign --print-value-only") == "value\n"
         assert (access.users(machines), rights(stack, machines)) == (USERS, RIGHTS)
         for user in ("root", "calico"):

@@ -12,6 +12,7 @@ from tests.engine.helpers import adoption_clusters as former
 from tests.engine.helpers.members import listed
 from tests.engine.helpers.releases import FIRST, release
 from tests.engine.helpers.stack import PROJECT
+from tests.helpers.wrapping import one_line
 
 pytestmark = [pytest.mark.soak, pytest.mark.usefixtures("the_lab")]
 NAMES = {member: f"{member}.db.test" for member in ("m1", "m2", "m3")}
@@ -54,7 +55,7 @@ def follow_the_advice_on_authentication(machines: Machines, folder: Path) -> Non
         former.former_etcdctl(machines, arguments)
     advice = former.init(machines, folder / "denied", "m1")[0].text
     assert "set client-cert-auth to true" in advice
-    assert "it was not checked whether the common name" in " ".join(advice.split())
+    assert "it was not checked whether the common name" in one_line(advice)
     for member in NAMES:
         machines.run(member, "echo ETCD_CLIENT_CERT_AUTH=true >>/etc/etcd.env && systemctl restart etcd")
     for arguments in former.printed_user_commands(advice):

@@ -11,6 +11,7 @@ from tests.engine.helpers import adoption_clusters as former
 from tests.engine.helpers.members import voters
 from tests.engine.helpers.releases import release
 from tests.engine.helpers.stack import PROJECT, Stack
+from tests.helpers.wrapping import one_line
 
 pytestmark = [pytest.mark.soak, pytest.mark.usefixtures("the_lab")]
 ALL = ["m1", "m2", "m3"]
@@ -55,7 +56,7 @@ def set_up(machines: Machines, folder: Path) -> Stack:
 
 
 def take_over(machines: Machines, stack: Stack) -> None:
-    assert "can delete the data of m2, because it empties /var/lib/etcd" in " ".join(stack.up().split())
+    assert "can delete the data of m2, because it empties /var/lib/etcd" in one_line(stack.up())
     assert all(path.startswith("/opt/etcd/releases/") for path in former.on_all(machines, PROGRAM))
     machines.run("m1", "test -f /var/lib/etcd/member && test -d /var/lib/etcd/hidden-*/older")
     shutil.copytree(PROJECT / ".clients" / stack.name, former.shared_folder(machines) / "clients")

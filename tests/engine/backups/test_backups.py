@@ -19,6 +19,7 @@ from tests.engine.helpers.restores import lose_and_restore_everything, on_all
 from tests.engine.helpers.sftp_store import CREATE_USER, STORE
 from tests.engine.helpers.stack import PROJECT, Stack
 from tests.engine.helpers.writes import writing
+from tests.helpers.wrapping import one_line
 
 MEMBERS = ("m1", "m2", "m3")
 # `systemctl start` would wait until systemd repeats a run that failed before the cluster existed.
@@ -185,7 +186,7 @@ def test_a_second_stack_rehearses_a_recovery_and_changes_no_file_in_the_store(
     rehearsal.secret("backup.password", stack.output("backup_password"))
     assert "backup.read_only is set, so this cluster makes no backups" in rehearsal.up()
     proposal = rehearsal.operation("restore", "--from", "latest", "--yes").stderr
-    assert f"from backup {newest}" in " ".join(proposal.split())
+    assert f"from backup {newest}" in one_line(proposal)
     assert machines.run(STORE, "etcdctl get written --print-value-only") == "by-production\n"
     machines.run(STORE, RUN_TIMER)
     assert json.loads(machines.run(STORE, "/opt/etcd/backup/bin/drill"))["ended"] == "passed"
@@ -276,7 +277,7 @@ def refuse_a_destroy_without_the_required_last_backup(stack: Stack, machines: Ma
         machines.run(member, "systemctl start --no-block etcd")
     assert refused.code != 0
     assert "test has no last backup: no member answers." in refused.text
-    assert "Fix the cause, then run 'pulumi destroy' again." in " ".join(refused.text.split())
+    assert "Fix the cause, then run 'pulumi destroy' again." in one_line(refused.text)
     assert "test-rollout deleting" not in refused.text
     machines.run("m1", "timeout 60 sh -c 'until etcdctl endpoint health; do sleep 1; done' 2>&1")
 

@@ -13,6 +13,7 @@ from tests.engine.conftest import Machines, lab, made
 from tests.engine.helpers.members import wait_until
 from tests.engine.helpers.sftp_store import CREATE_USER, STORE
 from tests.engine.helpers.stack import PROJECT, Stack
+from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
 
@@ -54,7 +55,7 @@ def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Itera
 
 
 def status(stack: Stack) -> str:
-    return " ".join(stack.attempt_operation("status").stdout.split())
+    return one_line(stack.attempt_operation("status").stdout)
 
 
 def back_up(machines: Machines) -> None:
@@ -80,7 +81,7 @@ def test_status_misses_what_the_store_has_lost(stack: Stack, machines: Machines,
     done = stack.attempt_operation("status", "--strict")
     machines.run(STORE, f"mv /root/away {REPOSITORY}{files}")
     assert done.returncode == 4
-    assert words in " ".join(done.stdout.split())
+    assert words in one_line(done.stdout)
     assert "newest backup: not " in done.stdout
 
 

@@ -10,6 +10,7 @@ from tests.engine.helpers import nodes
 from tests.engine.helpers.members import named, plan, set_members, voters, wait_until
 from tests.engine.helpers.nodes import PKI
 from tests.engine.helpers.stack import Stack, kill_tree
+from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
 
@@ -56,14 +57,14 @@ def restore_twice(machines: Machines, stack: Stack, first: dict[str, str], ackno
     """The first restore is killed and given up. The second one is without m4."""
     kill_restore_while_stopped(stack)
     assert processes(machines) == {"m5 ", "m6 "}
-    assert "These API servers are ready again" in " ".join(stack.operation("restore", "--abort").stdout.split())
+    assert "These API servers are ready again" in one_line(stack.operation("restore", "--abort").stdout)
     assert_endpoints(machines, first, "m1", "m2", "m3", "m4")
 
     before = processes(machines)
     lab("machines", "kill", "m4", "--set", machines.name)
     restored = stack.operation("restore", "--yes", "--from", "m2", "--lost", "m4")
     print(restored.stderr, restored.stdout)  # noqa: T201
-    result = " ".join(restored.stdout.split())
+    result = one_line(restored.stdout)
     assert "These API servers are ready again: apiserver on m5, apiserver on m6." in result
     assert "Kubernetes: restart kube-scheduler" in result
     assert processes(machines).isdisjoint(before)

@@ -10,6 +10,7 @@ import pytest
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.helpers.members import ETCDCTL, listed, named, only, set_members, wait_until
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 from tests.soak.events import release
 
 pytestmark = pytest.mark.soak
@@ -62,7 +63,7 @@ def status(stack: Stack) -> str:
     done = stack.attempt_operation("status")
     print(done.stdout)  # noqa: T201  pytest shows it after a failure, and with -s
     assert done.returncode == 4, done.stdout + done.stderr
-    return " ".join(done.stdout.split())
+    return one_line(done.stdout)
 
 
 def has_failed(machines: Machines, name: str) -> bool:

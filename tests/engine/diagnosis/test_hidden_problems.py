@@ -12,6 +12,7 @@ from tests.engine.conftest import Machines, lab, made
 from tests.engine.helpers.findings import status
 from tests.engine.helpers.members import ETCDCTL, fresh, leader, set_members, voters, wait_until
 from tests.engine.helpers.stack import PROJECT, Stack
+from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
 NAMES = ("m1", "m2", "m3")
@@ -70,7 +71,7 @@ def test_a_member_that_was_killed_is_named_until_its_next_restart(cluster: Stack
 def test_a_database_of_root_is_named_and_keeps_its_member(cluster: Stack, machines: Machines) -> None:
     defragment = "/opt/etcd/current/bin/etcdutl defrag --data-dir /opt/etcd/data"
     machines.run("m1", f"systemctl stop etcd && {defragment} && ! systemctl start etcd")
-    printed = " ".join(cluster.attempt_operation("status").stdout.split())
+    printed = one_line(cluster.attempt_operation("status").stdout)
     assert "the user etcd does not own /opt/etcd/data/member/snap/db" in printed
     assert "rebuild" not in printed
     cluster.operation("converge")
@@ -107,7 +108,7 @@ def test_a_slow_disk_is_named_and_the_plan_is_not_to_wait(cluster: Stack, machin
                 bool(machines.run(other, f"{ETCDCTL} put a b")) and machines.attempt(slow, has_waited).returncode == 0
             ),
         )
-        printed = " ".join(cluster.attempt_operation("status").stdout.split())
+        printed = one_line(cluster.attempt_operation("status").stdout)
     assert f"{slow}: its disk is slow" in printed
     assert "plan: wait" not in printed
 
@@ -161,7 +162,7 @@ def replace_a_host_that_is_read_only(cluster: Stack, machines: Machines) -> None
     warned = cluster.up().partition("Diagnostics:")[2]
     assert "etcd was not uninstalled from this host" in warned
     advice = "If you have repaired the host: 1. On m2, run as root: systemctl disable --now etcd"
-    assert advice in " ".join(warned.split())
+    assert advice in one_line(warned)
     assert voters(machines) == ["m1", "m2", "m4"]
 
 

@@ -8,6 +8,7 @@ import pytest
 from tests.engine.conftest import Machines, lab
 from tests.engine.helpers.members import plan
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
 
@@ -55,7 +56,7 @@ def test_status_names_every_file_that_was_changed_on_a_host(cluster: Stack, mach
     done = cluster.attempt_operation("status")
     machines.run("m3", "tar -xPf /root/before.tar; rm /etc/systemd/system/etcd.service.d/mine.conf")
     assert done.returncode == 4
-    printed = " ".join(done.stdout.split())
+    printed = one_line(done.stdout)
     named = re.findall(
         r"/[^ ,]*[^ ,.]", re.search(r"m3: these files were changed on the host:((?: /\S+)+)", printed)[1]
     )

@@ -9,6 +9,7 @@ from tests.engine.conftest import Machines, made
 from tests.engine.helpers import packages
 from tests.engine.helpers.members import processes
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
 
@@ -35,7 +36,7 @@ def printed(stack: Stack, code: int, *arguments: str) -> str:
     """Both outputs in one line. The command must end with this code."""
     done = stack.attempt_operation(*arguments)
     assert done.returncode == code, done.stdout + done.stderr
-    return " ".join((done.stdout + done.stderr).split())
+    return one_line(done.stdout + done.stderr)
 
 
 def test_no_command_calls_a_cluster_with_closed_client_ports_well(cluster: Stack, machines: Machines) -> None:

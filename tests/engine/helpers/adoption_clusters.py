@@ -17,6 +17,7 @@ from tests.engine.helpers import packages
 from tests.engine.helpers.releases import FIRST, release
 from tests.engine.helpers.stack import PROJECT, Run, Stack
 from tests.engine.helpers.writes import Writer, writing_to
+from tests.helpers.wrapping import one_line
 
 SHARED = "/srv/shared"
 DEBIAN = f"{SHARED}/debian/usr/bin"  # etcd 3.4, its etcdctl, and cfssl
@@ -207,7 +208,7 @@ def init(machines: Machines, folder: Path, *names: str) -> tuple[Run, dict[str, 
     written = yaml.safe_load(file.read_text())["config"] if file.exists() else {}
     keys = {key.removeprefix("etcd-cluster:"): value for key, value in written.items()}
     of_that_folder = {"ssh", "release"}
-    text = " ".join(done.stdout.split())
+    text = one_line(done.stdout)
     return Run(done.returncode, text), {key: keys[key] for key in keys.keys() - of_that_folder}
 
 

@@ -5,6 +5,7 @@ import re
 
 from tests.engine.conftest import Machines
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 # A heading, and the lines below it that are indented further.
 ENTRY = re.compile(
@@ -24,7 +25,7 @@ def rows(text: str) -> list[list[str]]:
     for entry in ENTRY.finditer(f"{text}\n"):
         for host in entry["hosts"].split(", "):
             problem, _, fix = _text_for(host, entry["text"]).partition(".\n")
-            row = [host, entry["check"], entry["level"], " ".join(problem.split()), " ".join(fix.split())]
+            row = [host, entry["check"], entry["level"], one_line(problem), one_line(fix)]
             if row not in found:
                 found.append(row)
     return sorted(found, key=lambda row: row[0])

@@ -6,6 +6,7 @@ from contextlib import contextmanager
 from tests.engine.conftest import Machines, lab
 from tests.engine.helpers.members import processes
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 MIXED_UP = "the SSH settings of m2 lead to the host of m3"
 WRONG_ADVICE = ("copy of", "clone of m", "systemctl", "reinstalled", "restore")
@@ -13,7 +14,7 @@ WRONG_ADVICE = ("copy of", "clone of m", "systemctl", "reinstalled", "restore")
 
 def text_of(output: str) -> str:
     """Return the messages in one line, without the stack outputs that Pulumi prints after them."""
-    return " ".join(output.partition("\nOutputs:")[0].split())
+    return one_line(output.partition("\nOutputs:")[0])
 
 
 @contextmanager

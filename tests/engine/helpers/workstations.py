@@ -24,6 +24,7 @@ from tests.engine.helpers.project import Project
 from tests.engine.helpers.stack import PROJECT, SECONDS, Run
 from tests.helpers import mirror
 from tests.helpers.company_proxy import CompanyProxy
+from tests.helpers.wrapping import one_line
 
 LOCAL = "qemu:///system"
 UP = "pulumi up --yes --skip-preview --suppress-outputs"
@@ -178,7 +179,7 @@ class Workstation:
         done = self.run(command)
         assert done.code != 0, command
         assert "Traceback" not in done.text
-        return " ".join(done.text.split())
+        return one_line(done.text)
 
     def config(self, stack: str = "production") -> dict:
         written = yaml.safe_load((self.folder / f"Pulumi.{stack}.yaml").read_text())["config"]

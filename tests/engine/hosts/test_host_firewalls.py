@@ -12,6 +12,7 @@ from tests.engine.helpers import packages
 from tests.engine.helpers.adoption_clusters import SHARED, shared_folder
 from tests.engine.helpers.stack import PROJECT, Stack
 from tests.helpers.blocks import printed_blocks
+from tests.helpers.wrapping import one_line
 
 ETCDCTL = f"{SHARED}/etcdctl --cacert ca.crt --cert client.crt --key client.key"
 CHECK = f'{ETCDCTL} --endpoints "$(cat endpoints)" endpoint health'
@@ -137,7 +138,7 @@ def remove_the_key(machines: Machines, stack: Stack) -> None:
 
 def follow_the_advice(machines: Machines, stack: Stack) -> None:
     advice = stack.failed_up()
-    assert "each zone that has members or clients: internal" in " ".join(advice.split())
+    assert "each zone that has members or clients: internal" in one_line(advice)
     firewalld, ufw = sorted(printed_blocks(advice, "firewall-cmd --zone|ufw allow"))
     running, permanent = firewalld.split(" &&")
     assert permanent.split() == [*running.split(), "--permanent"]

@@ -10,6 +10,7 @@ from tests.engine.helpers.access import BACKUP, NAMES
 from tests.engine.helpers.members import only, processes, voters
 from tests.engine.helpers.sshd import PROXY
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
 
@@ -57,7 +58,7 @@ def test_share_that_one_host_lacks_is_reported_until_it_is_mounted(stack: Stack,
 
     def strict_status() -> tuple[int, str]:
         done = stack.attempt_operation("status", "--strict")
-        return done.returncode, " ".join(done.stdout.split())
+        return done.returncode, one_line(done.stdout)
 
     code, text = strict_status()
     assert (code, "- m3: the backup store is not mounted" in text) == (4, True), text

@@ -31,6 +31,7 @@ from tests.engine.helpers.workstations import (
 from tests.helpers import mirror
 from tests.helpers.blocks import printed_blocks
 from tests.helpers.released import SIXTH, VERSIONS, checkout
+from tests.helpers.wrapping import one_line
 
 FINDING = "warning: hypervisor "  # a finding that is an error makes the command fail
 
@@ -71,7 +72,7 @@ def addresses(config: dict) -> list[str]:
 def test_init_reads_libvirt_and_chooses_free_addresses_for_each_stack(user: Workstation) -> None:
     give_addresses_to_others(user.hypervisor)
     before = user.hypervisor.belongings()
-    assert "the VMs on local are emulated" in " ".join(user.succeed(f"etcd-cluster init {LOCAL}").split())
+    assert "the VMs on local are emulated" in one_line(user.succeed(f"etcd-cluster init {LOCAL}"))
     network = {"subnet": "192.168.122.0/24", "gateway": "192.168.122.1", "nameservers": ["192.168.122.1"]}
     local = {"uri": LOCAL, "accelerator": "qemu", "pool": "default", "network": "default", **network}
     assert user.config()["hypervisors"] == {"local": local}
@@ -80,7 +81,7 @@ def test_init_reads_libvirt_and_chooses_free_addresses_for_each_stack(user: Work
 
     with user.edited() as config:
         make_small(config)
-    preview = " ".join(user.succeed("pulumi preview").split())
+    preview = one_line(user.succeed("pulumi preview"))
     assert "'pulumi up' reserves 192.168.122.103 (m1), 192.168.122.104 (m2), 192.168.122.105 (m3)" in preview
     assert "hypervisor local" not in preview
 

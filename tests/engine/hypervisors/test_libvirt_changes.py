@@ -26,6 +26,7 @@ from tests.engine.helpers.small_vms import ONE_VM, make_small, write_image
 from tests.engine.helpers.workstations import UP, Workstation, installed, logged_in, started
 from tests.helpers import mirror
 from tests.helpers.blocks import printed_blocks
+from tests.helpers.wrapping import one_line
 
 IMAGES = "/srv/Größe"
 SNAPSHOT = "snapshot-create-as $VM before --disk-only --atomic"
@@ -258,11 +259,11 @@ def test_every_run_refuses_the_replacement_and_a_rebuild_lists_the_overlays(vm: 
     assert vm.belongings() == before
     [block] = printed_blocks(refused.text, "virsh ")
     user.succeed(block)
-    assert "does not keep these changes: 2 CPUs" in " ".join(user.succeed("pulumi preview").split())
+    assert "does not keep these changes: 2 CPUs" in one_line(user.succeed("pulumi preview"))
     vm.virsh(SNAPSHOT)
     with user.edited() as config:
         config["members"]["m1"]["rebuild"] = 1
-    assert "stay on local, and can contain keys and data of etcd" in " ".join(user.run("pulumi preview").text.split())
+    assert "stay on local, and can contain keys and data of etcd" in one_line(user.run("pulumi preview").text)
 
 
 @pytest.mark.soak

@@ -14,6 +14,7 @@ from tests.engine.conftest import PROJECT, VERSION, Machines, lab, made
 from tests.engine.helpers.newcomer import prepare_logins
 from tests.engine.helpers.playground import LOGINS, PORTS, SWITCH_OFF, started_playground
 from tests.engine.helpers.project import Project, blocks
+from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
 
@@ -47,7 +48,7 @@ def prepare_folders(home: Path) -> None:
 def comparable(line: str) -> str:
     """Without what differs in each run: numbers, IDs, keys, which member leads, and the width of columns."""
     line = re.sub(r"AAAA\S+|\b[0-9a-f]{8}\b| \(leader\)|─+", "", line)
-    return " ".join(re.sub(r"\d+ (s|min)\b|\d+", "0", line).split())
+    return one_line(re.sub(r"\d+ (s|min)\b|\d+", "0", line))
 
 
 def follow_tutorial(tmp_path: Path, switch_off: Callable[[], object], logins: Mapping[str, str]) -> None:

@@ -11,6 +11,7 @@ from tests.engine.helpers import nodes
 from tests.engine.helpers.adoption_clusters import SHARED, shared_folder
 from tests.engine.helpers.members import named, set_members
 from tests.engine.helpers.stack import PROJECT, Stack
+from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
 
@@ -69,7 +70,7 @@ def test_the_api_server_gets_paths_that_its_pod_sees_and_keeps_them_in_an_upgrad
     client = {"kind": "kubeadm", "update_kubeadm_config": True, "hosts": nodes.logins(machines, NODE)}
     stack.configure({"clients": {"apiserver": client}})
     process = nodes.process(machines, NODE)
-    assert "Let only root own and write that directory" in " ".join(stack.up().split())
+    assert "Let only root own and write that directory" in one_line(stack.up())
     assert nodes.process(machines, NODE) == process
     assert_node_works_with(machines, THEIR_FILES, "refused")
 

@@ -8,6 +8,7 @@ import pytest
 from tests.engine.helpers.maintenance import MIB, PUT, SETTINGS, status
 from tests.engine.helpers.members import etcdctl, processes, voters
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
 NAMES = ("m1", "m2", "m3")
@@ -48,7 +49,7 @@ def wait_for_backups_runs_and_other_members(cluster, machines):
         done = machines.attempt(name, command)
         assert (done.returncode, why in done.stdout) == (75, True), done
     machines.run("m1", "etcdctl del /etcd-cluster/defrag")
-    printed = " ".join(cluster.pulumi("preview", "--expect-no-changes").split())
+    printed = one_line(cluster.pulumi("preview", "--expect-no-changes"))
     assert f"{follower}: the last automatic defragmentation was not done: another member" in printed
     assert "% of settings.quota" in printed
 
@@ -84,7 +85,7 @@ def test_a_higher_quota_for_a_full_database_does_not_pause(cluster, machines):
     assert "space exceeded" in machines.run("m1", f"for _ in $(seq 40); do {PUT} 2>&1 || break; done")
     cluster.configure({"settings": SETTINGS | {"quota": "128MiB"}, "pause_after": 1})
     before = processes(machines, *NAMES)
-    assert "accepts no writes until the change has reached all members" in " ".join(cluster.failed_up().split())
+    assert "accepts no writes until the change has reached all members" in one_line(cluster.failed_up())
     assert processes(machines, *NAMES) == before
     cluster.pulumi("config", "rm", "etcd-cluster:pause_after")
     cluster.up()

@@ -8,6 +8,7 @@ from tests.engine.conftest import Machines, made
 from tests.engine.helpers.members import ETCDCTL, ids, listed, named, set_members, voters, wait_until
 from tests.engine.helpers.stack import Stack
 from tests.engine.helpers.writes import writing
+from tests.helpers.wrapping import one_line
 
 PARTITION = (
     "table inet partition {"
@@ -84,8 +85,8 @@ def reject_the_data_of_a_removed_member_and_join_it_again(cluster: Stack, machin
     assert voters(machines) == ["m1", "m2", "m4"]
     status = cluster.attempt_operation("status")
     assert status.returncode == 4
-    assert "archive the data of m3 (this member was removed)" in " ".join(status.stdout.split())
-    assert "In the project directory, run: pulumi up" in " ".join(status.stdout.split())
+    assert "archive the data of m3 (this member was removed)" in one_line(status.stdout)
+    assert "In the project directory, run: pulumi up" in one_line(status.stdout)
     with writing(cluster):
         cluster.operation("converge")
     assert voters(machines) == ["m1", "m2", "m3", "m4"]

@@ -12,6 +12,7 @@ from tests.engine.helpers.adoption_clusters import shared_folder
 from tests.engine.helpers.members import named, set_members
 from tests.engine.helpers.patroni_hosts import PAGE, page_keys, prepare_hosts, use_release
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
 RELEASES = re.search(r"^\| (.*) \| works", PAGE, re.MULTILINE)[1].split(", ")
@@ -46,7 +47,7 @@ def assert_each_release_works(machines: Machines, check: str) -> None:
 
 
 def warns_of_compaction(output: str) -> bool:
-    return " ".join(NOTHING_COMPACTS.split()) in " ".join(output.split())
+    return one_line(NOTHING_COMPACTS) in one_line(output)
 
 
 def test_the_page_leads_to_a_patroni_that_follows_its_cluster(stack: Stack, machines: Machines) -> None:

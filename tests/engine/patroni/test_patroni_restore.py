@@ -15,6 +15,7 @@ from tests.engine.helpers.members import fresh, named, set_members
 from tests.engine.helpers.patroni_hosts import DATA, HOSTS, Database, page_keys
 from tests.engine.helpers.restores import restore
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 ROWS = 100_000
 BACKUP = {"store": "/srv/shared/etcd", "restic": {"archive": ".cache/restic/restic.deb"}}
@@ -72,10 +73,6 @@ def lagging_replica(stack: Stack, database: Database) -> Iterator[str]:
     database.run("db1", "nft delete table inet lag")
     database.wait_for_roles("db2")
     database.wait(lambda: database.answer("db1", count) == str(ROWS + 1))
-
-
-def one_line(text: str) -> str:
-    return " ".join(text.split())
 
 
 def commands_below(heading: str, printed: str) -> list[str]:

@@ -10,6 +10,7 @@ from tests.engine.conftest import Machines, lab
 from tests.engine.helpers.members import voters
 from tests.engine.helpers.restores import MEMBERS, RESTORE_COMMAND, run_printed
 from tests.engine.helpers.stack import PROJECT, Stack
+from tests.helpers.wrapping import one_line
 
 
 def save_a_snapshot(machines: Machines, file: Path) -> None:
@@ -24,7 +25,7 @@ def install_etcd_as_advised(stack: Stack, machines: Machines) -> str:
     previewed = stack.run("up", "--yes")
     assert previewed.code != 0, previewed.text
     advice = "If all data of the members is lost for good, in the project directory, run: pulumi up --skip-preview"
-    assert advice in " ".join(previewed.text.split()), previewed.text
+    assert advice in one_line(previewed.text), previewed.text
     refused = stack.failed_up()
     assert "No new, empty cluster is bootstrapped instead" in refused, refused
     for name in MEMBERS:

@@ -24,6 +24,7 @@ from tests.engine.helpers.restores import (
 )
 from tests.engine.helpers.s3_store import start_s3
 from tests.engine.helpers.stack import PROJECT, Stack, kill_tree
+from tests.helpers.wrapping import one_line
 
 STORE = "m4"
 RESTIC = {"archive": ".cache/restic/restic.deb"}
@@ -138,7 +139,7 @@ def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(sta
     assert "The last good file set runs on m1, m2, m3" in restore(stack).stdout
     assert value(machines, "later") == ""
 
-    assert "The last good file set starts on m1, m2, m3" in " ".join(restore(stack, "--again").stderr.split())
+    assert "The last good file set starts on m1, m2, m3" in one_line(restore(stack, "--again").stderr)
     on_all(machines, STARTS_AGAIN)
     stack.configure({"settings": {}})
     stack.up()
@@ -152,7 +153,7 @@ def test_a_snapshot_with_authentication_is_refused_with_the_option_that_restores
     machines.run("m1", ENABLE_AUTHENTICATION)
     status = stack.attempt_operation("status")
     assert status.returncode == 4
-    assert "get 'permission denied': m1-tools, m2-tools, m3-tools" in " ".join(status.stdout.split())
+    assert "get 'permission denied': m1-tools, m2-tools, m3-tools" in one_line(status.stdout)
     machines.run("m1", "gzip /srv/shared/auth.db")
     file = str(PROJECT / ".lab/machines" / machines.name / "shared/auth.db.gz")
 
@@ -269,7 +270,7 @@ def join_a_returned_host_without_its_previous_data(stack: Stack, machines: Machi
     refused = stack.run("up", "--yes", "--skip-preview")
     assert refused.code != 0
     assert "the data on m2 is from before the restore of this cluster" in refused.text
-    advice = " ".join(refused.text.split())
+    advice = one_line(refused.text)
     assert "1. On m2, run as root: systemctl disable --now etcd 2. On m2, move these files aside as root:" in advice
     assert "for f in /opt/etcd/data/member /opt/etcd/identity.json; do" in advice
     machines.run("m2", "systemctl disable --now etcd && mv /opt/etcd/data/member /opt/etcd/identity.json /root")

@@ -16,6 +16,7 @@ from tests.engine.helpers.releases import FIRST, LAST, release
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
 from tests.engine.helpers.writes import writing
 from tests.helpers.released import THIRD, checkout
+from tests.helpers.wrapping import one_line
 
 ETCDCTL = "/opt/etcd/current/settings/etcdctl --endpoints=$(paste -sd, /opt/etcd/endpoints)"
 STATUS = f"{ETCDCTL} endpoint status -w json"
@@ -52,7 +53,7 @@ def refusal(stack: Stack) -> str:
     """Return the output of a preview that fails, in one line."""
     failed = stack.run("preview")
     assert failed.code != 0
-    return " ".join(failed.text.split())
+    return one_line(failed.text)
 
 
 def apply_plan(stack: Stack) -> str:

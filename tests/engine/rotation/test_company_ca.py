@@ -13,6 +13,7 @@ from tests.engine.helpers.members import processes
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
 from tests.helpers.company_ca import CA, LAST_CA, as_pkcs7, root_ca
 from tests.helpers.released import FIFTH, checkout
+from tests.helpers.wrapping import one_line
 
 # In every version of Python, this context refuses a partial chain. pip has a copy of urllib3.
 URLLIB3 = """
@@ -191,7 +192,7 @@ def test_a_released_stack_with_only_the_intermediate_gets_its_chain_without_a_re
     site.configure(2)
     site.stack.program = PROJECT
     assert "client-g2.crt has no chain" in site.stack.up()
-    assert "has no chain" in " ".join(site.stack.operation("status").stdout.split())
+    assert "has no chain" in one_line(site.stack.operation("status").stdout)
     assert set(site.errors(site.files / "client.crt", site.files / "ca.crt")) == {"urllib3"}
     answer = site.requests / "client-g2.crt"
     answer.write_text(answer.read_text() + site.issuing.chain)

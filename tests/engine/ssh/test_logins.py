@@ -14,6 +14,7 @@ from tests.engine.conftest import PROJECT, VERSION, Machines, lab, made
 from tests.engine.helpers.project import Project
 from tests.engine.helpers.sshd import FAILLOCK, FAILLOCK_RECORD, PROXY
 from tests.engine.helpers.stack import Run
+from tests.helpers.wrapping import one_line
 
 UP = "pulumi up --yes --skip-preview --suppress-outputs"
 DESTROY = "pulumi destroy --yes --skip-preview --suppress-outputs"
@@ -49,7 +50,7 @@ class Operator:
     def fail(self, command: str) -> str:
         done = self.run(command)
         assert done.code != 0, f"{command}\n{done.text}"
-        return " ".join(done.text.split())
+        return one_line(done.text)
 
 
 @pytest.fixture

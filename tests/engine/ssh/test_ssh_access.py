@@ -10,6 +10,7 @@ from tests.engine.conftest import Machines, lab
 from tests.engine.helpers.findings import has_finding
 from tests.engine.helpers.members import only
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 
 @pytest.fixture
@@ -27,7 +28,7 @@ def agent(machines: Machines, tmp_path: Path) -> Iterator[Path]:
 
 def preview_text(stack: Stack) -> str:
     """The output of a preview in one line. The findings of the preflight are always wrapped."""
-    return " ".join(stack.run("preview").text.split())
+    return one_line(stack.run("preview").text)
 
 
 def test_a_user_with_sudo_logs_in_through_a_jump_host_with_an_agent_key(
