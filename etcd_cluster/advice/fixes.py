@@ -459,7 +459,11 @@ def fix_text(fix: Iterable[FixOption]) -> str:
 
 
 def _with_repair_steps(option: FixOption) -> Iterator[FixOption]:
-    """Yield the option with its members' steps in place of `Repair`, then their alternatives."""
+    """Yield `option` with a leading `Repair` action replaced by the steps that repair each member.
+
+    The first result uses each member's preferred fix. One more option follows for each alternative
+    fix. An option that does not start with such a `Repair` is yielded unchanged.
+    """
     repair = next(iter(option.actions), None)
     if not isinstance(repair, Repair) or not repair.issue_fixes:
         yield option
@@ -484,7 +488,10 @@ def _naming_member(name: str, option: FixOption) -> FixOption:
 
 
 def _combined(repairs: Sequence[FixOption], afterwards: FixOption) -> FixOption:
-    """Return one option with the steps of all. One run of `pulumi up` finishes all repairs."""
+    """Merge `repairs` into one fix option that ends with the actions of `afterwards`.
+
+    Duplicate actions are dropped, so a single `pulumi up` follows all repairs.
+    """
     options = [afterwards, *repairs]
     steps = [action for repair in repairs for action in repair.actions]
     steps.sort(key=lambda action: (action == AGAIN, action == UP))
@@ -499,9 +506,10 @@ def _combined(repairs: Sequence[FixOption], afterwards: FixOption) -> FixOption:
 
 
 def _option_text(option: FixOption, *, is_first: bool) -> str:
-    """Return the condition, the steps and the note.
+    """Format a fix option as text: its condition, its steps and its note.
 
-    Several steps are a numbered list. Running the command again is too short to count as a step.
+    Several steps form a numbered list. As an exception, one step followed by a rerun of the command
+    or of `pulumi up` is written as "STEP, then run ...".
     """
     actions = [one for one in option.actions if not (isinstance(one, ByHand) and one.is_stated)]
     steps = _steps(actions)
@@ -560,7 +568,10 @@ def _config_command(edit: SetKey | RemoveKey) -> str:
 
 
 def _pulumi_command(*arguments: str) -> str:
-    """Return a command line for the stack of the advice, which need not be the selected stack."""
+    """Return a `pulumi` command line with `--stack` for the stack that the advice is about.
+
+    That stack may differ from the one that is selected in Pulumi.
+    """
     if stack := SUBJECT.get().stack:
         arguments += ("--stack", typed_name(stack))
     return f"pulumi {shlex.join(arguments)}"

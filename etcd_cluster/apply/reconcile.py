@@ -149,9 +149,10 @@ def rollout_result(
 async def _add_fix_of_next_run(error: NotHealthyError, desired: Desired, hosts: Hosts) -> None:
     """Extend `error` with the fixes that concern the whole cluster, such as a restore.
 
-    Repairing single members may not bring quorum back. If no member has a fix, use that of the
-    refusal that the next run would get. Damaged data counts too: the next run would only retry the
-    new file set.
+    Repairing single members may not bring quorum back. If none of the error's health issues has a
+    fix, plan again and add the refusal that the next run would get. If that run would not be
+    refused, add the refusal for damaged member data, if any: the run would only retry the failed
+    change.
     """
     if not error.issues:
         return

@@ -88,7 +88,8 @@ async def apply_restore_step(
 async def _end_locks(observation: Observation, desired: Desired, hosts: Hosts) -> None:
     """Delete the stale lock and leader keys that a restored snapshot brought back into etcd.
 
-    This is skipped once the restore is committed, because clients may have created new ones.
+    Do nothing once the restore has started to open the client ports, because clients may have
+    created new keys of these kinds since then.
     """
     record = begun_restore(observation)
     if record is None or is_committed(observation) or not record.clients.may_have_locks:

@@ -23,7 +23,7 @@ def firewall_variables(files: ClusterFiles) -> dict[str, str]:
 
 
 def switch_script(desired: Desired, name: str, *, restarted: bool) -> Script:
-    """Return the script that switches the member to its desired file set."""
+    """Return the script that activates the member's desired release, settings and certificates."""
     file_set = desired.target(name).file_set
     variables = {"RESTARTED": "yes" if restarted else "no", **file_set.variables}
     return Script("switch_file_set", variables)

@@ -187,8 +187,9 @@ async def _start_members(
 ) -> None:
     """Start the members in parallel. In a new cluster, start the lowest peer URL first.
 
-    A member of a new cluster asks its peers in the order of their URLs until one answers. It waits
-    a second for each peer that does the same at that moment (`isMemberBootstrapped` in etcd).
+    At startup, a member of a new cluster queries its peers in the order of their URLs until one
+    answers (`isMemberBootstrapped` in etcd). Each peer that is also still starting costs it one
+    second. Starting the first peer ahead of the others avoids that delay.
     """
     names = sorted(step.members, key=lambda name: desired.member(name).peer_url)
     is_new_cluster = not observation.has_member_files

@@ -32,10 +32,11 @@ SOURCES = ("directory", "archive", "url")
 
 
 def promoted_values(running: Mapping[str, str], exceptions: tuple[str, ...]) -> dict[str, str]:
-    """Return the values to copy from another stack, with its profile expanded into settings.
+    """Return the configuration values to copy from another stack, whose values are `running`.
 
-    `running` holds that stack's values. If `exceptions` lists `profile`, the settings that equal
-    the profile's values are omitted. Other exceptions are not applied here.
+    The key `profile` names a preset of etcd settings, and is replaced by those settings. If
+    `exceptions` lists `profile`, the settings that equal the preset's values are omitted. Other
+    exceptions are not applied here.
     """
     of_profile = values.profile_settings(running.get(PROFILE))
     skips_profile = is_excepted(PROFILE, exceptions)
@@ -98,8 +99,9 @@ def release_changes(
 ) -> ConfigChanges:
     """Return the edits to `release` that give `own` the etcd release that another stack runs.
 
-    `running` holds that stack's running values. `other` is its configuration, which may be newer.
-    Raise OperationError if neither configuration shows where to get the release.
+    `own` is this stack's configuration. `running` holds the values that the other stack has
+    deployed, and `other` is that stack's configuration, which may have been edited since. Raise
+    OperationError if neither configuration shows where to get the release.
     """
     if _release_id(own.release, files) == running[RELEASE]:
         return {}
@@ -164,10 +166,11 @@ def _leaves(key: str, value: object) -> Iterator[tuple[str, str]]:
 
 
 def _own_source(own: ReleaseSource | None, running: Mapping[str, str]) -> tuple[str, str] | None:
-    """Derive (source key, path or URL) for the `running` release from this stack's release.
+    """Return where to get the etcd release in `running`, by adapting this stack's release `own`.
 
-    The version in the path or URL is replaced. Return None if the versions are equal, or if `own`
-    has no source of the same form (archive or directory) that contains its version.
+    The result is (configuration key, path or URL), with the new version in place of `own`'s. Return
+    None if the versions are equal, or if `own` has no path or URL that contains its version and has
+    the same form (archive or directory) as the release in `running`.
     """
     new_version = values.release_version(running[RELEASE])
     own_version = str(getattr(own, "version", ""))  # a draft does not have values with errors

@@ -54,9 +54,10 @@ def is_excepted(key: str, exceptions: Iterable[str]) -> bool:
 def gated_changes(
     own: History, values: Mapping[str, str], exceptions: Iterable[str]
 ) -> list[Change]:
-    """Return the changes in `values` that must run in another stack before this one.
+    """Return the changes in `values` that must run in another stack before this stack gets them.
 
-    `own` is this stack's history. Reverting to a value in it needs no wait.
+    `own` is this stack's configuration history. A change back to a value that this stack has run
+    before is not returned, and neither is a change to a key in `exceptions`.
     """
     own = effective_history(own)
     exceptions = tuple(exceptions)

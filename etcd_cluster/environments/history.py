@@ -94,10 +94,10 @@ def with_health_check(history: History, values: Mapping[str, str], now: datetime
 
 
 def _not_later_than(latest: str, times: Mapping[str, str]) -> dict[str, str]:
-    """Clamp all timestamps to `latest`.
+    """Return `times`, which maps timestamps to values, with later timestamps set to `latest`.
 
-    If the clock went back, later times were wrong, or this one is. In both cases, no value has run
-    for longer than the result shows.
+    A timestamp after `latest` means that the clock went back, so one of the two is wrong. If
+    several values get the same timestamp, the newest value is kept.
     """
     return {min(time, latest): times[time] for time in sorted(times)}
 

@@ -25,7 +25,8 @@ PROFILE_LINES = {  # what etcd.yml has if the profile applies
 def doubtful_keys(history: History) -> list[str]:
     """Return the `kubernetes` profile's settings that a stack's history has no explicit value for.
 
-    Version 0.2.0 did not record them. The list is empty unless the stack uses that profile.
+    Version 0.2.0 of this tool did not record these settings. The list is empty unless the stack
+    uses that profile.
     """
     running = running_values(history)
     if running.get(PROFILE) != KUBERNETES:
@@ -54,10 +55,10 @@ def completed_history(history: History, resources: Resources, now: datetime) -> 
 
 
 def _text_with_settings(resource: RecordedResource) -> str:
-    """Return the resource's text that may contain a member's etcd.yml.
+    """Return the text in this Pulumi resource that may contain a member's etcd.yml.
 
-    Normally that is the install command. After a failed first run of a later version, it is an
-    input of the member's component.
+    Normally, that is the command that installed the file. If the first run after an upgrade of this
+    tool failed, the file is instead an input of the member's component resource.
     """
     if shown := resource.inputs.get("etcd.yml"):
         return f"{CONFIG_MARK}\n{shown}"

@@ -30,7 +30,11 @@ def effective_values(values: Mapping[str, str]) -> dict[str, str]:
 
 
 def effective_history(history: History) -> History:
-    """Return `history` with the value that applied at each time for the settings of profiles."""
+    """Return `history` with the effective values of the settings that a profile can control.
+
+    A profile is a preset of etcd settings. Where such a setting was unset, the result has the value
+    that applied at that time.
+    """
     if not history:
         return history
     effective = {key: _effective_times(history, key) for key in PROFILE_KEYS}

@@ -79,8 +79,8 @@ def _is_written(settings: BaseModel, key: str) -> bool:
 def differing_keys(first: Mapping[str, str], second: Mapping[str, str]) -> list[str]:
     """Return the sorted configuration keys whose values differ between two stacks.
 
-    VM keys count only if both have VMs, `profile` only if a setting that it controls differs, and
-    `release.sha256` never.
+    Keys for VMs are compared only if both stacks have VMs. `profile` is included only if a setting
+    that a profile controls differs too. `release.sha256` is never included.
     """
     keys = {key for key in {*first, *second} if first.get(key) != second.get(key)}
     keys.discard(RELEASE_SHA256)  # the release already has a digest of it

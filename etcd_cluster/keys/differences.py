@@ -156,7 +156,9 @@ def ranges_of(differences: Iterable[Difference]) -> list[KeyRange]:
 def size_after(differences: Sequence[Difference], *, file_size: int, used: int) -> int:
     """Return an upper bound in bytes for the database size after these etcd keys are written.
 
-    `used` is the part of `file_size` in use. etcd's quota check adds the request size to the file.
+    `file_size` is the current size of the database file, and `used` is how much of it holds data.
+    The result includes the size of one request, because etcd's quota check adds that to the file
+    size.
     """
     written = sum(difference.size + OVERHEAD for difference in differences)
     return max(file_size, (used or file_size) + PAGE_WASTE * written) + min(written, MOST_BYTES)

@@ -48,10 +48,11 @@ def is_transient(write: Difference) -> bool:
 
 
 def doomed_keys(objects: Mapping[bytes, StoredObject], live_uids: Collection[str]) -> list[bytes]:
-    """Return the keys of restored objects that Kubernetes will delete again.
+    """Return the etcd keys of restored objects that Kubernetes will delete again.
 
-    Their deletion had started, or no owner survives in `objects` or is in `live_uids`. Objects that
-    Kubernetes routinely deletes and recreates are not returned.
+    An object is deleted if its deletion had already started, or if all its owners are gone. An
+    owner exists if it is among the `objects` that stay, or if its UID is in `live_uids`. Objects
+    that Kubernetes routinely deletes and recreates are not returned.
     """
     staying = {key: one for key, one in objects.items() if not one.metadata.is_deleting}
     # An encrypted object with the name of an owner counts as this owner.

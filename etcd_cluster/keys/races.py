@@ -53,9 +53,9 @@ def _is_absent(write: Difference) -> bool:
 def _owner_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
     """Yield (key, reason) for restored objects that Kubernetes may delete as having no owner.
 
-    The garbage collector watches each kind separately, so it can see a dependent before its owner
-    even if both are written together. It then checks the owners of that owner, and trusts its
-    cached knowledge that they were deleted.
+    `turns` maps each key to the transaction that writes it. Kubernetes' garbage collector watches
+    each kind separately, so it can see an object before its owner even if both are written
+    together. It then checks the owner's own owners, which its cache may still list as deleted.
     """
     for key, own_owners in owners.items():
         for owner in own_owners:
@@ -86,10 +86,11 @@ def _claim_races(objects: Objects, turns: Turns) -> Races:
 
 
 def _unreadable_races(objects: Objects, owners: Relations, turns: Turns) -> Races:
-    """Yield (key, reason) for Kubernetes objects that are risky to restore, being unreadable.
+    """Yield (key, reason) for unreadable Kubernetes objects if restoring them is risky.
 
-    Their owners are unknown. They are safe if everything is written at once and nothing suggests a
-    chain of owners.
+    The owners of an encrypted or unparsable object are unknown, so Kubernetes may delete it as an
+    orphan. There is no risk if all keys are written in one transaction, all unreadable objects are
+    of one kind, and `owners` is empty.
     """
     unreadable = [key for key, stored in objects.items() if not stored.is_readable]
     kinds = {objects[key].parts.kind for key in unreadable}

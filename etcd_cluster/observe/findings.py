@@ -21,9 +21,10 @@ async def with_inspections(
     whole: bool = False,
     rejected: bool = True,
 ) -> Observation:
-    """Add host inspections, client port tests, rejected clients and accounts to the observation.
+    """Add host inspections, client port tests, rejected clients and etcd users to the observation.
 
-    Unreachable hosts are skipped. With `whole`, hosts read every byte of their etcd release.
+    Unreachable hosts are skipped. With `whole`, hosts verify their etcd binaries by checksum
+    instead of by change time. If `rejected` is false, rejected clients are not read.
     """
     names = [host.name for host in observation.hosts if host.name in desired.names and host.current]
     running = [name for name in names if observation[name].running and rejected]

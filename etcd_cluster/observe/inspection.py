@@ -80,9 +80,9 @@ def _parse_certificates(lines: list[str]) -> dict[str, datetime]:
 
 
 def _expiries_in_file(file: str, encoded: str) -> Iterator[tuple[str, datetime]]:
-    """Yield (name, expiry) for the certificates in a file.
+    """Yield (name, expiry) for the certificates in a file, whose content is base64 in `encoded`.
 
-    An invalid file yields nothing. It is reported in `changed` instead.
+    An invalid file yields nothing, because the inspection already reports it as a modified file.
     """
     with suppress(ValueError, IndexError):
         first, *others = parse_certificates(base64.b64decode(encoded))

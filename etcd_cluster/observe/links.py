@@ -49,7 +49,8 @@ async def with_client_ports(
 ) -> Observation:
     """Test each member's client port from another host, and add failures to the observation.
 
-    The preflight requires these routes, unless its `reach` check is skipped.
+    The preflight check `reach` requires that members can reach each other's client ports. Nothing
+    is tested if the configuration skips that check, or during a restore.
     """
     if "reach" in desired.preflight.skip or any(
         host.has_begun_restore for host in observation.hosts

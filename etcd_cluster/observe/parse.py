@@ -49,7 +49,7 @@ def parse_host(member: Member, printed: str) -> ObservedHost | Unreachable:
 def _split_values(printed: str) -> defaultdict[str, str]:
     """Split the output of observe.sh into values by name. Raise ValueError if it is truncated.
 
-    The first line is a mark. A line with this mark and a name precedes each value.
+    The first line of the output is a delimiter. Each value follows a line "DELIMITER NAME".
     """
     mark, _, rest = printed.partition("\n")
     if not mark or not rest.endswith(f"\n{mark} end\n"):

@@ -24,7 +24,8 @@ TIMED_OUT = (124, 137)  # the exit codes of `timeout`
 async def with_store(observation: Observation, hosts: Hosts) -> Observation:
     """Add the list of backups in the backup store, or the errors reading it, to the observation.
 
-    One host is enough for the list. Hosts that may be unable to use the store try it too.
+    Normally, one host reads the list. If some hosts may have lost access to the store, each of them
+    reads it, so that their errors are reported.
     """
     with_backups = [host for host in observation.hosts if host.backups]
     waiting = [host.name for host in sorted(with_backups, key=lambda host: host.is_leader)]

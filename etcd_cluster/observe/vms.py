@@ -11,7 +11,8 @@ from etcd_cluster.state.observed import BrokenLink, Observation, Unreachable
 async def without_stopped_vms(observation: Observation, desired: Desired) -> Observation:
     """Return the observation with VMs marked as unreachable if they stopped during inspection.
 
-    A VM can stop after its health check. With a full pool, the check's own writes can pause it.
+    A VM can stop just after its health check. If the hypervisor's storage pool is full, the disk
+    writes of the check itself can cause the VM to be paused.
     """
     failed = tuple(
         Unreachable(name=name, reason=inspection.problem)

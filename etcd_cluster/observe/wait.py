@@ -44,8 +44,10 @@ async def wait_healthy(
 ) -> Observation:
     """Wait for two passing health checks `stable_seconds` apart, and return the last observation.
 
-    Raise NotHealthyError otherwise. The first check uses `first`, a fresh observation, if given.
-    With `tries_links`, the peer links are tested between the checks, for the next plan.
+    Raise NotHealthyError if the timeout named `limit` expires or a member cannot recover. If
+    `first` is given, the first check uses it instead of observing the hosts. With `tries_links`,
+    connections between members are tested between the two checks, so that the next plan can reuse
+    the result.
     """
     observations: list[Observation] = []
     links_worked_at: float | None = None
@@ -96,8 +98,9 @@ async def wait_until(
 ) -> None:
     """Wait until `check` reports no issues for `stable_seconds`, or raise NotHealthyError.
 
-    `limit` names the timeout for the whole wait. With `limit_per_issue` it restarts whenever the
-    issues change. `in_pause` runs after the first check that passes.
+    `limit` names the timeout in `limits` for the whole wait. With `limit_per_issue`, the timeout
+    restarts whenever the issues change. `in_pause` is called at the start of the stable period,
+    right after `check` first passes.
     """
     began = hosts.clock()
     passing_since: float | None = None

@@ -35,8 +35,9 @@ def refuse_alarms(observation: Observation, desired: Desired) -> Refusal | None:
 def refuse_small_quota(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a pending change would apply a quota that the database already fills.
 
-    The resulting alarm would stop all writes. Health checks miss this, because etcd compares the
-    sizes only at the next write. An existing alarm disables this check.
+    etcd would raise an alarm and reject all writes. A health check would not notice the problem,
+    because etcd compares the size with the quota only at the next write. Return None if the cluster
+    already has an alarm.
     """
     size = max(database_sizes(observation).values(), default=0)
     quota = desired.preflight.quota
@@ -61,7 +62,10 @@ def refuse_small_quota(observation: Observation, desired: Desired) -> Refusal | 
 def refuse_pause_in_alarm(
     observation: Observation, desired: Desired, paused: Collection[str]
 ) -> Refusal | None:
-    """Return a refusal if holding back the `paused` members would keep an etcd alarm active."""
+    """Return a refusal if pausing a change before the `paused` members would prolong an alarm.
+
+    etcd rejects writes during an alarm, which is disarmed only after all members have the change.
+    """
     if not paused or not ended_alarms(observation, desired):
         return None
     return refusals.refusal(

@@ -42,7 +42,8 @@ def needs_links(planned: Plan | Refusal) -> bool:
 def unless_links_block(planned: Plan | Refusal, observation: Observation) -> Plan | Refusal:
     """Return the plan, or a refusal if broken connections between members block a step.
 
-    Checking stops at the first repair step. The steps after it are checked in the next plan.
+    Steps are checked only up to the first one that repairs a member, since a repair may be urgent.
+    Later steps are checked when the cluster is planned again after that repair.
     """
     if isinstance(planned, Refusal) or not observation.broken_links:
         return planned
@@ -77,7 +78,8 @@ def refuse_interruption(
 ) -> Refusal | None:
     """Return a refusal if stopping `name` would leave a leader that cannot reach every member.
 
-    `leader` overrides the observed leader. If `returns` is false, links to `name` are ignored.
+    `leader`, if given, is used instead of the observed leader. `returns=False` means that `name`
+    leaves the cluster permanently, so broken connections to it do not matter.
     """
     leader = leader or leader_name(observation)
     ignored = set() if returns else {name}

@@ -37,8 +37,9 @@ from etcd_cluster.state.observed import Observation, ObservedHost
 def restore_options(observation: Observation, desired: Desired) -> Fix:
     """Return the fix options that restore a cluster after a permanent loss of quorum.
 
-    There are none if it has quorum, never existed, or still has a majority's data on VM volumes.
-    Always list them after the option that brings a majority back, which alone loses no data.
+    Return () if the cluster has quorum or never existed, or if a majority of the members still has
+    its data, counting the volumes of unreachable VMs. A restore can lose data, so callers must list
+    these options after the option that brings a majority of the members back.
     """
     has_existed = desired.known_cluster or observation.has_member_files
     if observation.has_quorum or not has_existed or _can_vms_bring_quorum(observation, desired):

@@ -23,7 +23,8 @@ from etcd_cluster.state.unreachable import fix_before_new_cluster
 def refuse_unusable_data(observation: Observation) -> Refusal | None:
     """Return a refusal if a host has data from before a restore, or an unmounted data disk.
 
-    An unmounted disk counts only on a host without a member identity, which then looks empty.
+    An unmounted disk is refused only if no recorded member ID is found on the host. Such a host
+    looks empty, although the disk may hold a member's data.
     """
     return _refuse_previous_data(observation) or _refuse_unmounted(observation)
 
@@ -88,9 +89,10 @@ def _refuse_unmounted(observation: Observation) -> Refusal | None:
 
 
 def refuse_wrong_identity(observation: Observation, desired: Desired) -> Refusal | None:
-    """Return a refusal if the hosts have member files from different or unexpected clusters.
+    """Return a refusal if the hosts have etcd data or IDs of different or unexpected clusters.
 
-    No member may start with such files. At least one host must have an identity.
+    No member may be started in that state. Call this only if at least one host has recorded its
+    cluster and member IDs.
     """
     return _refuse_other_cluster_id(observation, desired) or _refuse_other_token(observation)
 

@@ -179,9 +179,11 @@ def _plan_members(observation: Observation, desired: Desired) -> Plan | Refusal:
 
 
 def _plan_without_identities(observation: Observation, desired: Desired) -> Plan | Refusal:
-    """Plan for a known cluster in which no reachable host has a member identity.
+    """Plan for a cluster that the stack knows, although no reachable host has a recorded ID.
 
-    The stack learns the cluster ID from the first recorded member, which may since have been lost.
+    The stack learns the cluster ID from the first member that records its IDs, and that member may
+    have been lost since. If another member serves that cluster, plan to record its IDs on its host.
+    Otherwise, refuse.
     """
     for host in observation.hosts_with_quorum:
         if host.token and host.status and host.status.cluster_id == desired.known_cluster:

@@ -64,9 +64,10 @@ def repairable_voters(observation: Observation) -> list[ObservedHost]:
 
 
 def can_repairs_bring_quorum(observation: Observation, desired: Desired) -> bool:
-    """Return whether the cluster can regain quorum without the unreachable hosts.
+    """Return whether repairs can restore the cluster's quorum without the unreachable hosts.
 
-    Without quorum, only the firewalls show who the members are. A newly configured member has no
+    etcd's member list cannot be read without quorum, so the members are taken from the hosts'
+    firewall rules. The configuration is not reliable for this: a newly configured member has no
     vote yet, and one that was removed from the configuration still has its vote.
     """
     members = members_in_firewalls(observation) or set(desired.names)

@@ -184,9 +184,11 @@ def foreign_cluster(
 
 
 def _options_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
-    """Return how to take over the cluster of another stack whose state is lost without a copy.
+    """Return the fix options for another stack's cluster if no copy of that stack's state exists.
 
-    `left_out` lists that cluster's unconfigured members. Adding them is offered first.
+    `take_over` holds the options that move the cluster to this stack. `left_out` lists members of
+    that cluster that this stack's configuration lacks. If there are any, the first option is to add
+    them, and the `take_over` options start by switching them off.
     """
     if not left_out:
         return _with_condition("you have no copy", take_over)
@@ -296,7 +298,8 @@ def data_lost_during_bootstrap(
 ) -> Refusal:
     """Return the refusal for members that lost their data before the bootstrap finished.
 
-    Only a recorded cluster can replace a member, and only a healthy cluster is recorded.
+    `holders` still have data, and `lost` do not. A lost member can be replaced only after the hosts
+    have recorded the cluster's IDs, which happens only once the new cluster is healthy.
     """
     return refusal(
         "the bootstrap of this cluster was interrupted, "

@@ -64,7 +64,8 @@ class Changes:
     def keeps_data_size(self, member: str) -> bool:
         """Return whether the size of a VM's data volume is acceptable for `machine.data_disk`.
 
-        A volume that was enlarged by hand is, unless this run lowers that key.
+        The volume must have the configured size. A larger one, such as after a manual resize, is
+        also accepted unless this run lowers `machine.data_disk`.
         """
         size = self.data_sizes.get(member, 0)
         wanted = parse_size(self.text(*DATA_DISK))
@@ -160,7 +161,10 @@ def _edit_row(edit: Edit, changes: Changes) -> ChangeRow:
 
 
 def _is_listed(place: Place, listed: str) -> bool:
-    """Return whether the key path `place` is a client that exists anyway: admin, or in `listed`."""
+    """Return whether the configuration path `place` is `clients.NAME` for admin or a listed name.
+
+    `listed` contains client names, separated by ", ". These clients exist even without such a key.
+    """
     return place[:-1] == ("clients",) and place[-1] in {ADMIN, *listed.split(", ")}
 
 

@@ -45,8 +45,9 @@ def copies_in_use(
 ) -> ExpiryByGeneration:
     """Return, by CA generation, the earliest expiry of a client's certificates still in use.
 
-    `before` is the previous result, and `current` the expiry of the current certificate. If
-    `confirmed` is the date of `current`, older certificates count as replaced.
+    `before` is the result from the previous run, and `current` is the expiry of the client's newest
+    certificate. Older certificates count as in use while their CA is trusted, until the user
+    confirms their replacement by setting `confirmed` to the date of `current`.
     """
     if confirmed == iso_date(current):
         return {trust.signs: current}
@@ -82,7 +83,11 @@ def old_copies_warning(
 
 
 def expiry_warnings(desired: Desired, clock: float) -> tuple[ExpiryWarning, ...]:
-    """Return a warning for each client certificate that is due for renewal or has old copies."""
+    """Return warnings about client certificates that expire soon or may not have been replaced.
+
+    A client gets a warning if its certificate is due for renewal at the Unix time `clock`. A client
+    without configured hosts also gets one if it may still use a certificate from before a renewal.
+    """
     if (last_run := desired.last_run) is None:
         return ()
     folder = f".clients/{desired.stack.rpartition('/')[2]}"

@@ -146,9 +146,9 @@ def is_down(host: ObservedHost) -> bool:
 
 
 def is_restart_needed(host: ObservedHost, target: DesiredMember) -> bool:
-    """Return whether the member needs a restart to run the desired file set.
+    """Return whether the member must restart to run its desired release, settings and certificates.
 
-    This is also true if etcd answers, but its running file set cannot be read.
+    Also return True if etcd answers, but it is unknown which files it was started with.
     """
     if host.running is None:
         return host.status is not None
@@ -156,14 +156,17 @@ def is_restart_needed(host: ObservedHost, target: DesiredMember) -> bool:
 
 
 def is_outdated(host: ObservedHost, target: DesiredMember) -> bool:
-    """Return whether the member's current or running file set differs from the desired one."""
+    """Return whether the member's release, settings or certificates differ from the desired ones.
+
+    Both the files that are active on the host and those that etcd is running with are checked.
+    """
     return host.current != target.file_set.id or is_restart_needed(host, target)
 
 
 def has_unrecorded_file_set(host: ObservedHost, target: DesiredMember) -> bool:
-    """Return whether the member has the desired file set, but has not recorded it as last good.
+    """Return whether the member has its desired files, but they are not yet marked as healthy.
 
-    An interrupted run leaves this state.
+    This happens if a run is interrupted between changing a member and recording its health check.
     """
     if host.identity is None or is_outdated(host, target):
         return False
@@ -284,7 +287,7 @@ def _list_text(members: set[_ListedMember]) -> str:
 
 
 def _version_problem(host: ObservedHost, status: EndpointStatus, target: DesiredMember) -> str:
-    """Return a message if the desired file set runs but etcd reports another version, or ""."""
+    """Return a message if etcd runs from the desired files but reports another version, or ""."""
     if host.running != target.file_set.id or status.version == target.file_set.version:
         return ""
     return f"etcd {status.version} runs instead of etcd {target.file_set.version}"

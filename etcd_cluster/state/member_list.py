@@ -71,7 +71,8 @@ def with_other_members(observation: Observation, desired: Desired, name: str) ->
 def without_members(observation: Observation, desired: Desired, away: frozenset[str]) -> Desired:
     """Return the desired state without the members in `away`.
 
-    Health checks against it accept these and any unconfigured members in etcd's member list.
+    A health check with the result tolerates extra entries in etcd's member list: the members in
+    `away`, and any that are not in the configuration.
     """
     members = tuple(target for target in desired.members if target.name not in away)
     staying_urls = {desired.member(target.name).peer_url for target in members}

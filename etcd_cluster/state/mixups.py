@@ -11,9 +11,9 @@ from etcd_cluster.state.observed import Unreachable
 
 
 def owner_of_key(host_key: str, member: DesiredMember, members: Iterable[DesiredMember]) -> str:
-    """Return the other member that has this SSH host key, or an empty string.
+    """Return the name of another member that has this SSH host key, or an empty string.
 
-    A member with the same address is this member under another name.
+    A member with the same address as `member` is skipped: it is the same member under another name.
     """
     for other in members:
         is_other = other.name != member.name and other.address != member.address

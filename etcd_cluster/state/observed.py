@@ -469,8 +469,9 @@ class Observation(Record):
     def foreign_hosts(self, token_prefix: str, *known_clusters: str) -> tuple[str, ...]:
         """Return the hosts whose etcd does not belong to the stack with `token_prefix`.
 
-        A host with another stack's token is accepted if its cluster is in `known_clusters` and was
-        not adopted.
+        A stack's etcd cluster tokens start with that prefix. A host with a different token still
+        belongs to the stack if its cluster ID is in `known_clusters`, unless the token shows that
+        another stack has adopted the cluster.
         """
         names = []
         for host in self.hosts:

@@ -9,7 +9,11 @@ from etcd_cluster.state.observed import ObservedHost
 
 
 def rebuild_mark(desired: Desired, name: str) -> str:
-    """Return the text that records a member's `rebuild` setting on its host, or "" if unchanged."""
+    """Return the text that records a member's `rebuild` counter on its host.
+
+    Incrementing this setting makes the member rejoin without its data. Return "" if the counter
+    still has its initial value.
+    """
     target = desired.target(name)
     if target.rebuild == target.first_rebuild:
         return ""

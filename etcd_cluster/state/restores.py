@@ -76,7 +76,9 @@ class RestoreRecord(Record):
     ) -> Self | None:
         """Parse the state of a snapshot restore on one host. Return None if there is no restore.
 
-        `prepared` and `begun` are the texts of the files for a restore in these two stages.
+        `prepared` and `begun` are the contents of the host's JSON files for a restore that was
+        prepared, and for one that has stopped etcd. The other arguments set the fields of the same
+        names.
         """
         if not prepared and not begun:
             return None

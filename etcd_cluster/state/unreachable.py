@@ -97,8 +97,8 @@ def replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
 def fix_before_new_cluster(observation: Observation, desired: Desired) -> Fix:
     """Return how to recover or replace unreachable hosts before a new cluster is bootstrapped.
 
-    It is empty if no existing host is unreachable (this stack's VMs do not count). An unreachable
-    host blocks the bootstrap, and may have the newest data.
+    An unreachable host blocks the bootstrap, and may have the newest data. Only user-provided hosts
+    count, not the VMs that this stack creates. Return () if none of them is unreachable.
     """
     away = _on_existing_hosts(desired, observation.why_unreachable)
     if not away:

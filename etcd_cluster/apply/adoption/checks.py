@@ -33,8 +33,9 @@ async def ask_former(
 async def compare_data(observation: Observation, desired: Desired, hosts: Hosts) -> None:
     """Raise RefusalError if the members to adopt have different data at the same revision.
 
-    Our etcd unit enables this comparison at each start, so a member that differs would never start
-    again. It is skipped for a single member, and once any member has been taken over.
+    After the adoption, etcd makes the same comparison at each start, so a member with different
+    data would never start again. Nothing is compared if the cluster has only one member, or if a
+    member has already been adopted.
     """
     formers = former_etcds(observation)
     if len(formers) < len(desired.members) or len(formers) == 1:

@@ -93,7 +93,7 @@ async def _take_over(
 def _without_unhealthy_others(name: str, observation: Observation, desired: Desired) -> Desired:
     """Return the desired state without the unhealthy members other than `name`.
 
-    After a killed run, other members can be down for reasons unrelated to this one.
+    After an interrupted run, other members can be down for reasons unrelated to `name`.
     """
     unhealthy = frozenset(issue.member for issue in health_issues(observation, desired))
     return without_members(observation, desired, unhealthy - {name})

@@ -21,7 +21,8 @@ async def require_names(
 ) -> None:
     """Raise OperationError unless each DNS name in the `added` endpoints reaches its member.
 
-    A client's own check passes as long as one of its endpoints works.
+    The names are tested from the client's host. The client's own health check would miss a wrong
+    name, because it passes as long as one endpoint works.
     """
     members = [one for one in desired.voters if one.endpoint_name and one.endpoint in added]
     if not members:

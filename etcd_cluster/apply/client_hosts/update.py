@@ -293,10 +293,10 @@ class _ClientChange:
         )
 
     def _missing_files(self) -> list[str]:
-        """Return the files that the client lacks but needs to start, which a rollback keeps.
+        """Return the files of this update that the client needs to start, but did not have before.
 
-        For an API server or a client of another etcd, only files that this stack wrote earlier
-        count.
+        A rollback keeps these files. For a Kubernetes API server or a client of another etcd
+        cluster, a file counts as needed only if this stack had written it earlier.
         """
         before = self.before
         needed = set(self.target.paths)

@@ -72,7 +72,8 @@ def _prepare_recording(
 def _last_good_file_set(host: ObservedHost, desired: Desired) -> str | None:
     """Return the ID of the file set that a healthy member rolls back to if a change fails.
 
-    An outdated member needs one too, because its next change may have to be rolled back.
+    A file set is a member's etcd release, settings and certificates. A member that is not on the
+    desired file set yet needs a rollback target too, because its next change may fail.
     """
     is_current_running = host.running == host.current
     if is_current_running or not is_outdated(host, desired.target(host.name)):

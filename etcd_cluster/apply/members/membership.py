@@ -72,8 +72,9 @@ async def apply_membership_step(
 def _best_voter(observation: Observation, desired: Desired, *, besides: str) -> ObservedHost:
     """Choose the voter, other than `besides`, through which to change the member list.
 
-    Raise ChangedError if none has quorum. Working links count first, then health, then the applied
-    index. Health is optional: a learner or an alarm makes all members unhealthy, but they vote.
+    Raise ChangedError if no such voter has quorum. Prefer voters with working peer connections,
+    then healthy ones, then the highest applied raft index. Unhealthy voters are not excluded,
+    because a learner or an alarm makes all members count as unhealthy although they still vote.
     """
     issues = health_issues(observation, with_other_members(observation, desired, besides))
     unhealthy = {issue.member for issue in issues}
@@ -109,8 +110,8 @@ def _voter_to_ask(
 def _promoter(observation: Observation, desired: Desired, learner: str) -> tuple[ObservedHost, str]:
     """Return the host and the endpoint for the request that promotes the learner.
 
-    With authentication, the endpoint must be the leader's: a follower does not forward the common
-    name.
+    With authentication, the endpoint must be the leader's. A follower would forward the request
+    without the common name of the client certificate, which identifies the etcd user.
     """
     voter = _best_voter(observation, desired, besides=learner)
     through = next((host for host in observation.hosts_with_quorum if host.is_leader), voter)

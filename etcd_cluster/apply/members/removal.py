@@ -65,8 +65,9 @@ async def _try_to_stop(
 ) -> bool:
     """Stop the member if the cluster keeps its quorum, and return whether it was stopped.
 
-    A running member still accepts requests when it is removed, and does not answer them for up to
-    12 seconds. If it is stopped, its clients use other members at once.
+    Call this before removing the member. If it is removed while running, it still accepts requests
+    but leaves them unanswered for up to 12 seconds. If it is stopped first, its clients switch to
+    other members at once.
     """
     healths = await etcdctl.read_health(through, desired.member(through).loopback_client_url, hosts)
     healthy_urls = {health.client_url for health in healths if health.healthy}

@@ -48,9 +48,9 @@ async def request_downgrade(
 
 
 async def cancel_unreported_downgrade(through: ObservedHost, endpoint: str, hosts: Hosts) -> None:
-    """Cancel any downgrade if `through` runs etcd 3.5.
+    """Cancel etcd's downgrade mode, in case it is enabled, if the host `through` runs etcd 3.5.
 
-    etcd 3.5 does not report a downgrade, so the planner cannot see one without a 3.6 member.
+    etcd 3.5 does not report that mode, so the planner can detect it only if a member runs 3.6.
     """
     if through.status and through.status.minor == "3.5":
         await hosts.run(through.name, Script("cancel_unreported_downgrade", {"ENDPOINT": endpoint}))

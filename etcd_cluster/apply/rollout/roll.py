@@ -26,10 +26,11 @@ from etcd_cluster.state.observed import Observation, ObservedHost
 async def roll_member(
     step: Roll, observation: Observation, desired: Desired, hosts: Hosts
 ) -> Observation | None:
-    """Switch a member to its new file set, and wait until the cluster is healthy.
+    """Switch a member to its new release, settings and certificates, and wait until it is healthy.
 
-    Return the new observation, or None if other members were unhealthy before and not checked. On
-    failure, roll the member back if possible, and raise NotHealthyError.
+    The health check covers the whole cluster, except other members that were already unhealthy.
+    Return the new observation, or None if any member was excluded. On failure, roll the member back
+    if possible, and raise NotHealthyError.
     """
     name = step.members[0]
     host = observation[name]
@@ -62,8 +63,9 @@ async def roll_member(
 async def _record_running_file_set(host: ObservedHost, hosts: Hosts) -> ObservedHost:
     """Mark the files that etcd runs with as the rollback target, and return the updated host.
 
-    Nothing changes if they are not the host's current files. A killed run can leave older ones
-    marked, whose release may be unable to read the data.
+    After an interrupted run, the rollback target can still be an older etcd release that cannot
+    read the current data. Do nothing if etcd runs with other files than those now active on the
+    host.
     """
     if host.current is None or host.running != host.current or host.last_good == host.current:
         return host
@@ -74,7 +76,7 @@ async def _record_running_file_set(host: ObservedHost, hosts: Hosts) -> Observed
 def _issues_after_switch(
     target: DesiredMember, observation: Observation, desired: Desired
 ) -> tuple[HealthIssue, ...]:
-    """Return the cluster's health issues, or else one if `target` still runs its old file set."""
+    """Return the cluster's health issues or, if none, an issue if `target` needs a restart."""
     issues = health_issues(observation, desired)
     if not issues and is_restart_needed(observation[target.name], target):
         return (HealthIssue(member=target.name, words="it still runs its previous file set"),)
@@ -150,8 +152,10 @@ async def _is_release_too_old(
 ) -> bool:
     """Return whether a single-member cluster fails to start after a rollback to an older minor.
 
-    Its data is migrated a few seconds after the new release starts, healthy or not, and no other
-    member can report that. Only a start shows whether the previous release can still read the data.
+    `release` is the etcd release that the member was rolled back to. etcd migrates its data a few
+    seconds after a newer minor version starts, even if it is unhealthy, and there is no other
+    member to report the migration. So only starting `release` shows whether it can still read the
+    data.
     """
     if not is_minor_upgrade(release, desired.target(name).file_set.version):
         return False

@@ -58,11 +58,11 @@ async def _refuse_v2_data(names: list[str], hosts: Hosts) -> None:
 async def _force_raft_snapshots(
     names: list[str], observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Make all members write a raft snapshot if any raft log contains etcd 3.5 entries.
+    """Make all members write a raft snapshot if any raft log may contain etcd 3.5 entries.
 
-    etcd 3.7 panics on such entries after the newest raft snapshot (3.7.3, wal and apply of
-    entries). The only request that makes etcd 3.6 write a raft snapshot on every member is a
-    downgrade (ClusterVersionSet). So this enables a downgrade to 3.5 and cancels it. No member
+    etcd 3.7 panics if such entries follow the newest raft snapshot (3.7.3, when it reads the WAL
+    and applies entries). The only request that makes etcd 3.6 write a raft snapshot on every member
+    is a downgrade (ClusterVersionSet). So this enables a downgrade to 3.5 and cancels it. No member
     restarts.
     """
     logs = await _read_raft_logs(names, hosts)

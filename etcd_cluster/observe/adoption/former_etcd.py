@@ -29,10 +29,11 @@ SERVER_OPTIONS = ("cert-file", "key-file", "trusted-ca-file")
 async def with_former_etcd(
     host: ObservedHost, desired: Desired, hosts: Hosts, seconds: int
 ) -> ObservedHost | Unreachable:
-    """Add the etcd that listens on the peer port, if any, to the host's observation.
+    """Return `host` with details of the etcd process that listens on its peer port, if any.
 
-    If it belongs to the cluster to adopt, its status and member list become the host's. Return
-    Unreachable if its settings cannot be parsed. `seconds` is the timeout for each etcd request.
+    If that process belongs to the cluster to adopt, the result also has its status and member list.
+    Return Unreachable if the settings of the process cannot be parsed. `seconds` is the timeout for
+    each etcd request.
     """
     try:
         process = await _read_process(host, desired, hosts)

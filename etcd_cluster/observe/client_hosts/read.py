@@ -40,10 +40,10 @@ async def with_client_hosts(
 async def observe_with_clients(
     desired: Desired, hosts: Hosts, seconds: float = 0, member_seconds: float | None = None
 ) -> Observation:
-    """Observe members and clients in parallel, then test the links between members.
+    """Observe members and client hosts in parallel, then test the connections between members.
 
-    `seconds` replaces limits.observe for the clients. `member_seconds` is an additional timeout for
-    each member.
+    `seconds` is the timeout for the client hosts; 0 means the configured `limits.observe`.
+    `member_seconds` is an additional timeout for each member.
     """
     observation, observed = await asyncio.gather(
         observe_roster(desired, hosts, member_seconds),

@@ -43,9 +43,10 @@ def plan_renewal(user: DesiredUser) -> GiveRights:
 def plan_passwords(
     observed: ObservedAccounts, desired: Desired
 ) -> list[ChangePassword | DropPassword]:
-    """Plan to set the configured passwords of etcd users, and to invalidate all others.
+    """Plan to set the configured passwords of etcd users, and to invalidate all other passwords.
 
-    Each step is a single request, so the user never disappears.
+    Each step changes a password with a single request. The user is not deleted and recreated, so it
+    exists at all times.
     """
     changes = [
         ChangePassword(user=name, words=f"set the password of {name}", requests=_passwd(name))

@@ -35,7 +35,8 @@ def open_users(observed: ObservedAccounts | None, desired: Desired) -> list[str]
 def plan_served_deletions(observed: ObservedAccounts, desired: Desired) -> list[TakeRights]:
     """Plan to delete the etcd users whose permissions the HTTP gateway gives to all clients.
 
-    This also applies if the gateway is about to be enabled. Users that a client may need are kept.
+    The gateway acts as the user that matches the common name of a member's server certificate. Such
+    users are also deleted if the gateway is about to be enabled, but not if a client may need them.
     """
     if observed.accounts is None or not (observed.has_gateway or desired.gateway_users):
         return []
@@ -47,9 +48,10 @@ def plan_served_deletions(observed: ObservedAccounts, desired: Desired) -> list[
 
 
 def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | None:
-    """Return a refusal if enabling the HTTP gateway would expose a user that a client may need.
+    """Return a refusal if enabling etcd's HTTP gateway would expose a user that a client may need.
 
-    This applies only to adopted clusters. All gateway clients would get that user's permissions.
+    The gateway acts as the user that matches the common name of a member's server certificate, so
+    all gateway clients would get that user's permissions. Only adopted clusters are checked.
     """
     if observed.has_gateway or not (desired.adopt and desired.gateway_users):
         return None
@@ -105,8 +107,9 @@ def gateway_fix(observed: ObservedAccounts | None, desired: Desired) -> Fix:
 def _release_options(needed: list[str], desired: Desired) -> Iterator[FixOption]:
     """Yield the fix option that lets this tool delete the `needed` etcd users.
 
-    There is none if one of them is configured. The takeover of a member still needs the user, so
-    the option only adds a role that marks it for deletion afterwards.
+    Yield nothing if one of these users is in the configuration. The users must exist until the
+    members are adopted, so the option does not delete them. It adds an etcd role for each user,
+    which marks the user for deletion after the adoption.
     """
     if _configured_names(desired).isdisjoint(needed):
         commands = [f"etcdctl role add {shlex.quote(own_role(name))}" for name in needed]
@@ -140,9 +143,10 @@ def _needed_users(observed: ObservedAccounts, desired: Desired) -> list[str]:
 
 
 def _may_be_needed(name: str, observed: ObservedAccounts, desired: Desired) -> bool:
-    """Return whether a client may depend on the user with this common name.
+    """Return whether a client may depend on the etcd user `name`, a certificate's common name.
 
-    If members share one certificate, their clients often use it too, and etcd does not report that.
+    If the members of an adopted cluster share one server certificate, their clients often use the
+    same certificate. etcd does not report which certificates its clients use.
     """
     if name in _configured_names(desired):
         return True

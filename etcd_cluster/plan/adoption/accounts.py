@@ -59,8 +59,9 @@ def password_warnings(observed: ObservedAccounts | None, desired: Desired) -> It
 def refuse_enabling(observed: ObservedAccounts, desired: Desired) -> Refusal | None:
     """Return a refusal if enabling authentication could lock out an adopted cluster's clients.
 
-    etcd does not report its clients' common names, so it is unknown who needs a user. If this
-    program has added users before, these clients have already worked with authentication.
+    Each client needs an etcd user named after its certificate's common name, and etcd does not
+    report these names. There is no refusal if etcd already has users that this tool created,
+    because the clients have then worked with authentication before.
     """
     had_users = observed.accounts is not None and bool(observed.accounts.own_users)
     if not (desired.adopt and desired.authentication) or observed.is_enabled or had_users:

@@ -130,9 +130,10 @@ def _metrics_losses(spec: ClusterSpec, former: FormerEtcd, member: Member) -> It
 def _name_losses(
     spec: ClusterSpec, former: FormerEtcd, formers: Mapping[str, FormerEtcd]
 ) -> Iterator[Loss]:
-    """Yield the names in an adopted member's server certificate that new ones would lack.
+    """Yield a Loss for each name in `former`'s server certificate that new certificates lack.
 
-    Members often share one certificate, so a name is required only on the member it points to.
+    `former` is one member of the cluster to adopt. Members often share one certificate, so a host
+    name or address that belongs to one member is required only in that member's new certificate.
     """
     owners = name_owners(former)
     for name in served_names(former):

@@ -20,8 +20,9 @@ def next_adoption_phase(
 ) -> Rotation:
     """Return the next phase in replacing an adopted cluster's certificates, after `last`.
 
-    It stays `trust` unless `replace` or `last.revoked` is set. `new_clients` means that clients may
-    be connected that the last `check` phase did not accept.
+    The first phase, `trust`, is returned until `replace` or `last.revoked` is set. `revoked` skips
+    the `check` phase, which tests whether clients still need the old certificates. `new_clients`
+    repeats that phase, because clients may have connected that the last test did not accept.
     """
 
     def phase(name: Phase, *, revoked: bool = False, attempt: int = 0) -> Rotation:
@@ -42,7 +43,8 @@ def next_adoption_phase(
 def describe_adoption_phase(now: Rotation, quiet: str) -> str:
     """Describe what this run does in phase `now` of replacing an adopted cluster's certificates.
 
-    `now` must be later than `trust`. `quiet` is the duration `limits.quiet` as text.
+    `now` must be later than the first phase, `trust`. `quiet` is the setting `limits.quiet` as
+    text: how long the first member is tested to find clients that lack their new certificates.
     """
     again = "After this run, run 'pulumi up' again for the next phase"
     match now.phase:
@@ -73,7 +75,8 @@ def describe_adoption_phase(now: Rotation, quiet: str) -> str:
 def former_certificates_warning(expires: datetime, folder: str, *, by_hand: bool) -> str:
     """Return the warning that an adopted cluster still uses its original certificates.
 
-    `folder` contains the client files. `by_hand` means that some client has no configured hosts.
+    `folder` contains the clients' new certificate files. `by_hand` means that the user must copy
+    these files, because some client has no configured hosts.
     """
     files = f"give every client its new files from {folder} and restart it, " if by_hand else ""
     return (

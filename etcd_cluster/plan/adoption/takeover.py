@@ -73,7 +73,7 @@ def _plan_peer_urls(observation: Observation, desired: Desired) -> list[Step]:
 def _plan_unfinished(observation: Observation, desired: Desired) -> Plan | Refusal:
     """Plan to finish or revert the interrupted adoption of a member; () if there is none.
 
-    It does not need a healthy cluster, because it stops no member that is voting.
+    The cluster need not be healthy, because this plan stops no member that is voting.
     """
     for host in observation.hosts:
         takeover = unfinished_takeover(host, desired)

@@ -47,8 +47,9 @@ class ComparedConfig:
 def compare_configs(observation: Observation, desired: Desired) -> list[ComparedConfig]:
     """Compare each Kubernetes cluster's kubeadm-config ConfigMap with its API servers.
 
-    Nodes can differ in paths and DNS names. The ConfigMap is current if it matches any one node. A
-    client on whose nodes it is unreadable gets one result that reports the problem.
+    Return one result per ConfigMap. API servers can use different paths and DNS names for etcd, so
+    the ConfigMap is up to date if it matches any one of them. If no node of a configured client can
+    read the ConfigMap, that client gets one result with the error.
     """
     nodes = sorted(_compare_on_nodes(observation, desired), key=_rank)
     readers = {node.target.client.name for node in nodes if not node.config.problem}

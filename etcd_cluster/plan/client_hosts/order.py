@@ -59,7 +59,8 @@ def with_client_steps(
 ) -> Plan | Refusal:
     """Return the plan with the steps that update client hosts added, or a refusal.
 
-    If `planned` refuses only because of unreachable members, due client renewals replace it.
+    If `planned` is a refusal only because members are unreachable, and client certificates are due
+    for renewal, return the renewal steps instead of that refusal.
     """
     if not observed_pairs(observation, desired):
         return planned
@@ -185,9 +186,10 @@ def _with_ending_names(observation: Observation, desired: Desired) -> set[str]:
 
 
 def _refuse_lost_names(observation: Observation, desired: Desired) -> Refusal | None:
-    """Return a refusal if new certificates drop all DNS names that a client host uses.
+    """Return a refusal if members' new certificates lack all DNS names that a client host uses.
 
-    This concerns only hosts whose endpoints cannot be updated now.
+    The client could no longer connect. Only client hosts whose endpoints cannot be updated in this
+    run are checked.
     """
     for problem in client_problems(observation, desired):
         known = _last_endpoints(problem.name, observation, desired)
@@ -208,9 +210,10 @@ def _users_of(entries: Sequence[Entry], observation: Observation, desired: Desir
 
 
 def _split_steps(steps: Plan, urgent: Collection[str], desired: Desired) -> tuple[Plan, Plan]:
-    """Return the steps of clients that have a host in `urgent`, and then the remaining steps.
+    """Split `steps` into those of clients that have a host in `urgent`, and all others.
 
-    The hosts of one client keep their order, because one API server must be ready at all times.
+    All steps of one client stay in the same group and keep their order. For Kubernetes, that order
+    keeps one API server ready at all times.
     """
     clients = {name: target.client.name for name, target in client_targets(desired).items()}
     urgent_clients = {clients.get(name) for name in urgent}

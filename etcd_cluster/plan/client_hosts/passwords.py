@@ -104,9 +104,11 @@ def _updates_of(client: str, steps: Plan, desired: Desired) -> list[UpdateClient
 
 
 def _without(step: Step, steps: Plan, desired: Desired) -> Plan:
-    """Return the plan without `step` and the steps that depend on it.
+    """Return `steps` without `step` and the steps that depend on it.
 
-    These are the deliveries of its password, and everything from the next step on a member onward.
+    If `step` changes a password, the steps that copy the password to client hosts are dropped. Of
+    the later steps, those for client hosts and etcd users are kept up to the first step of any
+    other kind, where the plan is cut off.
     """
     held: Collection[Step] = [step]
     if isinstance(step, ChangePassword):
@@ -140,7 +142,8 @@ def _with_updates(
 def password_notes(observation: Observation, desired: Desired) -> list[str]:
     """Return a note about client hosts whose password differs from etcd's after a restore.
 
-    A restore sets the newest password, even that of a failed run, but delivers it to no host.
+    A restore sets each etcd user's newest password, even one from a failed `pulumi up`, but does
+    not copy the password to the client hosts.
     """
     passwords = desired_passwords(desired)
     names = [

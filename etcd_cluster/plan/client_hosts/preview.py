@@ -31,7 +31,8 @@ def with_steps_after_leaving(
 ) -> Plan | Refusal:
     """Add the client updates that are needed after the `joining` members have left and rejoined.
 
-    Return a refusal instead if losing such an endpoint would lock out a client.
+    Clients lose the endpoint of a member while it is out of the cluster. Return a refusal if that
+    would leave a client without a working endpoint.
     """
     leaving = _leaving_entries(observation, desired, joining)
     for entry in leaving:

@@ -40,10 +40,10 @@ def refuse_manifest_copies(observation: Observation, desired: Desired) -> Refusa
 def plan_start(
     observation: Observation, desired: Desired, endpoints: Sequence[str]
 ) -> tuple[StartApiServers, ...]:
-    """Plan to start the API servers that a restore stopped, if there are any.
+    """Plan to start the Kubernetes API servers that a restore stopped, if there are any.
 
-    This includes those that `switch_to` moves to this cluster: a restore by another stack, whose
-    state is lost, may have stopped them.
+    This includes API servers that the configuration key `switch_to` moves here from another etcd
+    cluster. They may have been stopped by the restore of another stack, whose state is now lost.
     """
     stopped = []
     for target, host in observed_pairs(observation, desired):

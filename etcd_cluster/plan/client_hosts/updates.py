@@ -47,7 +47,8 @@ def observed_pairs(observation: Observation, desired: Desired) -> list[Pair]:
 def configured_urls(desired: Desired) -> list[str]:
     """Return the client URLs of all configured members.
 
-    All of them are voters by the time a client step runs, because joins come first.
+    Members that have not joined yet are included, because a plan adds members before it updates
+    clients.
     """
     return [member.client_url for member in desired.voters]
 
@@ -79,9 +80,10 @@ def plan_updates(observation: Observation, desired: Desired, urls: Sequence[str]
 def renewal_step(
     target: ClientTarget, host: ObservedClientHost, desired: Desired
 ) -> UpdateClient | None:
-    """Return the step that updates a client's files, except ca.crt, without a restart.
+    """Return the step that renews a client's credential files on one host, without a restart.
 
-    Return None if they are current, or if the client may not work after such an update.
+    The CA bundle, ca.crt, is not updated. Return None if the files are up to date, or if the client
+    may not work after the update.
     """
     files = tuple(name for name in changed_texts(host, target) if name != CA)
     server = host.api_server
@@ -214,9 +216,10 @@ def _restart_obstacle(
     pairs: Sequence[Pair],
     earlier: Collection[UpdateClient],
 ) -> ClientProblem | None:
-    """Return the problem that prevents a restart of this API server, if any.
+    """Return the problem that prevents a restart of this Kubernetes API server, if any.
 
-    Each of the `earlier` steps either leaves its API server ready or fails the run.
+    The last ready API server must not restart while the client has others. API servers that the
+    `earlier` steps update count as ready, because the run fails if they are not.
     """
     server = host.api_server
     if server and not server.has_kubelet:

@@ -17,8 +17,9 @@ LEAVES = ("peer", "server", "tools")
 def due_certificates(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
     """Yield findings for member certificates and CAs that are due for renewal.
 
-    Without `desired.last_run`, only expired ones are due. `pulumi up` does not read it, because it
-    renews certificates and warns about CAs by itself.
+    The renewal periods come from `desired.last_run`. If that is unset, only expired certificates
+    are reported. It is unset during `pulumi up`, which renews certificates and warns about CAs
+    itself.
     """
     replace_former = fix_option(SetKey(key="adopted_certificates", value="replace"), UP)
     last_run = desired.last_run

@@ -33,7 +33,8 @@ def is_reported(finding: ClusterFinding, issues: Collection[HealthIssue], fix: F
 def refuse_reboots(observation: Observation, names: Collection[str]) -> Refusal | None:
     """Return a refusal if rebooting the hosts `names` could make etcd unavailable to clients.
 
-    One of them may not start again, or another member's client port may be unreachable.
+    That is the case if etcd on one of these hosts would not serve after a reboot, or if another
+    member's client port is unreachable.
     """
     found = [one for one in boot_findings(observation) if one.members[0] in names]
     found += [one for one in client_port_findings(observation) if set(one.members) != set(names)]

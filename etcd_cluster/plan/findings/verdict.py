@@ -97,8 +97,9 @@ def state_text(verdict: Verdict, desired: Desired) -> str:
 def code_after_change(problems: Sequence[str]) -> int:
     """Return the exit code of a completed command: 4 if a client port is closed, else 0.
 
-    Other problems may be what the user asked for, such as a pause or a skipped member. `problems`
-    must come from a Verdict, not from parsed JSON.
+    Other `problems` do not count, because the user may have asked for them, as with a paused change
+    or a skipped member. Pass the problems of a Verdict object: a closed port is recognized by the
+    type FatalProblem, which strings parsed from JSON do not have.
     """
     return (
         EXIT_NEEDS_ATTENTION
@@ -118,7 +119,8 @@ def _member_problems(observation: Observation, issues: Mapping[str, HealthIssue]
 def _issues_by_member(observation: Observation, desired: Desired) -> dict[str, HealthIssue]:
     """Return the health issue of each unhealthy member, by name.
 
-    Voters are checked separately: while a member joins, the member list is not the desired one.
+    Voters are checked separately from members that are still joining. Otherwise, the voters would
+    count as unhealthy because etcd's member list differs from the configured one.
     """
     voters = only_voters(observation, desired)
     others = without_members(observation, desired, frozenset(voters.names))

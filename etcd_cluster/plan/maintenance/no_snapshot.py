@@ -9,10 +9,11 @@ from etcd_cluster.state.observed import Observation
 
 
 def without_snapshot_fix(observation: Observation) -> Fix:
-    """Return the commands that shrink the databases without a snapshot, or () if they cannot run.
+    """Return a fix that compacts and defragments the databases without saving a snapshot first.
 
-    check/defrag refuses to run while a member is down. It does not check the free space, and etcd
-    can crash if the disk fills up, so the administrator compares the sizes first.
+    Return () if a host is unreachable, because the defrag script on the hosts refuses to run while
+    a member is down. That script does not check the free disk space, and etcd can crash on a full
+    disk. The fix therefore asks the administrator to compare the sizes first.
     """
     if observation.unreachable:
         return ()

@@ -84,10 +84,11 @@ def plan_reboot(
     done: Sequence[Step],
     danger: Refusal | None = None,
 ) -> Plan | Refusal:
-    """Plan to reboot these members' hosts one at a time, or refuse.
+    """Plan to reboot the hosts of `names` one at a time, skipping those in `done`, or refuse.
 
-    `danger` is a refusal from the earlier inspection of the hosts, if any. One of the members may
-    be unhealthy if all others are healthy. It is then rebooted first.
+    The cluster must be healthy, except for at most one of the members to reboot, which then goes
+    first. `danger` is a refusal from an earlier inspection of the hosts. If given, it is returned
+    instead of the plan.
     """
     remaining = remaining_members(Reboot, names, done)
     unhealthy = unhealthy_members(observation, desired)

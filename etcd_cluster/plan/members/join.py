@@ -49,11 +49,11 @@ JoinRule = Callable[[Observation, Desired, str], Refusal | None] | None
 def plan_join(
     observation: Observation, desired: Desired, name: str, rule: JoinRule = None
 ) -> Plan | Refusal:
-    """Plan the steps that make the member a voter with its identity on its host, or refuse.
+    """Plan to make `name` a voting member and record its member ID on its host, or refuse.
 
-    The plan is empty if it already is one, or if no host has an identity yet. A failed member is
-    removed before its replacement is added. Members join one at a time, and each step is planned
-    only if the other members keep their quorum.
+    The plan is empty if that is already done, or if no host has recorded a member ID yet, as in a
+    new cluster. A failed member is removed before its replacement is added. Members join one at a
+    time, and each step is planned only if the other members keep their quorum.
     """
     if not observation.identities:
         return ()
@@ -103,9 +103,9 @@ def _has_joined(host: ObservedHost, entry: Entry) -> bool:
 
 
 def _is_initial_member(host: ObservedHost) -> bool:
-    """Return whether the host has data from the bootstrap but no member identity file yet.
+    """Return whether the host has data from the bootstrap, but has not recorded its member ID.
 
-    One step writes the identities of all initial members at once.
+    Such a member need not join: a single step records the IDs of all initial members.
     """
     is_from_bootstrap = host.initial is not None and host.initial.state == "new"
     return host.data and host.identity is None and is_from_bootstrap
@@ -114,7 +114,7 @@ def _is_initial_member(host: ObservedHost) -> bool:
 def refuse_moved(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a member's peer URL differs between etcd and the configuration.
 
-    If it were treated as a new member, it would lose data that the cluster needs.
+    Otherwise, the member would be treated as new, and would lose data that the cluster needs.
     """
     listed_urls = other_peer_urls(observation, desired)
     for name, url in listed_urls.items():
@@ -168,11 +168,11 @@ def _refuse_minor_of_newcomer(
 def refuse_weak_join(
     observation: Observation, desired: Desired, name: str, returning: Collection[str] = ()
 ) -> Refusal | None:
-    """Return a refusal if the cluster could lose its quorum when the member joins.
+    """Return a refusal if the cluster could lose its quorum when the member `name` joins.
 
-    A member may join while another one is down, if the healthy members are a majority of the larger
-    cluster. If every unhealthy member blocked a join, several lost members would wait for each
-    other. etcd has the same rule. The `returning` members count as healthy.
+    As in etcd's own check, other members may be down if the healthy ones are a majority of the
+    cluster including `name`. Requiring all to be healthy would keep several failed members from
+    ever rejoining. The `returning` members, which the same run replaces or adds, count as healthy.
     """
     others = with_other_members(observation, desired, name)
     if listed_entry(observation, desired, name) in voting_entries(observation.member_list):

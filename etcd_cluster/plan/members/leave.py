@@ -47,10 +47,12 @@ def plan_leave(
 def can_skip_leave(
     observation: Observation, desired: Desired, name: str, notes: MemberNotes = NO_NOTES
 ) -> bool:
-    """Return whether a member's machine can be replaced without removing the member first.
+    """Return whether the machine of `name` can be replaced without first removing it from etcd.
 
-    That requires that Pulumi deletes none of its data. The join of its successor then removes it.
-    Without quorum, the stack must not forget an unreachable host, which may return with its data.
+    This is allowed only if the replacement deletes none of the member's data. The old member is
+    then removed from etcd later, when the member on the new machine joins. An unreachable host that
+    may still have data is not replaced this way while the cluster has no quorum: it may come back
+    with that data, so the stack must keep track of it.
     """
     if name in observation.reached:
         return not observation[name].has_member_files
@@ -87,7 +89,10 @@ def _is_cluster_seen(observation: Observation, name: str) -> bool:
 
 
 def _was_removed(observation: Observation, name: str) -> bool:
-    """Return whether a member that etcd does not list was once in this cluster, by its token."""
+    """Return whether `name`, which etcd does not list, was once a member of this cluster.
+
+    That is the case if its host has the same etcd cluster token as a member with quorum.
+    """
     host = observation.reached.get(name)
     if host is None or host.token is None:
         return False

@@ -32,9 +32,10 @@ def plan_membership(
 def plan_joins(
     observation: Observation, desired: Desired, *names: str, rule: JoinRule = None
 ) -> Plan | Refusal:
-    """Plan the joins of `names`, one at a time, after any joins that are already under way.
+    """Plan to add the members `names`, one at a time, after any joins that are under way.
 
-    A refusal, including one from the extra check `rule`, is returned only if there is no step.
+    `rule` is an additional check that can refuse a join. If one member is refused but another has
+    steps, return the steps, because they may remove the reason for the refusal.
     """
     steps: list[Step] = []
     first_refusal: Refusal | None = None
@@ -94,10 +95,11 @@ def _refuse_lost_data(observation: Observation, desired: Desired) -> Refusal | N
 
 
 def refuse_minority(observation: Observation, desired: Desired) -> Refusal | None:
-    """Return a refusal if the cluster needs unconfigured members to regain quorum.
+    """Return a refusal if quorum needs members that were removed from the configuration.
 
-    Without quorum, only the firewalls show who the members are. They can be outdated, so other
-    causes are checked first.
+    etcd's member list cannot be read without quorum, so the members are taken from the hosts'
+    firewall rules. These rules can be outdated, so other causes of the lost quorum are checked
+    first.
     """
     if observation.has_quorum or any(map(is_down, observation.hosts)):
         return None

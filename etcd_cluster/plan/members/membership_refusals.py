@@ -78,9 +78,10 @@ def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
 
 
 def joining_with_another_minor(name: str, wanted: Version, running: Collection[Version]) -> Refusal:
-    """Refuse a join with a different minor version than the other members run.
+    """Return the refusal to add a member whose minor etcd version differs from the cluster's.
 
-    The previous configuration may already have that release, for example in a paused upgrade.
+    The fix sets the release to the newest `running` version instead of reverting the configuration,
+    because the previous configuration may already have `wanted`, as in a paused upgrade.
     """
     minors = sorted({version.minor for version in running})
     newest = max(running)
@@ -222,10 +223,10 @@ def _without_quorum(
 
 
 def _can_bring_vote(issue: HealthIssue) -> bool:
-    """Return whether fixing this issue helps a cluster regain quorum.
+    """Return whether fixing this member's health issue helps the cluster regain quorum.
 
-    Members without a fix only report that they have no leader. A host with a new SSH host key has
-    no data, so it cannot vote.
+    An issue without a fix does not help: such a member only reports that it has no leader. Neither
+    does a changed SSH host key: such a host has no etcd data, so it cannot vote.
     """
     return bool(issue.fix) and not issue.has_other_host_key
 
@@ -233,7 +234,8 @@ def _can_bring_vote(issue: HealthIssue) -> bool:
 def _status_option(stack: str) -> FixOption:
     """Return the fix option to run `status`, which shows how to restore the cluster.
 
-    The commands that remove or stop a member lack the full configuration, so they cannot show that.
+    The commands that remove or stop a member cannot print the restore procedure themselves, because
+    they do not have the full configuration.
     """
     return fix_option(
         Command(arguments=("status",), stack=stack),
@@ -243,9 +245,10 @@ def _status_option(stack: str) -> FixOption:
 
 
 def _postpone_option(member: DesiredMember) -> FixOption:
-    """Return the fix option that reverts this member's change, to repair the others first.
+    """Return the fix option that reverts this member's change, to repair other members first.
 
-    A member leaves its machine before the plan starts, so the repair needs a separate run.
+    `pulumi up` removes a member from its old machine before it repairs any member. The repair
+    therefore needs a separate run without that change.
     """
     note = f"That run repairs the cluster, or shows how to. Change {member.name} again after it."
     return fix_option(set_back_action(member), UP, note=note)

@@ -89,9 +89,11 @@ def _is_small(voters: int, desired: Desired, notes: MemberNotes) -> bool:
 
 
 def _is_join_expected(desired: Desired, voter_urls: Collection[str]) -> bool:
-    """Return whether a member on an existing host may join in this run, so a retry can help.
+    """Return whether a configured member on an existing host has yet to become a voter.
 
-    A new VM does not count: it may wait for the machine of the member that stops.
+    `voter_urls` holds the client URLs of the current voters. If such a member joins during this
+    run, a refused request to stop another member may succeed when it is retried. Members on new VMs
+    are ignored, because Pulumi may create their VMs only after that stop.
     """
     existing = names_of(target for target in desired.members if not target.data_volume)
     return any(desired.member(name).client_url not in voter_urls for name in existing)

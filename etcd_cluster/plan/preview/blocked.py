@@ -40,8 +40,9 @@ def may_prepare_restore(
 ) -> bool:
     """Return whether a refused `pulumi up` may still install the files that a restore needs.
 
-    A restore gets its hosts, SSH credentials and files only from `pulumi up --skip-preview`. That
-    run must not replace a reachable machine, or write to the host of another member or stack.
+    If the preview refuses, `pulumi up --skip-preview` is the only way to provide hosts, SSH
+    credentials and files for a restore. This is allowed if a restore is needed, none of the
+    `recreated` machines is reachable, and no host belongs to another member or stack.
     """
     has_existed = desired.known_cluster or observation.identities
     needs_restore = restoring_members(observation) or (has_existed and not observation.has_quorum)
@@ -70,7 +71,8 @@ def _refuse_other_minors(
 ) -> Refusal | None:
     """Return a refusal if a joining member has a different minor version than the cluster.
 
-    If it left first, it could not join again.
+    This is checked in advance, because a member that is replaced leaves the cluster first, and
+    would then be unable to rejoin.
     """
     for name in sorted(joining):
         if refusal := refuse_other_minor(observation, desired, name):
@@ -121,9 +123,9 @@ def _with_voter(observation: Observation, member: Member) -> Observation:
 def _refuse_first_leave(
     observation: Observation, desired: Desired, joining: Collection[str]
 ) -> Refusal | None:
-    """Return a refusal if the first of the members that must leave and rejoin may not leave.
+    """Return a refusal if it is unsafe to remove the first member that must leave and rejoin.
 
-    The others leave after it is back.
+    Only the first is checked, because the other `joining` members leave after it has rejoined.
     """
     newcomers = unlisted_members(observation, desired, desired.names)
     rejoining = sorted(set(joining) - newcomers)

@@ -10,7 +10,8 @@ from etcd_cluster.state.observed import Observation
 def refuse_taken_port(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if another process uses the new metrics port on any host.
 
-    The member would fail to start. Without a preview, it is rolled back instead.
+    etcd would fail to start on that host. If the preview, and so this check, is skipped, the member
+    fails and is rolled back.
     """
     holders = [
         f"{inspection.metrics_holder} on {name}"

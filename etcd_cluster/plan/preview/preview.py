@@ -76,9 +76,9 @@ def preview(
 ) -> Preview:
     """Return the state of the cluster and what `pulumi up` would do to it.
 
-    Pulumi creates the machines of the `recreated` members, so they need not be reachable. The
-    `joining` members join, and leave first if they are already members. `explain` adds the reason
-    to a step.
+    Pulumi creates new machines for the `recreated` members, so these need not be reachable.
+    `joining` lists the members to add; any that are already in the cluster are removed first.
+    `explain` returns a step with its reason added.
     """
     if members_to_take_over(observation, desired) and not observation.mixed_up:
         return _preview_adoption(observation, desired)
@@ -133,7 +133,10 @@ def _preview_refusal(state: str, refusal: Refusal) -> Preview:
 
 
 def _option_for_clients(observation: Observation, desired: Desired) -> Fix:
-    """Return the fix for the first client problem. A separate warning prints its text."""
+    """Return the fix for the first problem with a client, or () if there is none.
+
+    The preview does not print this fix, because a separate warning already does.
+    """
     return next((problem.fix for problem in client_warnings(observation, desired)), ())
 
 
@@ -185,7 +188,7 @@ def _preview_unreachable(
 def _plan_with_clients(
     observation: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Plan | Refusal:
-    """Plan member and client changes, assuming that clients dropped the replaced members."""
+    """Plan member and client changes, assuming that clients no longer use the replaced members."""
     if not recreated and not joining:
         return _plan_after_replacements(observation, desired, joining)
     planned = _plan_after_replacements(observation, without_client_hosts(desired), joining)

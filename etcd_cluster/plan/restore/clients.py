@@ -98,7 +98,8 @@ def notes_after_restore(snapshot: SnapshotClients, desired: Desired) -> Iterator
 def notes_after_abort(snapshot: SnapshotClients, desired: Desired) -> Iterator[str]:
     """Yield what the user must do for clients after `restore --abort`.
 
-    The previous raft index is back, so etcd rejects old tokens instead of waiting.
+    Clients with a password must log in again. The abort brings back the previous raft index, so
+    etcd rejects their old auth tokens instead of leaving their requests waiting.
     """
     if may_have_patroni(snapshot, desired):
         yield "\n".join(start_lines(snapshot.patroni, is_restored=False))

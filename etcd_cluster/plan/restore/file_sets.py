@@ -24,9 +24,10 @@ def with_healthy_file_sets(
     last_good: Mapping[str, LastGood],
     snapshot_minor: str,
 ) -> Desired:
-    """Return `desired` with each member set to its last healthy files, if those can still work.
+    """Return `desired` with each member set to the file set with which it was last healthy.
 
-    A member that already serves with its desired files keeps them.
+    A file set is a member's etcd release, settings and certificates. A member keeps its desired
+    file set if it already serves with it, or if the last healthy one cannot work after the restore.
     """
     members = []
     for target in desired.members:
@@ -45,9 +46,11 @@ def with_healthy_file_sets(
 
 
 def _with_previous_tools(restored: Desired, last_good: Mapping[str, LastGood]) -> Desired:
-    """Add full-access etcd users for hosts that return to an etcdctl certificate other than root.
+    """Return `restored` with a full-access etcd user for each host whose etcdctl is not root.
 
-    Those certificates do not identify as root. The next `pulumi up` replaces them.
+    A restore can return a member to its last healthy certificates. If the etcdctl certificate among
+    them does not identify as root, the scripts on that host need their own etcd user until the next
+    `pulumi up` replaces the certificate.
     """
     if not restored.authentication:
         return restored

@@ -30,7 +30,8 @@ def refuse_expired_certificates(
 ) -> Refusal | None:
     """Return a refusal if a member would start with expired certificates after a restore.
 
-    The configured file set contains them too, until `pulumi up` renews them.
+    Restoring with the configured files instead of the last healthy ones does not help: both contain
+    the same certificates until `pulumi up` renews them.
     """
     names = [
         name

@@ -58,11 +58,12 @@ def participants(
 def _participants_of_new(
     observation: Observation, desired: Desired, lost: Collection[str]
 ) -> Desired | Refusal:
-    """Return the participants of a new restore: all members except lost and reinstalled hosts.
+    """Return `desired` limited to the members that take part in a new restore, or a refusal.
 
-    Without quorum, the member of a reinstalled host cannot leave, so `pulumi up` installs nothing
-    there. Such a host has no data that could form a second cluster. It is skipped, and joins after
-    the restore.
+    The `lost` members and those on reinstalled hosts are skipped. A reinstalled host has no etcd:
+    `pulumi up` installs it only after removing the old member, which needs quorum. Skipping such a
+    host is safe, because it has no data that could form a second cluster. It joins after the
+    restore.
     """
     configured = set(desired.names)
     peers = {name for host in observation.hosts for name in host.peers}

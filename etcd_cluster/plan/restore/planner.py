@@ -106,11 +106,12 @@ def is_restored(observation: Observation, sha256: str) -> bool:
 
 
 def skipped_revisions(newest: int, revision: int, clusters: int = 1) -> int:
-    """Return how many revisions etcd must skip when restoring a snapshot at `revision`.
+    """Return by how much to increase etcd's revision when restoring a snapshot at `revision`.
 
-    `newest` is the latest known revision of the cluster. A client that has seen it must find only
-    newer ones. If no member responds, the snapshot may predate the restores of all previous
-    `clusters`, each of which skipped revisions too.
+    The restored cluster must continue above every revision that a client has seen. `newest` is the
+    highest known revision, but it can be too low if no member responds. `clusters` counts the
+    cluster IDs that the cluster has had. A safety margin is added for each, because the snapshot
+    may predate earlier restores, which increased the revision too.
     """
     return LEAST_BUMP * max(1, clusters) + max(0, newest - revision)
 
@@ -158,9 +159,10 @@ def _start_steps(observation: Observation, desired: Desired, replaced: Collectio
 
 
 def _needs_start(host: ObservedHost) -> bool:
-    """Return whether etcd is stopped, or fails because of file ownership that a start repairs.
+    """Return whether etcd is stopped, or fails because its files have the wrong owner.
 
-    If the etcd user is missing, the health check points to `pulumi up`, which creates it.
+    The start step repairs the owner, but cannot if the system user `etcd` is missing. That failure
+    is left to the health check, which advises running `pulumi up` to create the user.
     """
     can_get_its_files = host.fails_for_its_owner and not host.lacks_user
     return not host.unit.is_started or can_get_its_files
@@ -186,8 +188,8 @@ def _has_passed_check(observation: Observation, desired: Desired) -> bool:
 def _is_damaged_after_check(observation: Observation) -> bool:
     """Return whether a member's data was damaged after the restore passed its health check.
 
-    The restore can no longer be aborted. Such a member never passes another check, and can be
-    rebuilt only after the restore.
+    The restore must then finish without another health check. It is too late to abort it, the
+    damaged member would never pass the check, and a member can be rebuilt only after the restore.
     """
     return is_committed(observation) and any(
         damage_cause(host, observation) for host in observation.hosts

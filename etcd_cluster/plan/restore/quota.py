@@ -32,9 +32,11 @@ def starting_quota(restored: Desired, last_good: Mapping[str, LastGood]) -> int:
 def refuse_full_database(
     size: int, quota: int, observation: Observation, desired: Desired
 ) -> Refusal | None:
-    """Return a refusal if a snapshot of `size` bytes would fill a writable cluster's `quota`.
+    """Return a refusal if a snapshot of `size` bytes would fill the database `quota`.
 
-    Any other cluster gets only the warning: without quorum, no run can change its quota.
+    Only a cluster that still accepts writes is refused. One that has an alarm or no quorum gets a
+    warning from `quota_warning` instead. Without quorum, the quota cannot be raised before the
+    restore.
     """
     if not _is_full(size, quota) or not observation.has_quorum or cluster_alarms(observation):
         return None

@@ -57,9 +57,10 @@ def refuse_unreadable_rest(
 
 
 def refuse_distant_minors(desired: Desired) -> Refusal | None:
-    """Return a refusal if the members would start more than one minor version apart.
+    """Return a refusal if a restore would start members more than one minor version apart.
 
-    Members without a last good file set start a release that no upgrade has checked.
+    A member normally starts with the etcd release with which it was last healthy. A member that has
+    none starts with the configured release, which no upgrade check has compared with the others.
     """
     versions = {target.file_set.version for target in desired.members}
     minors = [version_numbers(version)[1] for version in versions]

@@ -34,7 +34,10 @@ def plan_starts(observation: Observation, desired: Desired) -> Plan:
 
 
 def down_and_outdated(observation: Observation, desired: Desired) -> list[str]:
-    """Return the members that are down, have their data and are not on the desired file set."""
+    """Return the members that are down, have their data and a writable disk, and are outdated.
+
+    A member is outdated if it does not use the desired etcd release, settings and certificates.
+    """
     return [
         name
         for name in outdated_members(observation, desired)
@@ -44,11 +47,12 @@ def down_and_outdated(observation: Observation, desired: Desired) -> list[str]:
 
 
 def plan_start_outdated(observation: Observation, down: Collection[str]) -> Plan:
-    """Plan to start the members in `down` without a health check, which needs all of them back.
+    """Plan to bring back the outdated members in `down`, without waiting for a health check.
 
-    An interrupted run may have left a member on a file set that was never healthy. This may be why
-    the member is down, so it switches to the desired file set. A stopped member starts with the
-    file set that it has, but only if the cluster has quorum: without quorum nothing is changed.
+    A health check could pass only after all of them are back. If an interrupted run left members on
+    a file set (release, settings and certificates) that was never healthy, that may be why they are
+    down, so they switch to the desired one. Otherwise, stopped members start with the file set that
+    they have, but only if the cluster has quorum.
     """
     if untested := tuple(name for name in down if _has_untested_file_set(observation[name])):
         return (SwitchFileSet(members=untested, reason="down since an interrupted change"),)
@@ -76,8 +80,8 @@ def plan_frozen_restart(observation: Observation, desired: Desired) -> Plan:
 def plan_owner_repair(observation: Observation, desired: Desired) -> Plan:
     """Plan to repair members that crash or do not answer because their files have the wrong owner.
 
-    This program repairs the owner when it starts a member, but systemd does not. The step comes
-    before all steps that need healthy members, because those may need the quorum that it restores.
+    This tool corrects the owner when it starts a member, but a restart by systemd does not. The
+    repair may restore quorum, so it comes before all steps that need healthy members.
     """
     hosts = [
         observation[name]
@@ -92,12 +96,14 @@ def plan_owner_repair(observation: Observation, desired: Desired) -> Plan:
 
 
 def members_to_renew(observation: Observation, desired: Desired) -> tuple[str, ...]:
-    """Return the running but unresponsive members that need only new certificates.
+    """Return the running members that do not answer clients and need only new certificates.
 
-    Members with expired certificates still vote over open connections, which a restart would close.
-    If their certificates were changed one at a time, no member would pass its health check. Without
-    quorum, the expired ones cannot be told from the others, so all running members with outdated
-    certificates are returned. If too few members are left for a quorum, renewal does not help.
+    Members with expired certificates still vote over open connections, so they must not restart.
+    They are renewed together, because none would pass its health check if renewed alone.
+
+    Without quorum, it is unknown whose certificates have expired, so all running members with
+    outdated certificates are returned. The result is empty if too few members are left for a
+    quorum.
     """
     outdated = outdated_members(observation, desired)
     renewable = tuple(
@@ -127,7 +133,7 @@ def _has_untested_file_set(host: ObservedHost) -> bool:
 
 
 def _can_renew(host: ObservedHost, target: DesiredMember) -> bool:
-    """Return whether the member is running and can switch file sets without a restart."""
+    """Return whether the member runs and can switch to its desired files without a restart."""
     return host.unit.is_started and host.restart == target.file_set.restart
 
 

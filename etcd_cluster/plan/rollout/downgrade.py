@@ -25,10 +25,10 @@ def downgrade_target(observation: Observation) -> str:
 
 
 def steps_before_join(observation: Observation) -> Plan:
-    """Plan to cancel an enabled downgrade, during which no new member can start.
+    """Plan to cancel etcd's downgrade mode if enabled, because no new member can start in it.
 
-    See `allowedVersionRange` in etcdserver/cluster_util.go. The data keeps the earlier version as
-    long as one member runs it, so the restarts can continue afterwards.
+    See `allowedVersionRange` in etcdserver/cluster_util.go. The downgrade can continue after the
+    join, because the data stays at the older version as long as one member runs that version.
     """
     serving = Observation(hosts=tuple(observation.hosts_with_quorum))
     target = downgrade_target(serving)
@@ -75,8 +75,9 @@ def steps_after_restarts(observation: Observation, desired: Desired) -> Plan:
 def _are_data_migrated(observation: Observation, wanted: str) -> bool:
     """Return whether etcd's storage version has caught up with its running minor version.
 
-    Another minor version can start only on data of the running version. Members that were created
-    with `wanted` count as migrated, because their data reaches it within seconds.
+    The cluster can change to another minor version only after that. If all members were created
+    with the minor version `wanted` and still run it, the result is True, because their storage
+    version catches up within seconds.
     """
     running = _running_minors(observation)
     if running <= WITHOUT_DATA_VERSION or _data_minors(observation) <= running:

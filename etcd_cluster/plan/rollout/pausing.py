@@ -7,10 +7,11 @@ from etcd_cluster.state.desired import Desired
 
 
 def paused_members(desired: Desired, restarts: Sequence[str]) -> set[str]:
-    """Return the members that `pause_after` holds back, out of the ordered `restarts`.
+    """Return the members in `restarts` that must wait because of the setting `pause_after`.
 
-    If a majority runs the desired file set, no member waits.
-    So a pause never delays a return to the previous file set.
+    `restarts` lists, in order, the members that still need a change. `pause_after` is the number of
+    members that get it before the rollout pauses. No member waits if a majority already has the
+    desired configuration, so undoing a paused change is never paused itself.
     """
     size = len(desired.members)
     changed = size - len(restarts)

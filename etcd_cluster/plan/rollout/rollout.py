@@ -210,7 +210,8 @@ def _plan_new_ids(observation: Observation, desired: Desired) -> Plan:
 def _plan_file_sets(observation: Observation, desired: Desired) -> Plan:
     """Plan to switch outdated members to the desired file set, and to restart failing ones.
 
-    Members that `pause_after` holds back keep their file set.
+    A file set is a member's etcd release, settings and certificates. If the setting `pause_after`
+    limits how many members are changed, the remaining members keep theirs.
     """
     all_members = desired.names
     reached = names_of(reached_members(observation, desired))
@@ -252,9 +253,10 @@ def _plan_file_sets(observation: Observation, desired: Desired) -> Plan:
 def _interrupted_members(
     observation: Observation, desired: Desired, among: Collection[str]
 ) -> set[str]:
-    """Return the members in `among` that an interrupted run left on new, unchecked files.
+    """Return the members in `among` whose change was interrupted before its health check passed.
 
-    Only members with earlier files to roll back to are included. Only a Roll step reverts them.
+    Only members with an earlier healthy release, settings and certificates to return to are
+    included. They need a Roll step, because no other step rolls a member back.
     """
     targets = [target for target in reached_members(observation, desired) if target.name in among]
     hosts = [
@@ -268,7 +270,8 @@ def _interrupted_members(
 def _plan_rollbacks(observation: Observation, desired: Desired) -> Plan:
     """Plan to retry or roll back members that keep failing after an interrupted change.
 
-    A membership change waits for healthy members, so this repair must not wait for that change.
+    This repair must not wait for a pending addition or removal of members, because that change in
+    turn waits until the members are healthy.
     """
     failing = [
         host.name
@@ -308,7 +311,10 @@ def _needs_restart(observation: Observation, desired: Desired, name: str) -> boo
 def _roll_steps(
     observation: Observation, desired: Desired, names: Iterable[str], unhealthy: Collection[str]
 ) -> Plan:
-    """Plan to roll these members one at a time, moving leadership before the leader restarts."""
+    """Plan to switch these members to their desired files, one at a time.
+
+    Leadership moves to another member before the leader restarts.
+    """
     order = restart_order(observation, names, unhealthy)
     steps: list[Step] = []
     for name in order:

@@ -96,10 +96,10 @@ def _refuse_full_disk(
 def refuse_other_minor(
     observation: Observation, desired: Desired, name: str, release: str = ""
 ) -> Refusal | None:
-    """Return a refusal if a new member has a different minor version than the cluster.
+    """Return a refusal if a new member has a different minor etcd version than the cluster.
 
-    The cluster rejects an earlier version, and a later one needs the upgrade checks first.
-    `release` defaults to the release of the member's file set.
+    The cluster rejects an older version, and a newer one needs the upgrade checks first. `release`
+    is the new member's etcd version. It defaults to the version in `desired`.
     """
     running = [
         version for other, version in _running_versions(observation).items() if other != name
@@ -135,11 +135,11 @@ def first_of_minor(observation: Observation, target: DesiredMember) -> str:
 
 
 def rollback_obstacle(observation: Observation, name: str, previous: str | None) -> str:
-    """Return why a member cannot roll back to the `previous` release, or "" if it can.
+    """Return why a member cannot roll back to the `previous` etcd release, or "" if it can.
 
-    Seconds after the last member runs another minor version, etcd changes the cluster and all data
-    to this version. It does not wait for our health check. The previous binary cannot read either
-    (etcd: etcdserver/version/monitor.go, api/membership/downgrade.go).
+    Seconds after the last member starts a newer minor version, etcd raises the cluster version and
+    migrates all data, without waiting for this tool's health check. The previous release cannot
+    start after either change (etcd: etcdserver/version/monitor.go, api/membership/downgrade.go).
     """
     before = _release_version(previous)
     if before is None:

@@ -28,10 +28,12 @@ class Trial:
     with_certificate: set[str] = field(default_factory=set)
 
     def rejections_by_client(self) -> dict[str, list[Rejection]]:
-        """Return the rejections that removing the previous CA may have caused, by client.
+        """Return the rejected connections that removing the previous CA may have caused, by client.
 
-        A client that was refused before does not count. But if its address also had a connection,
-        that address has several clients, and the journal does not show which one is refused now.
+        Clients are identified by address. One that was rejected for the same reason before this
+        test is omitted, unless its address also had a working connection and the reason may be the
+        CA. Several clients then share that address, and etcd's log does not show which of them was
+        rejected.
         """
         by_client: dict[str, list[Rejection]] = {}
         for rejection in sorted(self.rejections, key=lambda one: one.reason):
@@ -56,9 +58,10 @@ def accepted_clients(trials: Iterable[Trial]) -> set[str]:
 def needs_trial(connected: Collection[str], trials: Sequence[Trial]) -> bool:
     """Return whether a CA rotation must also test the next member without the previous CA.
 
-    `connected` lists its clients. The check passes only after all members were tried, because a
-    client may know only one of them and share its address with others. After a failure, a member
-    restarts only if that can identify additional clients.
+    `connected` lists that member's clients, and `trials` the results of the members tested so far.
+    While no client was rejected, every member is tested, because a client may use only one member
+    and share its address with other clients. After a rejection, a member is tested (and so
+    restarted) only if it has clients that no test has seen yet.
     """
     if not all(trial.has_journal for trial in trials):
         return False

@@ -12,7 +12,9 @@ def next_phase(
 ) -> Rotation | str:
     """Return the CA rotation phase that follows `last`, or why `generation` is not allowed.
 
-    `new_clients` means that clients may be connected that the last `check` phase did not accept.
+    `generation` is the configured CA generation. `revoked` skips the `check` phase, which tests
+    whether clients still need the previous CA. `new_clients` repeats that phase, because clients
+    may have connected that the last test did not accept.
     """
     if last.phase == "done" and generation == last.generation + 1:
         return Rotation(generation=generation, phase="trust", revoked=revoked, attempt=last.attempt)
@@ -33,10 +35,10 @@ def next_phase(
 def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
     """Return the phase from which a CA rotation continues: `last`, unless it was being cancelled.
 
-    `last` is a completed `trust` phase.
-    `begun` is the phase that the last run started. If that was a cancellation, some members may
-    trust only the previous CA, so the result is the state before `trust`. It has a new attempt
-    number, so `trust` counts again only once that attempt is complete.
+    `last` is a completed `trust` phase, in which members start to trust the new CA. `begun` is the
+    phase that the latest run started. If that run began to cancel the rotation, some members may
+    trust only the previous CA again. The result is then the state before the rotation, with a new
+    attempt number, so that the `trust` phase must be completed again.
     """
     if begun == last or begun.phase == "sign":
         return last
@@ -59,9 +61,10 @@ def _why_refused(last: Rotation) -> str:
 
 
 def describe_phase(last: Rotation, now: Rotation, quiet: str, *, by_hand: bool = True) -> str:
-    """Describe what this run does for a CA rotation, or return "" if there is none.
+    """Describe what this run does for a CA rotation, or return "" if there is no rotation.
 
-    `quiet` is limits.quiet as text. `by_hand` means that some client has no configured hosts.
+    `quiet` is the duration `limits.quiet` as text. `by_hand` means that the user must copy the new
+    certificate files to clients, because some client has no configured hosts.
     """
     if now.phase == last.phase == "done":
         return ""

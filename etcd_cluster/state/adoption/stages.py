@@ -31,10 +31,10 @@ def is_former_running(host: ObservedHost, former: FormerEtcd) -> bool:
 
 
 def may_adopt_from_stack(host: ObservedHost, desired: Desired) -> bool:
-    """Return whether another stack runs this member, and this stack may take it over.
+    """Return whether another stack manages this host's member, and this stack may adopt it.
 
-    A stack that already had a cluster may not: it would take it back from the stack that adopted
-    it.
+    Only a stack that has never had a cluster may adopt one. Otherwise, a stack whose cluster was
+    adopted by another stack could take that cluster back.
     """
     is_of_other_stack = host.token is not None and not host.token.startswith(desired.token_prefix)
     return is_of_other_stack and bool(desired.adopt) and not desired.known_cluster

@@ -28,10 +28,11 @@ class BackupHistories:
         return tuple(history[0] for history in histories if history and backup not in history)
 
     def latest_candidates(self, *, has_identity: bool) -> list[Backup]:
-        """Return the backups that a restore of `latest` can mean. Of several, the user picks one.
+        """Return the backups that `latest` can mean in a restore. If several, the user picks one.
 
-        `has_identity` means that a host has recorded its cluster ID. Without that, a newer cluster
-        may be this one, because the ID in the stack can predate a restore.
+        `has_identity` means that a host has recorded its cluster ID. If none has, the stack's
+        cluster ID may be outdated, because a restore changes the ID. Later backups with another
+        cluster ID may then belong to this cluster, and are candidates too.
         """
         others = list(self.others.values())
         if self.own:

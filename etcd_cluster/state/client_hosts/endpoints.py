@@ -30,9 +30,10 @@ def named_endpoints(
     *,
     adds_names: bool = True,
 ) -> tuple[str, ...]:
-    """Return `urls`, using a member's DNS name instead of its address if its certificate has it.
+    """Return `urls` with members' addresses replaced by DNS names that their certificates cover.
 
-    `known` is the client's current endpoints. Without `adds_names`, only names in `known` are used.
+    `known` lists the endpoints that the client uses now. If `adds_names` is false, a DNS name is
+    used only if it is already in `known`.
     """
     # DNS may still lead to the member that leaves.
     listed = {entry.name for entry in observation.member_list}

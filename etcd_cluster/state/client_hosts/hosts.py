@@ -263,8 +263,9 @@ def has_other_paths(server: ApiServer) -> bool:
 def uses_this_cluster(host: ObservedClientHost, desired: Desired) -> bool:
     """Return whether the client trusts a current or previous CA of this stack.
 
-    The addresses prove nothing: a new, empty cluster can have those of a lost one. The record alone
-    does not either: it stays after `kubeadm reset`.
+    The client's endpoints prove nothing, because a new, empty cluster can have the addresses of a
+    lost one. This tool's record of the files that it wrote to the host is not enough on its own
+    either, because that record survives `kubeadm reset`.
     """
     if not set(" ".join(desired.client_authorities).split()).isdisjoint(host.authorities):
         return True
