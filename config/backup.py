@@ -78,9 +78,10 @@ def parse_whole_hours(within: timedelta) -> timedelta:
 
 
 def parse_credentials(written: SecretStr) -> SecretStr:
-    """Return the credentials of a store with LF as the line ending, as OpenSSH's key format needs.
+    """Return the backup store credentials with LF line endings, as OpenSSH's key format needs.
 
-    A key in PEM format works as it is, and a new text would be a change for existing stacks.
+    A key in PEM format keeps its line endings: it works with CRLF too, and converting it would show
+    up as a change in existing stacks.
     """
     text = written.get_secret_value()
     if not PEM_KEY.search(text):
@@ -91,8 +92,9 @@ def parse_credentials(written: SecretStr) -> SecretStr:
 def parse_password(written: SecretStr) -> SecretStr:
     """Return the backup password without enclosing whitespace or backticks, or raise Malformed.
 
-    CRITICAL: accept the characters with which Pulumi has replaced bytes of a file in Latin-1.
-    Existing backups are encrypted with that text.
+    CRITICAL: do not reject Unicode replacement characters. Pulumi puts them in place of non-ASCII
+    bytes when it reads the password from a Latin-1 file, and existing backups are encrypted with
+    the resulting text.
     """
     password = written.get_secret_value().strip()
     if copied := re.fullmatch("`([0-9a-f]{64})`", password):

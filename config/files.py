@@ -38,7 +38,8 @@ class Files(Protocol):
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:
         """Return the SHA-256 of each file in `names` that the directory's checksum files list.
 
-        Return None if it has no checksum files. A file that fails its listed SHA-512 gets DAMAGED.
+        Return None if the directory has no checksum files. If a file does not match the SHA-512
+        listed for it, its value is the constant DAMAGED.
         """
         ...
 
@@ -61,7 +62,8 @@ class LocalFiles:
     def checksums(self, directory: str, names: Collection[str]) -> Mapping[str, str] | None:
         """Return the SHA-256 of each file in `names` that the directory's checksum files list.
 
-        Return None if it has no checksum files. A file that fails its listed SHA-512 gets DAMAGED.
+        Return None if the directory has no checksum files. If a file does not match the SHA-512
+        listed for it, its value is the constant DAMAGED.
         """
         texts = list(_checksum_texts(Path(directory)))
         if not texts:

@@ -240,7 +240,8 @@ class ClusterSpec:
     def clients_by_hand(self) -> list[str]:
         """The clients without `hosts`, whose certificates the user must copy manually.
 
-        admin counts only if there is no other client, because its files are used in place.
+        The built-in client admin is listed only if there is no other client, because its files are
+        normally used in the project directory and not copied.
         """
         names = [name for name in self.certificates.clients if name != ADMIN] or [ADMIN]
         return [name for name in names if name not in self.clients_with_hosts]

@@ -167,7 +167,8 @@ def _unknown_key_fix(key: str, valid_keys: Sequence[str]) -> str:
 def _value_fix(location: Location) -> str:
     """Return advice on what to write for a configuration key that is empty or a placeholder.
 
-    Only the description of a required key is certain to be a noun phrase that can follow "write".
+    For a required key, the advice is "write" followed by the key's description. An optional key
+    gets generic advice, because its description may not fit into that sentence.
     """
     if location.field is None or location.field.is_required():
         return f"write {_description(location)}"

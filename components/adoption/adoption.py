@@ -80,7 +80,9 @@ class Adoption:
     def effective(self, spec: ClusterSpec, now: Rotation) -> ClusterSpec:
         """Return the spec with `adopt` and `restored_cluster` adjusted to the stack's state.
 
-        `adopt` is set while members use the adopted certificates. A new stack restores nothing.
+        `adopt` is the ID of the adopted cluster while members still use that cluster's
+        certificates, and None afterwards. `restored_cluster` is cleared if the stack has no cluster
+        yet, so that a new stack cannot take over the hosts of another one.
         """
         adopted = spec.adopt or (self._recorded.cluster_id if self._recorded else None)
         return replace(

@@ -62,7 +62,8 @@ class ProbeResult:
     def joining(self, leaves_first: Mapping[str, bool]) -> list[str]:
         """Return the members that will join in this run, even if their hosts look unchanged.
 
-        `leaves_first` says for each new membership resource whether its member leaves first.
+        Only the keys of `leaves_first` are considered: the members for which Pulumi creates a new
+        `join` command. Each value says whether the member must leave the cluster before it joins.
         """
         joined = self.observation.identities.keys() - self.recreated
         return [
@@ -107,9 +108,10 @@ def _warn_in_preview(text: str) -> None:
 
 
 def _slowness(desired: Desired) -> float:
-    """Return the factor by which `limits.observe` extends the probe's timeouts.
+    """Return the factor (at least 1) by which to extend the timeouts for checking the hosts.
 
-    Without it, slow hosts would trigger the rollout in every run.
+    It is `limits.observe` divided by its default. Without the factor, slow hosts would time out,
+    and every `pulumi up` would start a rollout.
     """
     return max(1, desired.limits.observe / DesiredLimits().observe)
 
@@ -244,9 +246,9 @@ def review_run(
 ) -> Review:
     """Return a summary of the cluster's state, the changes, and the planned steps or refusal.
 
-    If hosts have lost files (`installing`), a refusal is only a warning. The missing files may be
-    its cause, and a restore needs them too. `pulumi up` therefore starts, and refuses after the
-    installation if necessary.
+    `installing` lists the members whose hosts have lost files. If there are any, a refusal is only
+    a warning: the missing files may be its cause, and a restore needs them too. `pulumi up`
+    therefore starts, installs the files, and only then refuses the change if necessary.
     """
     desired = result.desired
     # Pulumi installs the desired file sets before the plan starts.

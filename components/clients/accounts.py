@@ -31,8 +31,9 @@ STAYS_ON = (
 def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
     """Return the spec with `root_tools` set if hosts already run etcdctl as the etcd user root.
 
-    Authentication can still be enabled after the key `authentication` is removed, and it would lock
-    out any other user name.
+    With `root_tools`, the etcdctl certificate on each member's host is issued for the user root.
+    This must not be undone: etcd's authentication can still be enabled after `authentication` is
+    removed from the configuration, and would lock out any other user.
     """
     requests = of_type(memory.resources, recorded_keys.REQUEST)
     were_root = any(
@@ -102,9 +103,11 @@ def with_users(desired: DesiredInput, spec: ClusterSpec, passwords: Passwords) -
 
 
 def with_unused_password(desired: DesiredInput, ca_key: pulumi.Output[str]) -> DesiredInput:
-    """Add a secret password that replaces revoked ones, because etcd cannot remove a password.
+    """Return `desired` with a secret `unused_password`, if authentication is configured.
 
-    Member hosts can see this password, so it changes with the CA, like their private keys.
+    etcd cannot remove a user's password, so a revoked password is overwritten with this one. Member
+    hosts can see it. It is therefore derived from `ca_key`, so that a CA rotation replaces it
+    together with the hosts' private keys.
     """
     if not desired.authentication:
         return desired

@@ -66,9 +66,9 @@ def remove_with_stack(
 ) -> pulumi.Resource:
     """Create the resource that removes all client files on `pulumi destroy`.
 
-    `opts` makes it depend on the other resources, so Pulumi deletes it first, and a destroy that
-    cannot run commands fails early. A refused stack has written no files and does not get this
-    resource.
+    `opts` must make it depend on the other resources. Pulumi then deletes it first, so a destroy
+    that cannot run local commands fails early. If a stack's first run is refused, no client files
+    are written and this resource is not created.
     """
     return local_commands.local_command(
         f"{cluster}{REMOVAL}",
@@ -89,9 +89,12 @@ def write_after_gate(
 ) -> dict[str, Path]:
     """Write client credentials locally, now or after the rollout, and return their directories.
 
-    Every `pulumi up` writes them, so that other checkouts get them too. `previous_ca` is the
-    `ca_certificate` of the last run. It and the current CA bundle can contain `adopted` CAs and a
-    company's `shared` CAs, which do not belong to this stack.
+    Every `pulumi up` writes the files, so that other checkouts of the project get them too. `gate`
+    delays the write if the cluster is new, or if existing files belong to another stack.
+
+    A client's files belong to this stack if they trust its current CAs or `previous_ca`, the CA
+    bundle of the last run. The CAs of an adopted cluster (`adopted`) and of the user's company
+    (`shared`) do not count, because other stacks can use them too.
     """
 
     def replace_files(files: Mapping[str, Mapping[str, str]], others: Collection[str]) -> None:

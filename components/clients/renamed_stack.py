@@ -65,9 +65,11 @@ def _is_same_folder(first: Path, second: Path) -> bool:
 
 
 def _move_pages(pages: Collection[Path], folder: Path, password: str) -> None:
-    """Move recovery sheets into `folder` without overwriting any.
+    """Move backup recovery sheets (`pages`) into `folder` without overwriting any.
 
-    A sheet can be the only copy of a password. This run may write its own sheet earlier or later.
+    A sheet can be the only copy of a backup password, so it gets a dated name if its name is taken.
+    The main sheet is deleted instead if the one in `folder` already contains `password`. This works
+    whether this run writes its own sheet before or after the move.
     """
     for page in pages:
         recovery_files.create_private_folder(folder)

@@ -22,9 +22,11 @@ from etcd_cluster.state.recorded import BOOTSTRAP, RolloutOutput
 
 
 def needs_bootstrap_resource(spec: ClusterSpec, memory: Memory) -> bool:
-    """Return whether the bootstrap needs its own resource, separate from the rollout.
+    """Return whether a separate Pulumi resource, rather than the rollout, starts the new cluster.
 
-    Clients without hosts get their files only after the rollout, which also records the ID.
+    Normally the first rollout starts the cluster and records its ID. If the rollout also writes to
+    client hosts, it can fail there, and the ID must be recorded before that. A stack that already
+    has the separate resource keeps it.
     """
     if memory.is_bootstrapped:
         return bool(memory.command(BOOTSTRAP).stdout)

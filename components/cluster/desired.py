@@ -36,7 +36,9 @@ def desired_input(
 ) -> DesiredInput:
     """Return the cluster's complete desired state: members, users, clients and CA rotation.
 
-    Only the memberships and the rollout get all of it, so that a change does not run the guards.
+    Pass all of it only to the `join`, `leave` and rollout commands. Pulumi reruns a command when
+    its input changes, and the `guard` commands, which wait for a replaced VM, must not run on every
+    change.
     """
     members = [_with_adopted_files(values.members[name], rotation) for name in sorted(spec.members)]
     is_rotating = rotation.phase != "done"

@@ -149,7 +149,10 @@ class ExpectedRun:
     def _identity(self, name: str) -> pulumi.Output[str]:
         """Return the expected machine identity of a member on an existing host.
 
-        CRITICAL: never wait for a `machine_id`. Its machine may be waiting for another member.
+        If the member's `machine_id` is a Pulumi Output, return the recorded identity, or UNKNOWN.
+
+        CRITICAL: never wait for that Output. Pulumi may create the machine only after another
+        member has been changed, so waiting here can deadlock.
         """
         if not self.late.is_late(("members", name, AWAITED_ALONE)):
             return machine_identity(self.late, name, self.memory)

@@ -123,8 +123,9 @@ class ClusterCheck:
     ) -> pulumi.Output[Any]:
         """Return environment variables that change whenever the rollout must run again.
 
-        They force a run even if its input is unchanged. A repair changes MARK, and a membership
-        that has run changes STAMPS.
+        Pulumi reruns a command whose environment has changed, even if its stdin has not. The
+        variable MARK changes when the cluster needs a repair. STAMPS changes when a member's `join`
+        command has run, which shows in `stamps`.
         """
 
         async def environment() -> pulumi.Input[dict[str, str]] | None:

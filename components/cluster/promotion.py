@@ -153,8 +153,8 @@ def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> l
 def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memory) -> bool:
     """Return whether `restored_cluster` gives a new cluster ID that this run will record.
 
-    The key may remain in the configuration. After a later `restore`, it names a cluster that no
-    longer exists.
+    The user can leave `restored_cluster` in the configuration. After another restore, its ID is
+    that of a cluster that no longer exists, so the ID is also compared with those on the hosts.
     """
     last_restored = memory.recorded_input(ROLLOUT).restored_cluster
     if spec.restored_cluster in {None, last_cluster, last_restored}:

@@ -180,10 +180,11 @@ class BootstrapAndRollout(Component):
         )
 
     def _first_join(self, member: str, join: str) -> str:
-        """Return the `join` command line, adding `--now` if it cannot wait for the rollout.
+        """Return the command line `join`, with `--now` if the member must join before the rollout.
 
-        A member that leaves before the rollout may have to wait until another one has joined. In
-        such a run, members on existing hosts join at once instead of during the rollout.
+        Members on existing hosts normally join during the rollout. They join at once if this run
+        removes a member before the rollout, because that removal may have to wait for the join. A
+        command line that the state already records is returned unchanged.
         """
         at_once = f"{join} --now"
         recorded = self._memory.command(f"-{member}{MEMBERSHIP}").outputs
@@ -266,10 +267,10 @@ class BootstrapAndRollout(Component):
 def _membership_input(desired: DesiredInput) -> DesiredInput:
     """Return `desired` without the CA rotation phase and machine IDs, for `join` and `leave`.
 
-    A new phase is no reason to run the memberships.
+    The phase is omitted so that a new phase does not make Pulumi rerun these commands.
 
-    CRITICAL: do not include machine identities. The next machine is created after this member's
-    guard, which waits until the member has joined. If the input contained the next machine's
+    CRITICAL: do not include machine identities. Machines are replaced one at a time: the next one
+    is created only after this member has joined. If the input contained the next machine's
     identity, the join would wait for that machine and deadlock.
     """
     members = [member.without_identity() for member in desired.members]

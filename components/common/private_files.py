@@ -30,10 +30,11 @@ class WriteGate:
     cluster_id: pulumi.Output[str]  # known when the rollout of this run has succeeded
 
     def run(self, write: Callable[[], None], *, replaces_other_secrets: bool) -> None:
-        """Call `write` now, or after the rollout if the cluster is new or secrets get replaced.
+        """Call `write` now, or only after the rollout has succeeded if writing now is unsafe.
 
-        A stack with a cluster waits only to replace different secrets, because clients need renewed
-        certificates even while a member is down.
+        It is unsafe if the cluster is new, or if `write` would overwrite the secrets of another
+        stack (`replaces_other_secrets`). Otherwise do not wait: clients need renewed certificates
+        even while a member is down and the rollout fails.
         """
 
         def write_or_explain(_: object) -> None:

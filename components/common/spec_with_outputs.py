@@ -42,9 +42,11 @@ class LateSpec:
     def value(self, read: Callable[[ClusterSpec], Value], *prefixes: Place) -> pulumi.Output[Value]:
         """Return `read(spec)` once the Outputs under the given paths are resolved and validated.
 
-        CRITICAL: pass only paths that `read` needs. The result depends on the resources behind all
-        these Outputs. If one is replaced, Pulumi first deletes every resource with the result in a
-        trigger. With the addresses of all members, every member would leave.
+        CRITICAL: pass only the configuration paths that `read` needs. The result depends on every
+        resource that provides an Output under them. Before Pulumi replaces such a resource, it
+        deletes each resource that uses the result as a trigger. For example, if a trigger depended
+        on the addresses of all members, replacing one machine would remove every member from the
+        cluster.
         """
         outputs = self._outputs_below(prefixes)
         if not outputs:

@@ -13,9 +13,11 @@ LIMIT = 120_000  # bytes
 
 
 def transforms(resources: Resources) -> list[pulumi.ResourceTransform]:
-    """Return transforms that pass only the previous stdout to commands with oversized stderr.
+    """Return transforms that keep oversized recorded stderr out of a command's environment.
 
-    Such a command can then start, and records a shorter output.
+    Pulumi passes a command its previous output in environment variables, and Linux does not start a
+    process with a variable of 128 KiB. An affected command gets only its previous stdout, so it can
+    start and record a shorter output.
     """
     environments = _short_environments(resources)
 

@@ -87,7 +87,9 @@ class Departures:
     async def _is_replaced(self, name: str) -> bool:
         """Return whether the member moves to a different existing host.
 
-        CRITICAL: never wait for a `machine_id`. Its machine may be waiting for another member.
+        CRITICAL: return False without waiting if the member's `machine_id` is a Pulumi Output.
+        Pulumi may create that machine only after another member has been changed, so waiting can
+        deadlock.
         """
         recorded = recorded_member(name, self._memory)
         if self._late.spec.members[name].kind != "ssh" or not recorded:

@@ -26,9 +26,9 @@ if TYPE_CHECKING:
 
 
 async def check_before_vms(spec: ClusterSpec, memory: Memory) -> list[str]:
-    """Check the hypervisors and the VMs to change. Return warnings, or raise RunError.
+    """Check the hypervisors and the VMs that this run changes. Return warnings or raise RunError.
 
-    Clusters without VMs do not pay for the imports.
+    The libvirt modules are imported only if the cluster has VMs, to save time.
     """
     if not spec.used_hypervisors and not of_type(memory.resources, HYPERVISOR):
         return []

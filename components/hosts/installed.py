@@ -118,9 +118,10 @@ class HostInstallation:
     ) -> pulumi.Input[pulumi.Resource]:
         """Register an upload or install resource by calling `create`, and return it.
 
-        The argument of `create` says whether our SSH client must replace that of pulumi-command.
-        For a host that is skipped as unreachable, Pulumi must not create a new resource or change
-        the type of an existing one.
+        `create` gets True if the resource must use this tool's SSH client instead of
+        pulumi-command's. The two are different resource types. While the host is skipped as
+        unreachable, an existing resource keeps its type, and a new one is not created: the host's
+        last resource is returned.
         """
         needs_relay = self._host.needs_relay
         is_new = self.is_new_on_known_host(resource)
@@ -174,8 +175,8 @@ class HostInstallation:
     async def is_known_as_own(self, token_prefix: str) -> bool:
         """Return whether the host is already known to contain a member of this stack's cluster.
 
-        CRITICAL: do not start an inspection here. It would wait for a replaced machine, which may
-        be waiting for the caller.
+        CRITICAL: use only an inspection of the host that has already started. A new one would wait
+        for the host's replacement machine, which may itself be waiting for the caller.
         """
         inventory = await self._inventory if self._inventory else None
         return inventory is not None and inventory.is_own(token_prefix)

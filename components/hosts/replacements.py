@@ -26,9 +26,12 @@ def recorded_hosts(late: LateSpec, memory: Memory) -> dict[str, RecordedMember]:
 async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
     """Raise RunError in a preview if machine replacements would wait for each other.
 
-    A member needs the addresses and host keys of all members to join. If one of these comes from a
-    machine that is also replaced, that machine waits until the first member has joined. In the
-    plugin, `machine_id` does not help: the engine calls it only once all machines are known.
+    Machines are replaced one at a time, and a member needs the addresses and host keys of all
+    members to join. If one of these values comes from a second machine that is also replaced, the
+    first member waits for that machine, which waits for the first member to join.
+
+    Setting `machine_id` does not help in the multi-language plugin, because Pulumi calls the plugin
+    only once all machines are known.
     """
     if not pulumi.runtime.is_dry_run() or not late.is_late(("members",)):
         return

@@ -93,11 +93,12 @@ def ssh_target(member: str, late: LateSpec, identity: pulumi.Output[str]) -> Ssh
 def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Output[str]:
     """Return the string that identifies a member's machine: its `machine_id`, or its host key.
 
-    A resource that generates host keys gives the same key to the next machine. Without an ID, an
-    address Output that has changed therefore also indicates a new machine.
+    A host key alone may not reveal a new machine, because a Pulumi resource that generates the key
+    also gives it to the replacement. Without `machine_id`, the string therefore includes the
+    address if that is an Output whose value has changed.
 
-    CRITICAL: for the same reason, the result then depends on the addresses. This dependency makes
-    the member leave before Pulumi deletes the machine.
+    CRITICAL: for the same reason, without `machine_id` the result depends on the address Outputs.
+    This dependency makes the member leave the cluster before Pulumi deletes its machine.
     """
     has_id = _declared(late.spec, member).machine_id is not None
     places = [("members", member, key) for key in (["machine_id"] if has_id else LOGIN_KEYS)]
@@ -120,8 +121,9 @@ def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Outp
 def first_rebuild(member: str, spec: ClusterSpec, memory: Memory) -> int:
     """Return the member's `rebuild` counter as it was when the member was added on its host.
 
-    The membership's trigger keeps this value after the machine identity. Incrementing `rebuild`
-    therefore does not make Pulumi remove the member: the rollout does that.
+    The trigger of the member's `join` command contains this value, not the current one. So
+    incrementing `rebuild` does not make Pulumi replace that command and remove the member. The
+    rollout rebuilds the member instead.
     """
     triggers = memory.command(f"-{member}{MEMBERSHIP}").outputs.get("triggers")
     recorded = recorded_member(member, memory)

@@ -89,8 +89,9 @@ class Credentials(Component):
 def served_name(member: str) -> str:
     """Return the common name of a member's server certificate: usually the member's name.
 
-    No client can be named like a member or have a space in its name. The users root and admin
-    always exist, though, so a member with such a name gets a prefix.
+    etcd treats the common name as a user name, so it must not be that of a client. Validation
+    ensures this except for root and admin, which always exist. A member with one of these names
+    gets "member NAME", which is safe because client names cannot contain spaces.
     """
     return f"member {member}" if member in {ROOT, ADMIN} else member
 
@@ -129,7 +130,8 @@ def _peer_holder(member: str, address: pulumi.Input[str]) -> CertificateHolder:
 def _tools_holder(member: str, *, is_root: bool) -> CertificateHolder:
     """Return the subject of the client certificate for the tools on a member's host.
 
-    The user root exists in every etcd with authentication, even after a restore or an adoption.
+    With `is_root`, the certificate is for the etcd user root, which exists in every etcd with
+    authentication, even after a restore or an adoption. Otherwise it is for the member's own user.
     """
     name = ROOT if is_root else tools_user(member)
     return CertificateHolder(common_name=name, uses=CLIENT_ONLY)

@@ -145,7 +145,10 @@ def file_set_input(
     fingerprint: pulumi.Input[str],
     trust: pulumi.Output[dict[str, str]],
 ) -> FileSetInput:
-    """Return a member's file set: its directory names, and a digest of what needs a restart."""
+    """Return the directory names of a member's release, settings and certificates (file set).
+
+    The result also has a digest of the contents whose change requires a restart of etcd.
+    """
     release = spec.release.directory_name
     served = served_name(member)
     alias = served if spec.gateway_clients and served != member else ""

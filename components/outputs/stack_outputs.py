@@ -16,9 +16,10 @@ class StackOutputs:
     cluster_id: pulumi.Output[str]  # unknown in a preview in which the rollout runs
 
     def export(self, name: str, value: object) -> None:
-        """Export a stack output, but keep it out of a preview that prints the plan.
+        """Export a stack output, but hide its value in a preview that prints this tool's plan.
 
-        A preview prints every new output, but not an existing one that becomes unknown.
+        Pulumi's preview prints every new output, but not an existing one that becomes unknown. Such
+        a preview therefore exports an existing output as unknown, and normally omits a new one.
         """
         if not self.prints_plan:
             pulumi.export(name, value)

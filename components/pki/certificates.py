@@ -110,9 +110,10 @@ class CertificateHolder:
 
 
 def client_holder(name: str, *, uses_gateway: bool) -> CertificateHolder:
-    """Return a client certificate's subject, with `name` as common name or as organization.
+    """Return a client certificate's subject, with `name` as its common name.
 
-    Clients of the gRPC gateway get the latter: with authentication, it refuses a common name.
+    With `uses_gateway`, `name` is the organization instead: if authentication is on, etcd's gRPC
+    gateway rejects certificates that have a common name.
     """
     if uses_gateway:
         return CertificateHolder(common_name=None, organization=name, uses=CLIENT_ONLY)

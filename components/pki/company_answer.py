@@ -69,10 +69,12 @@ def checked_chain(
     needs_root: bool,
     unread: Sequence[str] = (),
 ) -> CompanyChain:
-    """Return the chain for the CSR `request` in the file content `answer`, or raise AnswerError.
+    """Return the validated certificate chain that a company CA issued for the CSR `request`.
 
-    The chain must permit the member names in `names`. Without `needs_root`, the file may contain
-    only the requested certificate. Go does not have to parse the PEM certificates in `unread`.
+    `answer` is the content of the file with the certificates. Raise AnswerError if it has no valid
+    chain that permits the member names in `names`. The chain must end at a root, unless
+    `needs_root` is false and the file has only one certificate. The PEM certificates in `unread`
+    are exempt from the check that Go can parse them, because etcd never reads them.
     """
     certificates = _read_certificates(answer)
     requested = x509.load_pem_x509_csr(request.encode())

@@ -56,8 +56,10 @@ def served_chain(
 ) -> Sequence[str | Text]:
     """Return the intermediate CA certificates that members send with their server certificate.
 
-    `cross` is the signer's certificate from the previous CA. Go tries every path, but OpenSSL
-    follows only the first, so the first must be valid for clients with the previous ca.crt.
+    `signer` is the chain of the CA that signs the server certificate. During a CA rotation,
+    `previous` is the chain of the previous CA, and `cross` is the signing CA's certificate as
+    cross-signed by the previous CA. The order matters: Go tries every path to a root, but OpenSSL
+    follows only the first, which must therefore be valid for clients with the previous ca.crt.
     """
     lasting = [LASTING + certificate for certificate in signer.below_root] if signer else []
     if cross is None:

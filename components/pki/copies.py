@@ -61,8 +61,10 @@ def in_use_after_run(
 ) -> dict[str, ExpiryByGeneration]:
     """Return when the certificates in use after this run expire, by client and CA generation.
 
-    This run replaces the copies on client hosts. `behind` lists those that the last run missed.
-    It also warns about copies that are outdated.
+    `current` has the expiry of each client's newest certificate. This run installs it on the
+    configured client hosts, but `behind` has the expiry on hosts that the last run could not
+    update. Other clients may still use older certificates that were copied by hand: warn about
+    those.
     """
     trust = phase.trust("client")
     folder = str(cluster_folders(spec).clients)

@@ -75,7 +75,9 @@ def previous_signatures(
 ) -> list[CrossSignature]:
     """Return the superseded cross-certificates that the other cluster may still accept.
 
-    That includes those that it would accept only if this run failed.
+    A cross-certificate is this cluster's client CA, signed by the other cluster's CA. `own` and
+    `other` are the CA rotation states of the two clusters. A signer counts as trusted if the other
+    cluster trusts it before or after this run, because the run may fail.
     """
     current = own.trust("client").signs, other.now.trust("client").signs
     trusted = {*other.completed.trust("client").trusted, *other.now.trust("client").trusted}

@@ -239,8 +239,10 @@ class Pki(Component):
 def company_certificates(signatures: company.Signatures, rotation: Rotation) -> list[str]:
     """Return the company CAs that issued the client CAs. OpenSSL needs a chain up to a root.
 
-    CRITICAL: members must not trust them. etcd takes the name in any verified certificate as the
-    user, so each certificate of the company with the name root would be an administrator.
+    Clients get these certificates in their ca.crt.
+
+    CRITICAL: members must not trust the company CAs. etcd takes the common name of any verified
+    certificate as the user, so any company certificate named root would grant administrator access.
     """
     chains = [signatures.chains["client", number] for number in rotation.trust("client").trusted]
     issuers = [issuer for chain in chains if chain for issuer in chain.issuers]
@@ -250,8 +252,9 @@ def company_certificates(signatures: company.Signatures, rotation: Rotation) -> 
 def request_first_signatures(spec: ClusterSpec, opts: pulumi.ResourceOptions) -> None:
     """Write a new cluster's CA signing requests and raise RunError. In a preview, only warn.
 
-    After an error, Pulumi deletes nothing and creates nothing that needs the cluster. A preview
-    continues, so that it finds problems with the hosts before the company has signed.
+    The error stops `pulumi up` until the user's company CA has signed the requests: Pulumi then
+    deletes nothing, and creates nothing that needs the cluster. A preview continues, so that it can
+    find problems with the hosts in the meantime.
     """
     instructions = company.signing_instructions(spec, is_new=True)
     if pulumi.runtime.is_dry_run():

@@ -67,7 +67,8 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
 def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
     """Raise RunError if `generation` would delete running CAs whose generation was never recorded.
 
-    Earlier releases recorded no outputs for a cluster that was created inside `apply`.
+    This happens if an earlier release created the cluster inside a callback of `Output.apply`,
+    where it recorded no outputs. The generation is then read from the CAs' resource names.
     """
     if not memory.is_bootstrapped:
         return

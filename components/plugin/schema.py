@@ -101,8 +101,9 @@ def _field_type(field: FieldInfo, keys: Keys, types: Schema) -> Schema:
 def _type(annotation: object, keys: Keys, types: Schema) -> Schema:
     """Return the schema type of an argument, and add the object types it refers to to `types`.
 
-    CRITICAL: every mapping is plain. If `members` were one Output, each member would depend on all
-    machines, and all members would leave when one machine is replaced.
+    CRITICAL: every mapping is marked `plain`, which means that it cannot be an Output as a whole.
+    If `members` were one Output, each member would depend on all machines, and all members would
+    leave the cluster when one machine is replaced.
     """
     annotation = bare_type(annotation)
     models = [annotation] if is_model(annotation) else list(variants(annotation).values())

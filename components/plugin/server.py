@@ -62,8 +62,9 @@ class ClusterServicer(ProviderServicer):
     ) -> proto.ConstructResponse:
         """Create the cluster, wait for every `apply`, and report a RunError without a traceback.
 
-        The SDK waits only for resources and outputs. A preview would succeed although it refuses
-        the change, and `pulumi up` would succeed before the client files are written.
+        The SDK waits only for resources and outputs, not for `Output.apply` callbacks. Without the
+        additional wait, a preview would succeed although a callback refuses the change, and `pulumi
+        up` would succeed before the client files are written.
         """
         try:
             response = await super().Construct(request, context)

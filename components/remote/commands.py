@@ -53,9 +53,10 @@ def _proxy_args(host: SshTarget, jump: SshLogin) -> command.remote.ProxyConnecti
 def _with_hooks(host: SshTarget, opts: pulumi.ResourceOptions) -> pulumi.ResourceOptions:
     """Add `delete_before_replace` and the hooks that run before a resource writes to a host.
 
-    If the SSH agent is unreachable, the hook fails with an explanation. pulumi-command connects to
-    the agent in its environment even if the host has a private key, and a plugin's environment
-    cannot be changed from here. A missing agent is harmless if nothing is uploaded.
+    If SSH_AUTH_SOCK names an unreachable SSH agent, the hook fails with an explanation.
+    pulumi-command would connect to that agent even if the host has a private key, and its
+    environment cannot be changed from here. The check is a hook so that a run that writes nothing
+    to the host still succeeds.
     """
     problem = agent_problem(os.environ.get("SSH_AUTH_SOCK", ""))
 

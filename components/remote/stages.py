@@ -30,5 +30,8 @@ def as_stages(names: Iterable[str]) -> str:
 
 
 def without_stages(script: str) -> str:
-    """Return the script without the lines that only report a failure, as 0.7.0 recorded it."""
+    """Return the script without the lines that only report a failure.
+
+    The result matches the form in which release 0.7.0 recorded the script.
+    """
     return _STAGE_LINE.sub("", script.replace(library.script_text("stages"), ""))

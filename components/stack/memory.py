@@ -69,10 +69,11 @@ class Memory:
         return bool(self.cluster_id)
 
     def keep_unless_known(self, outputs: Mapping[str, Any]) -> dict[str, Any]:
-        """Return `outputs`; in `pulumi up`, the last run's values instead if any is unknown.
+        """Return `outputs`, or their values from the last run if any is unknown outside a preview.
 
-        `pulumi refresh --run-program` skips resources that do not exist yet. Pulumi would store the
-        resulting unknown values, and a rotation would lose its phase.
+        Outputs can be unknown because `pulumi refresh --run-program` skips resources that do not
+        exist yet. Pulumi would store those unknown values, and a CA rotation would lose its
+        recorded phase.
         """
         # Read in every run, so that an output without a field in `LastRun` fails at once.
         last = {name: getattr(self.last, name) for name in outputs}
@@ -92,8 +93,9 @@ class Memory:
 def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memory:
     """Read the cluster's recorded state. Raise RunError if it was recorded under another name.
 
-    A cluster remains either the stack's only cluster or one of several, whichever class creates it
-    later.
+    With `wants_stack`, a new cluster is recorded as the stack's only cluster, as `EtcdCluster`
+    requests. Otherwise it is one of possibly several. An existing cluster stays what it was
+    recorded as, even if the program switches between `EtcdCluster` and `Cluster`.
     """
     resources = stack_state.recorded_resources()
     own_name = _stashed_name(resources, sentinel_name(resource_name, is_stack_cluster=False))
@@ -112,7 +114,8 @@ def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memor
 def sentinel_name(resource_name: str, *, is_stack_cluster: bool) -> str:
     """Return the name of the resource that stores the cluster's name.
 
-    It shows whether this is the stack's only cluster, even after a failed run.
+    The resource's name depends on whether this is the stack's only cluster, so later runs can read
+    that from the state even after a failed run.
     """
     return STACK_SENTINEL if is_stack_cluster else f"{resource_name}-{STACK_SENTINEL}"
 

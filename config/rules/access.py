@@ -112,8 +112,8 @@ def check_usable_key(
 ) -> Iterator[Violation]:
     """Check that `secret` is an SSH private key that has no passphrase and is not a FIDO key.
 
-    `key` is its configuration key, and `set_secret` the command that sets it. If it needs an SSH
-    agent, the suggested fix starts with `other_fix`.
+    `key` is the secret's configuration key, and `set_secret` is the command that sets it.
+    `other_fix` is text to put before the advice for a FIDO key or a key with a passphrase.
     """
     text = secret.get_secret_value()
     commands: tuple[str, ...] = ()

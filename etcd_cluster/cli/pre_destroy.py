@@ -83,7 +83,8 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
 def _read_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
     """Return the stack's cluster that owns these client `files`, or else warn and return None.
 
-    This is not a refusal, because the recorded stack name is wrong after `pulumi stack rename`.
+    Failing to find the cluster must not stop the destroy, because `stack` is the recorded name,
+    which is wrong after `pulumi stack rename`.
     """
     try:
         clusters = recorded_clusters(export.read_resources(stack))

@@ -159,8 +159,8 @@ def _advise_on_arguments(
 ) -> Answer:
     """Raise RefusalError with the edits that a promotion needs in the Pulumi program's code.
 
-    This is for a cluster that is configured by arguments, so that no stack file can be edited.
-    If there are none, return the answer that there is nothing to promote.
+    Use this for a cluster that is configured by arguments in the program, where no stack file can
+    be edited. If no edits are needed, return an answer that says so.
     """
     running = running_values(required_history(stack, own))
     actions = argument_changes(running, running_values(source_history), image=options.image)

@@ -39,11 +39,11 @@ def read_user_text(path: Path) -> str:
 
 
 def restore_text(value: str) -> str:
-    """Return the text of the file from which `pulumi config set < FILE` has read this value.
+    """Repair a value that `pulumi config set < FILE` read from a file in UTF-16 or with a BOM.
 
-    Pulumi treats every file as UTF-8. So UTF-16 arrives with NUL characters, and without its
-    non-ASCII characters. If it had any, the value is returned unchanged. Line endings in UTF-8 are
-    kept, because working stacks have recorded values with CRLF.
+    Pulumi reads every file as UTF-8, so UTF-16 text arrives with NUL characters and loses its
+    non-ASCII characters. If any were lost, the value is returned unchanged. The line endings of a
+    UTF-8 file are kept, because working stacks have recorded values with CRLF.
     """
     content = value.removeprefix(UNDECODABLE * 2)
     if "\0" not in content or not content.isascii():

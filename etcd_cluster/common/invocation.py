@@ -53,10 +53,11 @@ def command_line(verb: str, stack: str, *arguments: str) -> str:
 
 
 def quote_arguments(arguments: Sequence[str]) -> str:
-    """Return arguments of `etcd-cluster`, which are never secret, as the user types them.
+    """Join arguments of `etcd-cluster`, which are never secret, into a quoted shell command line.
 
-    An etcd key can look like a URL with a secret. Empty quotes, which the shell removes, keep the
-    redaction of messages from changing it.
+    An argument such as an etcd key can look like a URL with a password, which would be redacted
+    when a message is printed. To prevent that, `://` is then written as `:''//`, which is the same
+    to a shell.
     """
     line = shlex.join(arguments)
     return line if hide_secrets_in_text(line) == line else line.replace("://", ":''//")

@@ -87,9 +87,10 @@ def _obstacle_to_later_minor(
 def _obstacle_to_earlier_minor(
     ahead: Mapping[str, Version], wanted: Version, unhealthy: Collection[str], asked: str
 ) -> Obstacle | None:
-    """Return what prevents a downgrade after all members were upgraded, or None.
+    """Return what prevents a downgrade to `wanted` after all members were upgraded, or None.
 
-    At that point, etcd itself has to downgrade the data.
+    etcd must then convert its data to the earlier minor version. That requires that `asked`, the
+    value of release.downgrade, is that version, and that no member is `unhealthy`.
     """
     if asked != wanted.minor:
         return Obstacle(

@@ -157,7 +157,10 @@ def _refuse_orphaned_overlays(vm: LiveVm) -> RefusalError | None:
 
 
 def _refuse_unless_running(vm: LiveVm) -> RefusalError | None:
-    """Return a refusal unless the VM and its network run, or Pulumi knows that the VM is gone."""
+    """Return a refusal to replace a VM that is not in working order, or else None.
+
+    The VM and its network must be running. A VM that Pulumi knows to be gone is not refused.
+    """
     state, member = vm_state(vm), vm.recorded.member
     if not vm.recorded.uuid:
         return None

@@ -27,7 +27,8 @@ STEP_DISPLAYS: set[Callable[[str], AbstractContextManager[None]]] = set()
 def print_progress(message: str, *, last: bool = False) -> None:
     """Print a progress line to stderr, prefixed with the seconds since the process started.
 
-    A `last` message has no prefix. It is printed even after TOTAL bytes, because it is the result.
+    Progress lines are dropped once the process has printed TOTAL bytes of them. A `last` message is
+    the command's result: it has no prefix and is always printed.
     """
     global _printed  # noqa: PLW0603
     line = _progress_line(message, "" if last else f"{time.monotonic() - STARTED:5.1f}s  ")
@@ -52,7 +53,7 @@ def _progress_line(message: str, seconds: str) -> str:
 
 @contextmanager
 def shown_step(text: str, action: str) -> Iterator[None]:
-    """Print `text` when a step starts, and show its short form `action` in STEP_DISPLAYS."""
+    """Print `text` when a step starts, and show `action` in progress displays while it runs."""
     print_progress(text)
     with ExitStack() as displays:
         for show in STEP_DISPLAYS:

@@ -16,7 +16,8 @@ def former_process(facts: Facts, peer_port: int) -> str:
 def former_etcd_error(process: str) -> Finding:
     """Return the error finding for a running etcd `process` that this tool does not manage.
 
-    It replaces the usual advice about leftovers: nobody should move a running cluster's files.
+    Use it instead of the usual advice about leftover files, because the user must not move the
+    files of a running cluster.
     """
     return error(
         "leftovers",

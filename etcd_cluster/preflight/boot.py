@@ -42,7 +42,8 @@ async def _print_waiting(name: str, limit: float) -> None:
 def _first_boot_script(target: DesiredMember) -> Script:
     """Return the script that waits for cloud-init.
 
-    Machines from other providers may install packages in its final stage, so wait for that there.
+    On a machine that is not one of this tool's libvirt VMs, the script waits for cloud-init's final
+    stage, which may install packages. On those VMs, it waits only for the config stage.
     """
     stage = "cloud-config.service" if target.data_volume else "cloud-final.service"
     return Script("first_boot", {"STAGE": stage, "WAIT_SECONDS": str(CLOUD_INIT_SECONDS)})

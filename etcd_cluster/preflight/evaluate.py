@@ -88,9 +88,10 @@ def _check_host(
 
 
 def _check_restrictions(name: str, desired: Desired, gathered: GatheredFacts) -> Iterator[Finding]:
-    """Check for restrictions typical of containers. They are errors only for a new cluster.
+    """Check for limits typical of containers: a read-only /etc/hosts, failing systemd sandboxes.
 
-    An existing cluster may work on such hosts, for example with a drop-in that the trial ignores.
+    Failures are errors only for a new cluster, and otherwise warnings. An existing cluster may work
+    on such a host, for example with a systemd drop-in that the sandbox test ignores.
     """
     is_new = is_before_bootstrap(gathered) and not desired.adopt
     for finding in (
@@ -129,10 +130,10 @@ def blocking_errors(
 ) -> tuple[Finding, ...]:
     """Return the error findings that prevent installing the members in `names`.
 
-    These are the errors on their own hosts and, before the bootstrap, on all hosts. Another
-    unreachable host counts only if it is an existing host, because a new machine may still be
-    booting. If the members passed before (`again`), unreachable hosts never count: the cluster may
-    work without them.
+    Errors on these members' own hosts count. Before the cluster is created, errors on the other
+    hosts count too, except that a new machine is unreachable: it may still be booting. With
+    `again`, the members have passed the preflight before, and an unreachable host never counts,
+    because the cluster may work without it.
     """
 
     def is_blocking(finding: Finding) -> bool:
@@ -155,7 +156,9 @@ def preflight_refusal(
 ) -> RefusalError:
     """Return the RefusalError with which the preflight of `member` reports these findings.
 
-    The list is printed only once: by the member that gathered the facts, if its run stops too.
+    Each member has its own preflight command, but the errors should be printed only once. If
+    another member's command gathered the facts and fails too, the error only refers to that
+    command.
     """
     errors = [finding for finding in findings if finding.level == "error"]
     gatherer = gathered.gathered_by

@@ -184,8 +184,10 @@ def check_clock(host: str, gathered: GatheredFacts) -> Iterator[Finding]:
 def check_operator_clock(host: str, gathered: GatheredFacts, desired: Desired) -> Iterator[Finding]:
     """Report if the host's clock differs by over a minute from that of this machine.
 
-    This machine signs the certificates, which are valid from that time. A host that is behind can
-    wait for that within limits.bootstrap, and `time.servers` can still correct it.
+    This machine issues the certificates, so they are not yet valid on a host whose clock is behind.
+    That is an error only if the difference exceeds limits.bootstrap, the time for which a new
+    cluster waits, and no `time.servers` are set to correct the clock. Other differences are
+    warnings.
     """
     least_ahead, most_ahead = gathered.clocks.get(host, (0, 0))
     difference = max(least_ahead, -most_ahead)

@@ -93,7 +93,8 @@ def _measured_values(findings: Findings, names: set[str]) -> str:
 async def _wait_for_hosts(desired: Desired, names: set[str]) -> dict[str, float]:
     """Wait up to limits.connect for the hosts, and return the time at which each one answered.
 
-    Gathering the facts afterwards connects only once, so a VM must have restarted sshd by then.
+    For a new machine, also wait for cloud-init, which restarts sshd. The preflight checks that
+    follow try to connect only once, and would fail during that restart.
     """
     targets = tuple(target for target in desired.members if target.name in names)
     answered_at: dict[str, float] = {}

@@ -79,10 +79,12 @@ def _snapshot_clients(
 
 
 def _prefixes_by_lease(records: list[bytes]) -> dict[int, set[str]]:
-    """Return the key prefixes attached to each lease, by lease ID.
+    """Return the etcd key prefixes attached to each lease in a snapshot, by lease ID.
 
-    A zero byte between a key name and a lease is either part of a binary value, or means that the
-    lease is a remnant in a free page. Such a name counts only if the lease has no other.
+    `records` come from a byte search of the file, and each pairs a lease with the key name before
+    it. A pair is uncertain if a zero byte lay between the two: that byte may belong to a binary
+    value, or the lease may be a remnant in a free page. Uncertain pairs are used only for a lease
+    that has no certain ones.
     """
     certain: dict[int, set[str]] = defaultdict(set)
     likely: dict[int, set[str]] = defaultdict(set)

@@ -214,7 +214,8 @@ def is_host_present(error: Exception) -> bool:
 def jump_host_error(jump: SshAccess, error: Exception) -> NoAccessError:
     """Return the error for a host whose jump host cannot be used.
 
-    The host counts as possibly gone only if the jump host is unreachable.
+    If the jump host is unreachable, the error allows that the host behind it no longer exists. If
+    the jump host answers but cannot be used, the host is assumed to exist.
     """
     has_other_key = has_other_host_key(error)
     return NoAccessError(

@@ -67,9 +67,10 @@ class HostLocks:
         await asyncio.gather(*(session.end() for session in self._sessions.values()))
 
     async def _lock_until_busy(self, names: list[str]) -> tuple[dict[str, Session], str]:
-        """Lock the hosts before the first busy one. Return the locks and the busy host, or "".
+        """Lock the hosts in `names` up to the first one that another run has locked.
 
-        All hosts are tried concurrently. Those after the busy host are unlocked again.
+        Return the sessions that hold the locks, and the name of that busy host, or "" if there is
+        none. All hosts are tried concurrently, and those after the busy host are unlocked again.
         """
         sessions = await asyncio.gather(*map(self._try_lock, names))
         locks: dict[str, Session] = {}

@@ -71,9 +71,9 @@ class Script:
     def shell_input(self) -> str:
         """The text to send to `bash -s`: it prints the start marker BEGUN and runs the script.
 
-        A shell reads a pipe byte by byte, which is a quarter of an observation's CPU time, so
-        `head` reads the text. It runs in a new shell, because `bash -s` crashes if `eval` redirects
-        its input (5.2).
+        `head` reads the script, because a shell reads a pipe byte by byte, which took a quarter of
+        the CPU time for observing a host. The script runs in a new shell, because `bash -s` 5.2
+        crashes if `eval` redirects its input.
         """
         begin = f"echo '{BEGUN.strip()}'"
         body = self._loop if self.is_repeated else f"{begin}\n{self.text}"

@@ -27,7 +27,8 @@ def with_client_hosts_of(newest: Desired, desired: Desired) -> Desired:
 def with_removed_client_hosts(desired: Desired, cluster: RecordedCluster) -> Desired:
     """Return `desired` plus the client hosts that a failed or refused `pulumi up` removed.
 
-    `pulumi up` is refused during a restore, and the restore must start their API servers again.
+    A restore must start the API servers on these hosts again. They can be missing from `desired`
+    because a `pulumi up` that is refused during the restore still records its configuration.
     """
     if not desired.delivered:
         return desired

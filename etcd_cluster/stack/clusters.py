@@ -107,8 +107,9 @@ def counterpart(
 ) -> RecordedCluster:
     """Return the cluster in `stack` that corresponds to `own`, a cluster of another stack.
 
-    That is the one with the same name, the only one, or the one that the stack file configures if
-    that is also true of `own`. Raise OperationError if there is none.
+    Prefer the cluster with the same name. Otherwise take the only cluster in `stack`. If there are
+    several and `own` is configured by its stack file, take the one that is also configured that
+    way. Raise OperationError if none matches.
     """
     if own.name in clusters:
         return clusters[own.name]

@@ -124,7 +124,8 @@ def with_records(
 ) -> Desired:
     """Return `desired`, the input of a command, completed with what earlier runs recorded.
 
-    Pass None for a source that was not read. No argument has a default, so none is forgotten.
+    Pass None for `cluster` or `last_run` if it was not read from the stack. They have no defaults,
+    so that a caller cannot forget them.
     """
     return copy_with(
         desired,

@@ -69,8 +69,9 @@ def lock_path(stack: str) -> Path:
 def change_under_lock(stack: str, verb: str, seconds: float, change: Callable[[], T]) -> T:
     """Call `change` while holding the stack's lock, and return its result.
 
-    Members leave and rejoin one at a time. If another member has left and must rejoin first,
-    release the lock and retry later. The timeout restarts with each new reason to wait.
+    If `change` raises a retryable RefusalError, release the lock and try again for up to `seconds`.
+    This happens if another member has left and must rejoin first, because members do so one at a
+    time. The timeout restarts with each new reason to wait.
     """
     deadline = time.monotonic() + seconds
     reasons: set[str] = set()

@@ -34,8 +34,9 @@ def read_current_spec(desired: Desired) -> "ClusterSpec | None":
 def with_recorded_login(member: DesiredMember, records: Sequence[DesiredMember]) -> DesiredMember:
     """Return the member with the newest recorded SSH settings. `records` is sorted oldest first.
 
-    No run updates the record of a member that was removed from the program. But existing hosts
-    share their SSH keys and sudo password, so those are taken from the newest record.
+    The record of a member that was removed from the Pulumi program is never updated again, so its
+    credentials may be outdated. Existing hosts share their SSH keys and sudo password, so these are
+    taken from the newest record of any member that uses them.
     """
     if member.data_volume or not records:
         return member
@@ -61,7 +62,8 @@ def _with_keys(login: SshAccess, keys: Mapping[str | None, SecretStr | None]) ->
 def with_configured_host_key(member: DesiredMember, spec: "ClusterSpec") -> DesiredMember:
     """Return the member with the SSH host key from `spec`, unless it is a VM, removed or moved.
 
-    Without quorum, `pulumi up` is refused before it records the key of a reinstalled host.
+    The recorded key may be outdated: if a host was reinstalled while the cluster has no quorum,
+    `pulumi up` is refused before it records the new key.
     """
     declared = spec.members.get(member.name)
     if member.data_volume or declared is None or declared.kind != "ssh":

@@ -41,7 +41,10 @@ def counterpart_among(source: str, resources: Resources, own: RecordedCluster) -
 
 
 def _clusters_in_file(name: str) -> dict[str, RecordedCluster]:
-    """Return the clusters in an outputs file by name. The output without a suffix is named ""."""
+    """Return the clusters in a JSON file of stack outputs, by name.
+
+    The cluster whose output name has no cluster suffix is returned under "".
+    """
     outputs = _read_outputs_file(name)
     found = {}
     for key, history in outputs.items():

@@ -44,9 +44,10 @@ def ask_after(error: str, stack: str) -> bool:
 
 @contextmanager
 def passphrase_variables(passphrase: str | None) -> Iterator[dict[str, str]]:
-    """Yield the environment variables with which Pulumi finds this passphrase, if any.
+    """Yield the environment variables that point Pulumi to a private file with `passphrase`.
 
-    A pipe would not do: Pulumi and the processes that it starts can each read the file again.
+    Yield {} if `passphrase` is None. A pipe would not work in place of the file, because Pulumi and
+    each process that it starts may read the passphrase again.
     """
     if passphrase is None:
         yield {}

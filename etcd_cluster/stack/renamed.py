@@ -57,7 +57,8 @@ def read_stack_names() -> list[str]:
 def _operator_key_urn(stack: str, desired: Desired) -> str:
     """Return the URN of the SSH key that `stack` generated for this cluster, or "" if absent.
 
-    Pulumi deletes that key only after all commands.
+    The key is a reliable way to recognize the stack even during `pulumi destroy`, because Pulumi
+    deletes it only after all command resources.
     """
     for resource in export.read_resources(stack, secrets=False):
         fingerprint = resource.outputs.get("publicKeyFingerprintSha256")

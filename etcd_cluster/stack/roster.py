@@ -32,8 +32,9 @@ if TYPE_CHECKING:
 def read_roster(desired: Desired, own: str = "") -> Desired:
     """Return `desired` updated from the stack's current state and configuration.
 
-    The member `own` keeps its recorded machine, so that a command for the old machine cannot change
-    its replacement.
+    `own` is the member that the calling command acts on, if any. It keeps the machine that
+    `desired` has for it, so that a command meant for an old machine cannot change the machine's
+    replacement.
     """
     roster, _ = read_member_roster(desired, own)
     return roster
@@ -80,7 +81,9 @@ def with_newest_state(desired: Desired, own: str, resources: Resources) -> Desir
 def with_configuration(desired: Desired, own: str, spec: "ClusterSpec") -> Desired:
     """Return `desired` with the SSH settings of the current configuration.
 
-    A refused run may have recorded fewer members. Those that are configured again count as members.
+    Members in `desired.departed` that `spec` configures again are moved back to `members`, because
+    a refused run may have recorded fewer members than the cluster has. The member `own` keeps its
+    recorded host key.
     """
     recorded = (*desired.members, *desired.departed)
     everyone = with_configured_logins(recorded, spec, replaced=[own])

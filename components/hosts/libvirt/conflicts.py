@@ -17,10 +17,11 @@ from etcd_cluster.hypervisors.virsh import HypervisorError, output_lines, virsh,
 
 
 async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
-    """Remove a leftover libvirt domain of this stack. Raise HypervisorError if another owns it.
+    """Remove a libvirt domain that a failed run of this stack left behind, and keep its disks.
 
-    Call this just before the domain is created, when an existing domain of this stack cannot be in
-    the state. Its disks are kept.
+    Call this only just before Pulumi creates the domain: at that point, an existing domain with
+    this name cannot be in the Pulumi state. Raise HypervisorError if the domain belongs to another
+    member or cluster than `description` names.
     """
     if await remove_own_domain(uri, domain, description):
         messages.warn(

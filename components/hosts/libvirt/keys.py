@@ -28,11 +28,11 @@ class LoginKeys:
 
 
 def is_from_earlier_release(member: str, memory: Memory) -> bool:
-    """Return whether the member has an ed25519 host key, as earlier releases created it.
+    """Return whether the member's VM has an ed25519 SSH host key, as earlier releases created.
 
-    Such a member keeps its keys and its seed permanently, because a new seed replaces the VM. Even
-    a new image cannot change the host keys: the first member would join with the new keys of all
-    VMs, while the other VMs still use their old ones.
+    Such a VM keeps its SSH keys and its cloud-init seed disk permanently, because changing the seed
+    replaces the VM. The host keys cannot change even when a new image replaces all VMs: the first
+    new VM would join using the new keys of all VMs, while the others still have their old ones.
     """
     return memory.recorded(KEY, f"-{member}-host-key").outputs.get("algorithm") == "ED25519"
 

@@ -34,7 +34,10 @@ CPU_MODE = {"kvm": "host-passthrough", "qemu": "maximum"}
 
 
 def _ignored_inputs(*, is_new: bool) -> list[str]:
-    """Return a volume's `ignore_changes`, with the size unless it is new: it may have grown."""
+    """Return the `ignore_changes` of a volume.
+
+    They include the size unless the volume is new, because it may have been enlarged by hand.
+    """
     return ["xml"] if is_new else ["xml", "size"]
 
 
@@ -111,8 +114,9 @@ class Machine(Component):
     def _data_identity(self, root: libvirt.Volume, data: libvirt.Volume) -> pulumi.Output[str]:
         """Return a string that changes whenever the data volume or the root volume is replaced.
 
-        The root volume stores the member's identity. It keeps its ID when it is replaced, so the
-        values that cause a replacement are included.
+        The root volume matters because it stores the member's identity. A replaced root volume
+        keeps its ID, so the string also includes the values that cause a replacement: the image,
+        the disk size and the `rebuild` counter.
         """
         image = self.spec.vm_image.checksum[:8]
         generation = f"{image}-{self.spec.machine.root_disk}-{self.declared.rebuild}"
@@ -199,7 +203,10 @@ class Machine(Component):
     def _keep_previous_seed(
         self, domain: libvirt.Domain, documents: seed.SeedDocuments
     ) -> pulumi.Output[str]:
-        """Keep the VM's old CloudInitDisk if it is attached. Return the member's name, else ""."""
+        """Keep the VM's old CloudInitDisk resource registered if the VM still uses it.
+
+        Return the member's name in that case, and otherwise "".
+        """
 
         def keep_if_read(cloudinit: str | None) -> str:
             if seed.is_attached(cloudinit or ""):
@@ -212,10 +219,11 @@ class Machine(Component):
         return domain.cloudinit.apply(keep_if_read)
 
     def _reserve_address(self, after: list[pulumi.Resource]) -> pulumi.Resource:
-        """Create the command that reserves the VM's address.
+        """Create the Pulumi command resource that reserves the VM's IP address.
 
-        Its `delete` also removes an unrecorded domain. It has no triggers, because a replacement
-        would run that `delete` while the domain is still recorded.
+        Deleting the resource frees the address, and also removes a libvirt domain that a failed run
+        left behind. The resource has no triggers, because replacing it would run that cleanup while
+        Pulumi still manages the domain.
         """
         return local_command(
             f"{self.name}{ADDRESS}",

@@ -72,9 +72,9 @@ class VirtualMachines:
         return machine
 
     def finish(self) -> pulumi.Output[None]:
-        """Check the volumes, and warn about outdated cloud-init disks.
+        """Check the volumes, and warn about VMs that still use an old CloudInitDisk resource.
 
-        Those are CloudInitDisk resources. The result resolves when all of them are registered.
+        A preview skips the check. The result resolves when all those resources are registered.
         """
         if not pulumi.runtime.is_dry_run():
             self._check_volumes()

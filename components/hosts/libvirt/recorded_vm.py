@@ -64,9 +64,10 @@ class RecordedVm:
 
     @cached_property
     def interface(self) -> cloud_init.Interface:
-        """The VM's network interface.
+        """The VM's network interface, as cloud-init configures it.
 
-        A VM from 0.4.0 keeps its interface naming until it is rebuilt: a new seed would replace it.
+        A VM created by release 0.4.0 keeps the way its interface is named until it is rebuilt,
+        because a change of its cloud-init data would make Pulumi replace the VM.
         """
         network = self.hypervisor
         interface = cloud_init.Interface(

@@ -37,7 +37,7 @@ def private_mode_xml() -> libvirt.VolumeXmlArgs | None:
 
 
 async def check_volumes(uri: str, private: Sequence[str], shared: Sequence[str] = ()) -> None:
-    """Make the `private` volumes private, and warn of deleted `shared` ones, with one query."""
+    """Set the `private` volumes to mode 600 if exposed, and warn of deleted `shared` volumes."""
     commands = "; ".join(f"vol-dumpxml {shlex.quote(volume)}" for volume in (*private, *shared))
     _, xml, _ = await virsh(uri, commands)
     with parsing_virsh():

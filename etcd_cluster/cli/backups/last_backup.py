@@ -52,11 +52,13 @@ class LastBackupOptions(CommandOptions):
 
 
 async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: Hosts) -> Answer:
-    """Before a destroy, save a local snapshot, a backup in the store, and the recovery page.
+    """Before a destroy, save a local snapshot, a backup in the store, and restore instructions.
 
-    Do nothing if no host makes backups. Raise RefusalError if neither copy was saved although a
-    member responds or --required is set, unless the variable named by WAIVER allows this. Never
-    restart a member: without quorum, a restarted member cannot save a snapshot.
+    Do nothing if no host makes backups. If both the snapshot and the backup fail, raise
+    RefusalError if a member responds or --required is set. The user can waive this with
+    ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP.
+
+    Never restart a member here: without quorum, a restarted member cannot save a snapshot.
     """
     observation = await observe(desired, hosts)
     names = snapshot_members(observation, desired)

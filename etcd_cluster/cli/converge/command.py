@@ -76,8 +76,8 @@ async def _check_unchanged(stack: str, desired: Desired, hosts: Hosts) -> None:
 def with_departed(desired: Desired) -> Desired:
     """Return `desired` with `departed` set to the recorded members that are no longer configured.
 
-    They must be stopped before removal. The stack is read only if the last rollout may have had
-    additional members.
+    The rollout needs these members because it must stop them before it removes them. The stack's
+    state is read only if the last rollout may have had members that `desired` lacks.
     """
     previous_names = RolloutOutput.parse(previous_output()).members
     has_all = previous_names is not None and set(previous_names).issubset(desired.names)

@@ -89,9 +89,11 @@ async def with_previous_clients(
 async def _try_members(
     observation: Observation, desired: Desired, quiet: float, hosts: Hosts
 ) -> list[Trial]:
-    """Restart members in turn without the previous CA. Return each one's client test results.
+    """Restart members in turn without the previous CA, and return each one's client test results.
 
-    Each member then gets the CA back. After a failure, members with no new clients are skipped.
+    This finds the clients that would fail at the end of a CA rotation. Each member gets the
+    previous CA back after its test. Once a client has been rejected, a member is tested only if it
+    has clients whose result is still unknown.
     """
     names = sorted(observation.reached, key=lambda name: (observation[name].is_leader, name))
     names += sorted(observation.why_unreachable)  # their trial fails, so the check cannot pass
@@ -151,7 +153,7 @@ async def _try_member(
 
 
 def _undecided_clients(trial: Trial) -> set[str]:
-    """Return the clients that distrust the member's certificate, and whose own is not known yet."""
+    """Return the clients that distrust the member and are not known to have a new certificate."""
     distrusting = set()
     for client, rejections in trial.rejections_by_client().items():
         if all(rejection.is_distrust for rejection in rejections):
@@ -215,8 +217,10 @@ async def _find_new_certificates(
 ) -> None:
     """Record in `trial` the clients that have a new certificate and only need a restart.
 
-    API servers reload a new certificate immediately, but not a new ca.crt. Such a client rejects
-    the member before it presents its own certificate, unless the member serves the chain.
+    Kubernetes API servers reload their own certificate immediately, but not a new ca.crt. Such a
+    client rejects the member before it presents its own certificate. The member is therefore made
+    to serve a chain to the previous CA again, while it accepts only new client certificates. The
+    clients that then connect have a new certificate.
     """
     name = trial.member
     if not _undecided_clients(trial):
@@ -255,7 +259,10 @@ async def _read_journal(name: str, desired: Desired, hosts: Hosts) -> set[Reject
 
 
 def _trial_script(name: str, file_set: FileSet) -> Script:
-    """Return the CA test script `name`, set up to work on a temporary copy of `file_set`."""
+    """Return the script `name`, which tests a member without the previous CA.
+
+    The script works on a temporary copy of the member's certificates in `file_set`.
+    """
     trial = copy_with(
         file_set, credentials=f"{file_set.credentials}-new", restart=f"{file_set.restart}-new"
     )

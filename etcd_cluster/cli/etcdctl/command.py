@@ -50,7 +50,8 @@ class EtcdctlOptions(CommandOptions):
 def split_arguments(words: list[str]) -> tuple[list[str], list[str]]:
     """Return this command's own options, and the arguments for etcdctl.
 
-    An option that both tools have is ours only before the first argument for etcdctl.
+    --cluster, --help and -h exist in both tools. They belong to this command only if they come
+    before the first argument for etcdctl.
     """
     own: list[str] = []
     passed: list[str] = []

@@ -46,7 +46,10 @@ class OpenSource:
 
 
 async def observe_serving(desired: Desired, hosts: Hosts) -> Observation:
-    """Observe the cluster. Raise RefusalError if it is foreign, mid-restore or without quorum."""
+    """Observe the cluster, and raise RefusalError if its etcd keys cannot be used safely.
+
+    That is the case during a restore, without quorum, or if a host is in another stack's cluster.
+    """
     observation = await observe(desired, hosts)
     refusal = (
         refuse_foreign(observation, desired)

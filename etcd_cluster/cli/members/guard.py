@@ -42,8 +42,9 @@ async def wait_for_member(
     """Wait until the member on a new machine, and all previously healthy members, are healthy.
 
     Return the machine's identity as JSON, or raise NotHealthyError. Do not wait if the machine is
-    unchanged, or if all members use existing hosts. The member must have joined, unless the stack
-    has no cluster yet: the bootstrap runs after all guards.
+    unchanged, or if all members use existing hosts. If the stack has no cluster yet, the member
+    does not have to join, because the cluster is started only after this wait has ended for all
+    members.
     """
     machine = desired.target(name).host_identity
     result = json.dumps({"host_identity": machine})
@@ -96,7 +97,8 @@ def awaited_issues(
 ) -> tuple[HealthIssue, ...]:
     """Return the health issues to wait for before the member's new machine counts as ready.
 
-    There are none if the machine belongs to no cluster and is not expected in one (`awaited`).
+    `awaited` says whether the member is expected to join a cluster. If it is not, a reachable
+    machine that belongs to no cluster has no issues.
     """
     if name not in observation.reached:
         return (unreachable_issue(observation, desired, desired.target(name)),)
@@ -115,7 +117,8 @@ def awaited_issues(
 def _stage_issue(host: ObservedHost, desired: Desired) -> HealthIssue:
     """Return a health issue saying whether etcd is not installed, not started or without quorum.
 
-    A change of the text resets the timeout, so an etcd crash must not change it.
+    The caller restarts its timeout whenever the issue's text changes. The text is therefore the
+    same for a crashed etcd and one without quorum, or repeated crashes would prolong the wait.
     """
     if host.installed and host.current is not None:
         words = "etcd does not answer, or has no quorum"
@@ -182,9 +185,10 @@ async def _guard_member(
 
 
 def _read_roster(desired: Desired, own: str) -> tuple[Desired, MemberNotes]:
-    """Return all members in the stack's state, and its notes about the member named `own`.
+    """Return `desired` with all members in the stack's state, and notes on the member `own`.
 
-    That member is taken from `desired` instead, whose SSH credentials are newer.
+    The entry for `own` comes from `desired` and not from the state, because its SSH credentials in
+    `desired` are newer.
     """
     roster, notes = read_member_roster(desired, own)
     others = [member for member in roster.members if member.name != own]

@@ -49,7 +49,8 @@ def join_if_needed(options: JoinOptions, stdin: str) -> Answer:
 def _is_left_to_rollout(options: JoinOptions, stdin: str) -> bool:
     """Return whether adding the member to etcd can wait until the rollout later in `pulumi up`.
 
-    It cannot for VMs and machines of other providers: each waits until the previous one has joined.
+    It can wait only if all members use hosts that existed before this run. Machines that Pulumi
+    creates are handled one at a time, and each waits until the previous member has joined.
     """
     if options.now or not options.machine:
         return False

@@ -117,9 +117,10 @@ def _report_what_stays(name: str, desired: Desired, printed: str) -> None:
 
 
 def _other_machine_warning(name: str) -> str:
-    """Return the warning for a changed host key.
+    """Return the warning that etcd was not uninstalled because the host's SSH key has changed.
 
-    It suggests no cleanup commands: a reinstalled machine gets its new member in the same run.
+    The warning suggests no cleanup commands. If the machine was reinstalled, the same run installs
+    a new member on it, which such commands would damage.
     """
     return (
         f"{name}: the machine at this address has another SSH host key now, so nothing was "

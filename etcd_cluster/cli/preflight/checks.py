@@ -24,7 +24,7 @@ def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> st
 
 
 def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict[str, SharedResult]:
-    """Check the hosts without waiting for any to boot, and return the passed results by member."""
+    """Check the hosts without waiting for any to boot. Return each passing member's result."""
     findings, results = results_without_waiting(desired, member, again=again)
     _report_warnings(desired, findings, results)
     return results
@@ -40,9 +40,10 @@ def _report_warnings(desired: Desired, findings: Iterable[Finding], names: Colle
 
 
 def _unreported(desired: Desired, subjects: set[str]) -> set[str]:
-    """Return the host names or fixes that this run has not printed, and mark them as done.
+    """Return the `subjects` that this Pulumi run has not reported yet, and mark them as reported.
 
-    A command that starts late checks all hosts again, and would repeat the warnings.
+    A subject is a host name or the text of a fix. Each member has its own preflight command, and
+    one that starts late checks all hosts again and would otherwise repeat the warnings.
     """
     run = current_run()
     if not run.engine:

@@ -84,7 +84,11 @@ def anonymize_text(
 
 
 def _texts_pattern(texts: Iterable[str]) -> re.Pattern[str]:
-    """Return a regex for any of `texts`. A text with punctuation may be the start of a match."""
+    """Return a regex that matches any of `texts` at the start of a word.
+
+    An alphanumeric text must be the whole word. For any other text, the match extends to the next
+    whitespace, quote or delimiter.
+    """
     choices = [
         re.escape(text) + ("(?![A-Za-z0-9])" if text.isalnum() else r"""[^\s"'\\,;)]*""")
         for text in sorted(texts, key=len, reverse=True)

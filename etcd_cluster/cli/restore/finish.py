@@ -89,7 +89,8 @@ async def finish_restore(
 ) -> Answer:
     """Apply all remaining steps of a restore, which an earlier run may have started.
 
-    `restored` is `desired` with the file sets that the members start with.
+    `restored` is `desired` with the release, settings and certificates that each member starts
+    with. `reinstalled` lists the members that are skipped because their hosts have no etcd or data.
     """
 
     def plan_steps(observation: Observation, desired: Desired) -> Plan | Refusal:
@@ -168,9 +169,11 @@ def _unfinished_error(
 def _other_file_set_options(
     stack: str, kept: Collection[str], untried: Collection[str]
 ) -> Iterator[FixOption]:
-    """Yield fixes for a restore whose members do not become healthy with their file sets.
+    """Yield fixes for restored members that may be unhealthy because of their file set.
 
-    `kept` members use their last working file set. `untried` ones use one that never worked yet.
+    A file set is a member's release, settings and certificates. The members in `kept` were started
+    with the last one that worked for them. Those in `untried` were started with the configured one,
+    with which they have never been healthy.
     """
     if untried:
         yield fix_option(

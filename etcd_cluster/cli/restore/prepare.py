@@ -163,7 +163,10 @@ async def choose_file_sets(
     snapshot_minor: str,
     hosts: Hosts,
 ) -> Desired:
-    """Return the desired state with the file set that each member starts with after the restore."""
+    """Return `desired` with the release, settings and certificates to start restored members with.
+
+    A member may get the last ones with which it was healthy, unless --as-configured is given.
+    """
     if options.as_configured:
         return desired
     # For a removed member, even the desired file set can predate the tools' root role in etcd.
@@ -249,7 +252,8 @@ async def _check_file_sets(
 ) -> int:
     """Return the database quota that members will have after the restore.
 
-    Raise RefusalError if the snapshot's `size` is too large for it, or a certificate has expired.
+    Raise RefusalError if the snapshot's `size` is too large for that quota, or if a member would
+    start with an expired certificate.
     """
     last_good = await read_last_good(restored.names, hosts)
     quota = starting_quota(restored, last_good)
@@ -281,7 +285,8 @@ def _newer_backup(
 ) -> Backup | None:
     """Return the newest backup if its revision exceeds `revision`, else None.
 
-    Also return None if it is `disagreeing`, which is reported separately.
+    Also return None if the newest backup is the one in `disagreeing`, which the caller reports
+    separately.
     """
     reported = observation.backups.newest if observation.backups else None
     last = source.store[0] if source.store else reported

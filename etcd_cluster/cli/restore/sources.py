@@ -186,8 +186,9 @@ async def _from_store(
 async def _read_store(names: list[str], login: str, hosts: Hosts) -> tuple[list[Backup], str]:
     """Return the backups in the backup store, and the credentials that could read them.
 
-    Try the configured credentials first: while a cluster is down, `pulumi up` may not deliver new
-    ones. Then try the hosts' own: the configuration can be ahead of the store, or name another one.
+    Try the configured credentials (`login`) first, because `pulumi up` may be unable to update the
+    hosts while the cluster is down. Then try the credentials on the first host, and return "" for
+    them: the store may not accept the configured ones yet, or they may be for another store.
     """
     try:
         return await stored_backups(names, hosts, login), login
@@ -315,7 +316,8 @@ def _options_without_member(name: str, observation: Observation) -> Fix:
 def _snapshot_denied(name: str, observation: Observation) -> OperationError:
     """Return the error for 'permission denied' while saving a snapshot.
 
-    Permissions cannot be changed without quorum, but copying the data files requires none.
+    Without quorum, etcd's permissions cannot be changed. The error then advises stopping the
+    member, so that the restore copies its data files, which needs no etcd permissions.
     """
     stop = OnHost(members=(name,), command="systemctl stop etcd")
     note = "The restore then takes a copy of its data. The last writes can be missing there."

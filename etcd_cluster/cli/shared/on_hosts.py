@@ -92,7 +92,8 @@ class OnHosts(HostsAction[Options]):
 def _count_silence(name: str, desired: Desired, connections: Connections) -> None:
     """Shorten the SSH timeout for this member's host if it did not respond to an earlier command.
 
-    This does not apply to the other members, which may have new machines by now.
+    Call this only for the member that the command acts on. The other members may have new machines
+    by now, so they need the full timeout.
     """
     if seconds := seconds_of_silence(desired, name):
         print_progress(f"{name}: trying the host again, which did not answer {seconds:.0f} s ago")

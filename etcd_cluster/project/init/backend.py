@@ -78,7 +78,8 @@ def _home() -> Path:
 def log_in() -> None:
     """Run `pulumi login` to keep the state on this machine, or raise OperationError.
 
-    A backend in Pulumi.yaml is not used for this, because it would override later logins.
+    The backend is not written to Pulumi.yaml, because there it would override any later `pulumi
+    login`.
     """
     _require_success(run_pulumi("login", LOCAL_BACKEND), "keep the state on this machine")
 

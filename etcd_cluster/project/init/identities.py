@@ -93,7 +93,10 @@ def _public_files(files: Sequence[Path]) -> list[LoginKey]:
 
 
 def _with_private_key(certificate: LoginKey, files: Sequence[LoginKey]) -> LoginKey:
-    """Return the SSH certificate with its private key from `files`, unless that is next to it."""
+    """Return the SSH certificate, with the matching private key from `files` if it needs one.
+
+    It needs none if its private key file is next to the certificate file.
+    """
     if identity_keys(certificate.name, []):
         return certificate
     for secret in (key.private_key for key in files if key.private_key):

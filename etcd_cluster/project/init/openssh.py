@@ -156,8 +156,9 @@ def _destination(typed: str, alias: str, settings: Settings) -> Destination:
 def _listed_files(line: str, tokens: Mapping[str, str]) -> Iterator[Path]:
     """Yield the existing files in a line of `ssh -G`, which joins paths with blanks.
 
-    It does not quote the blanks within a path, so take the longest path that exists. Whether it
-    has expanded the tokens depends on the setting and on the version of OpenSSH.
+    ssh does not quote blanks within a path, so take the longest path that exists. Each path is
+    tried with and without expanding `tokens` such as %h, because whether ssh has already expanded
+    them depends on the setting and on the version of OpenSSH.
     """
     words = line.split(" ")
     while words:

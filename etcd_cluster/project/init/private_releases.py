@@ -8,9 +8,10 @@ from etcd_cluster.project.init.software import BUNDLED, PROJECT_RELEASES
 
 
 def with_copied_releases(config: Keys) -> tuple[Keys, dict[Path, bytes]]:
-    """Return `config` pointing to project copies of its release archives, and the new files.
+    """Return `config` changed to use copies of its release archives inside the project.
 
-    This applies only to etcd and restic archives in the home directory or an installed bundle.
+    Also return the content of the copies that the caller must still write, by path. Only etcd and
+    restic archives in the home directory or in an installed offline bundle are copied.
     """
     config = deepcopy(config)
     missing = {}
