@@ -52,7 +52,7 @@ SENTENCES = {
     "not_uploaded": Sentence("{path} does not exist", "Run 'pulumi up', which uploads it"),
     "not_installed": Sentence("{path} does not exist", "Run 'pulumi up', which installs it"),
     "file_set_deleted": Sentence(
-        "file set {file_set} does not exist any more",
+        "the previous file set does not exist any more",
         "Restore the previous configuration, then run 'pulumi up'",
     ),
     "foreign_file": Sentence(

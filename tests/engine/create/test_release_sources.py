@@ -122,4 +122,4 @@ def test_a_local_archive_is_pushed_and_refused_with_a_wrong_checksum(
     stack.up()
     assert machines.attempt("m3", "ls -A ~ | grep etcd-cluster").stdout == ""
     configure_single_member(machines, stack, "m3", {"archive": str(archive), "sha256": "c" * 64})
-    assert f"{'c' * 64} is expected; nothing was changed" in stack.run("preview").text
+    assert f"{'c' * 64} is expected; no host was changed" in stack.run("preview").text

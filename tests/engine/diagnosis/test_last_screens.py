@@ -66,7 +66,7 @@ def test_each_last_screen_says_what_happened_once(
     for name in ("m1", "m2", "m3"):
         machines.run(name, f"rm {DROP_IN} && systemctl daemon-reload")
 
-    screen = last_screen("Ctrl-C", stack.in_terminal(f"{UP} --skip-preview", ctrl_c_at="begun"))
+    screen = last_screen("Ctrl-C", stack.in_terminal(f"{UP} --skip-preview", ctrl_c_at="etcd:cluster:Step"))
     assert "pulumi up was interrupted" in screen
     stack.up()
 
