@@ -40,7 +40,10 @@ def may_have_kubernetes(snapshot: SnapshotClients, desired: Desired) -> bool:
 
 
 def knows_gateway_hosts(desired: Desired) -> bool:
-    """Return whether the configuration lists hosts for every client that could be Patroni."""
+    """Return whether the configuration lists hosts for every client that could be Patroni.
+
+    Patroni uses etcd's HTTP gateway. With authentication, only clients with `gateway` can do that.
+    """
     known = gateway_clients(desired)
     possible = known if desired.authentication else _plain_clients(desired)
     return bool(known) and possible <= {client.name for client in desired.declared}

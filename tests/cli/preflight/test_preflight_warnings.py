@@ -49,3 +49,21 @@ def test_a_host_that_one_run_checks_twice_is_reported_once_and_again_by_the_next
         monkeypatch.setattr(checks, "current_run", partial(PulumiRun, engine="127.0.0.1:1", started_at=started_at))
         checks.check_after_boot(Desired(cluster="c", stack="o/p/s", members=()), "m2", again=False)
         assert len(reported) == count
+
+
+def test_hosts_share_the_advice_even_if_their_numbers_differ_and_they_boot_at_different_times(
+    monkeypatch, reported, tmp_path
+) -> None:
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    findings = [Finding(host=f"m{n}", **SLOW | {"found": f"p99 is {n}0 ms"}) for n in (1, 2, 3)]
+    passed = {name: SharedResult("", "[]") for name in ("m1", "m2")}
+    monkeypatch.setattr(checks, "results_without_waiting", lambda *_, **__: (findings, passed))
+    monkeypatch.setattr(checks, "run_preflight", lambda *_, **__: findings)
+    monkeypatch.setattr(checks, "current_run", partial(PulumiRun, engine="127.0.0.1:1"))
+    desired = Desired(cluster="c", stack="o/p/s", members=())
+    checks.check_without_waiting(desired, "m1", again=False)
+    checks.check_after_boot(desired, "m3", again=False)
+    assert reported == [
+        "preflight of m1: p99 is 10 ms.\nm2: p99 is 20 ms.\nUse a faster disk.",
+        "preflight of m3: p99 is 30 ms.",
+    ]

@@ -303,6 +303,22 @@ def test_a_stack_of_the_seventh_release_keeps_its_members_its_preflight_and_its_
 
 
 @pytest.mark.soak
+@pytest.mark.usefixtures("the_lab")
+def test_destroy_removes_a_cluster_of_the_seventh_release_without_an_up(
+    tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    """Its recorded commands name modules that have moved since."""
+    with made("released", 1) as machines:
+        stack = Stack("released-7", tmp_path, machines.config("test"))
+        stack.secret("ssh.private_key", machines.key)
+        stack.program = checkout(tmp_path_factory.mktemp("seventh"), SEVENTH)
+        stack.up()
+        stack.program = PROJECT
+        stack.remove()
+        assert machines.run("m1", "ls /opt/etcd") == "data\n"
+
+
+@pytest.mark.soak
 def test_a_rebuild_that_has_failed_with_the_third_release_is_finished(third: Stack, machines: Machines) -> None:
     set_members(third, machines, named(*NAMES))
     third.up()
