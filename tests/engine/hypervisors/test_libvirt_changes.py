@@ -128,6 +128,7 @@ def test_writes_outside_of_the_volumes_are_refused_and_the_printed_commands_keep
     vm.write(7)
     refusal = drift.refuse_replacement("m1", vm.read())
     assert "lose these writes" in str(refusal)
+    assert ("rebuild" in str(refusal), "rebuild" in drift.without_rebuild(refusal)) == (True, False)
     assert IMAGES in drift.leftovers(vm.read())
     vm.follow(refusal.fix[0].actions)
     assert drift.refuse_replacement("m1", vm.read()) is None
