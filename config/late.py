@@ -99,7 +99,8 @@ def parse_arguments(
         violations = [replace(one, commands=()) for one in error.violations]
         raise InvalidConfigError(title, violations) from None
     for place in unknown:
-        spec = _with_value(spec, place, LateValue())
+        if hasattr(spec, str(place[0])):  # the spec repeats only some sections
+            spec = _with_value(spec, place, LateValue())
         spec = _with_value(spec, ("configuration", *place), LateValue())
     return spec
 

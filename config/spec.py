@@ -149,7 +149,7 @@ class ClusterSpec:
     from `configuration`.
     """
 
-    configuration: Configuration = field(compare=False, repr=False)
+    configuration: Configuration = field(repr=False)
     name: str
     release: ReleaseSpec
     members: Mapping[str, LibvirtMember | SshMember]

@@ -91,5 +91,7 @@ def test_inside_apply_only_a_run_that_would_delete_the_authorities_is_refused(tm
     }
     recorded = {"pulumi:pulumi:readStackResourceOutputs": {"outputs": state}}
     assert "EtcdCluster is created inside apply" in run_with_messages(CONFIG, recorded, program)[1]
-    with pytest.raises(AssertionError, match=r"2 would delete the certificate authorities .*\nSet it to 1"):
+    with pytest.raises(
+        AssertionError, match=r"2 would delete the certificate authorities .*\n.*\n.*authority.generation 1 "
+    ):
         run(CONFIG | {"certificates": {"authority": {"generation": 2}}}, recorded, program)

@@ -267,7 +267,7 @@ def test_the_alarm_corrupt_in_a_snapshot_is_named(monkeypatch: pytest.MonkeyPatc
     ("error", "advice"),
     [
         ("etcdserver: permission denied", "run:\n  etcdctl --user root auth disable\n"),
-        ("etcdserver: mvcc: database space exceeded", "settings.quota to .*free-space --stack s"),
+        ("etcdserver: mvcc: database space exceeded", "etcd-cluster:settings.quota .*free-space --stack s"),
         ("context deadline exceeded", "status --stack s"),
     ],
 )

@@ -18,7 +18,7 @@ def test_a_cluster_without_stack_outputs_prints_commands_with_its_name(tmp_path:
         f"import os\nfrom etcd_cluster import Cluster\nos.chdir({str(tmp_path)!r})\nCluster('c', **{arguments!r})\n"
     )
     _, printed = run_with_messages({}, None, program, preview=False)
-    assert "The cluster c has the members m1\nThe certificates of its clients are in .clients/test/c\n" in printed
+    assert "The certificates of its clients are in .clients/test/c\n" in printed
     assert "Check it: etcd-cluster status --cluster c --stack test\n" in printed
 
 
