@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 from itertools import groupby
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING, Self, TypeAlias
 
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import typed_command
@@ -62,6 +62,11 @@ class OperationError(Exception):
         self.problem = _problem_text(self.parts)
         self.fix = fix
         self.explanation = problem_with_fix(self.problem, fix)
+
+    def with_outcome(self, outcome: str) -> Self:
+        """Set the sentences that the message starts with, and return this error."""
+        self.outcome = outcome
+        return self
 
     def __str__(self) -> str:
         """Return the whole message."""

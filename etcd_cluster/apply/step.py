@@ -122,8 +122,7 @@ async def _raise_if_packets_are_lost(
     if losses:
         problem = f"{with_period(error.heading)}\nBetween the hosts, {describe_losses(losses)}."
         lost = NotHealthyError(problem, fix_option(lower_mtu_action(losses), AGAIN))
-        lost.outcome = error.outcome
-        raise lost from None
+        raise lost.with_outcome(error.outcome) from None
 
 
 async def _apply_converge_step(  # noqa: C901, PLR0912

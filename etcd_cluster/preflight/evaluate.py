@@ -166,8 +166,7 @@ def preflight_refusal(
         return RefusalError(f"see the errors of the preflight of {gatherer}.")
     fix = _options_to_pass(tuple(sorted({finding.host for finding in errors})), desired, gathered)
     refusal = RefusalError(f"the preflight found these errors:\n{findings_table(errors)}\n", *fix)
-    refusal.outcome = NO_HOST_CHANGED
-    return refusal
+    return refusal.with_outcome(NO_HOST_CHANGED)
 
 
 def _options_to_pass(names: tuple[str, ...], desired: Desired, gathered: GatheredFacts) -> Fix:

@@ -119,7 +119,7 @@ def test_the_only_unhealthy_member_is_rebooted_first():
 
 def test_a_host_that_does_not_return_stops_the_reboots_and_the_error_names_the_remaining_hosts():
     place = maintained(boot_seconds={"m3": 1000})
-    with pytest.raises(NotHealthyError, match=r"(?s)m3: its host is not back.*of m2 is done.* reboot m1 m3 --stack s$"):
+    with pytest.raises(NotHealthyError, match=r"(?s)of m2 is done.*m3: its host is not back.* reboot m1 m3 --stack s$"):
         place.command("reboot")
     assert place.ran("reboot") == ["m2", "m3"]
 

@@ -132,7 +132,7 @@ def test_a_check_that_fails_brings_the_previous_files_back_and_ends_the_run() ->
     configure(world, generation=2)
     failed = command(world, *UP)
     assert "apiserver on cp1: after clients.apiserver.timeout, 2 s: the API server is not ready" in failed.words
-    assert "the log of process 2\nIt has its" in failed.words, "the log is from before the rollback"
+    assert "the log of process 2\nWith the previous files" in failed.words, "the log is from before the rollback"
     assert "etcd-cluster:clients.apiserver.timeout 120s" in failed.words
     assert [node.files for node in world.nodes.values()] == [node.files for node in before.nodes.values()]
     assert processes(world)[1:] == processes(before)[1:]

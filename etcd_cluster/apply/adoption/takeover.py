@@ -152,24 +152,24 @@ async def _fail_after_giving_back(
     name: str, former: FormerEtcd, problem: str, desired: Desired, hosts: Hosts
 ) -> NoReturn:
     print_progress(f"{name}: the takeover has failed, giving the member back to its former etcd")
-    report = (
-        f"the takeover of {name} has failed:\n{problem}{name} was given back to its former etcd"
-    )
+    cause = f"the takeover of {name} has failed:\n{problem}"
+    report = f"{name} was given back to its former etcd"
     try:
         await _give_back(name, former, desired, hosts)
     except NotHealthyError as error:
         reasons = "".join(f"{issue.headline}\n" for issue in error.issues)
-        repair = ByHand(task="repair_former", words="repair these members", members=(name,))
+        words = f"on {name}, find the cause in the log of the former etcd, and remove it"
+        repair = ByHand(task="repair_former", words=words, members=(name,))
         others = fix_option(
             UP, when="that is not possible", note="Its refusal lists the other options."
         )
-        raise NotHealthyError(
-            f"{report}, but:\n{reasons}", fix_option(repair, UP), others
-        ) from None
+        failure = NotHealthyError(f"{cause}After that:\n{reasons}", fix_option(repair, UP), others)
+        raise failure.with_outcome(f"{report}, but not all members are healthy.") from None
     about_others = (
         "Members that were taken over before stay adopted. The remaining ones were not changed."
     )
-    raise NotHealthyError(f"{report}, and is healthy again. {about_others}", REMOVE_CAUSE) from None
+    outcome = f"{report}, and is healthy again. {about_others}"
+    raise NotHealthyError(cause, REMOVE_CAUSE).with_outcome(outcome) from None
 
 
 def _final_error(name: str, former: FormerEtcd, error: NotHealthyError) -> NotHealthyError:

@@ -13,7 +13,6 @@ from etcd_cluster.apply.client_hosts import checks
 from etcd_cluster.apply.client_hosts.checks import ClientFailedError
 from etcd_cluster.apply.client_hosts.kubeadm_config import update_kubeadm_config
 from etcd_cluster.apply.client_hosts.names import require_names
-from etcd_cluster.common.text_layout import with_period
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.plan.client_hosts.problems import remove_host_option, repair_action
@@ -135,10 +134,11 @@ class _ClientChange:
             await self._write_and_check()
         except UnreachableError as error:
             # This is an error, not a warning: the change may have made the host unreachable.
-            outcome = f"Its files may have changed, and were not checked. {NO_OTHER}"
-            problem = f"{with_period(str(error))}\n{outcome}"
+            name = self.target.name
+            outcome = f"The files of {name} may have changed, and were not checked. {NO_OTHER}"
             bring_back = fix_option(repair_action(self.target, "host"), UP)
-            raise OperationError(problem, bring_back, remove_host_option(self.target)) from None
+            failure = OperationError(str(error), bring_back, remove_host_option(self.target))
+            raise failure.with_outcome(outcome) from None
 
     async def _try_files(self) -> None:
         """Raise OperationError if no member accepts the client's new TLS certificates.
@@ -198,7 +198,12 @@ class _ClientChange:
         result = "Its files are the same as before."
         if files:
             print_progress(f"{name} has its previous files again")
-            result = await self._check_previous_files(files, now)
+            result = "It has its previous files again, and works with them."
+            try:
+                await self._reload_and_check(files, now)
+            except ClientFailedError as failure:
+                result = "It has its previous files again, but does not work with them either."
+                reason = f"{reason}\nWith the previous files: {failure}"
         if (
             staying
             and has_other_password(self.before, self.target)
@@ -215,14 +220,8 @@ class _ClientChange:
         # Otherwise the next run must repeat `reload`, although no file changes then.
         if files or now.api_server or not now.needs_reload:
             await self._run(client_script("finish", self.target))
-        return OperationError(f"{name}: {reason}\n{result}\n{NO_OTHER}", *self._fix())
-
-    async def _check_previous_files(self, files: Collection[str], host: ObservedClientHost) -> str:
-        try:
-            await self._reload_and_check(files, host)
-        except ClientFailedError as failure:
-            return f"It has its previous files again, but does not work with them either: {failure}"
-        return "It has its previous files again, and works with them."
+        outcome = f"The update of {name} has failed. {result}\n{NO_OTHER}"
+        return OperationError(f"{name}: {reason}", *self._fix()).with_outcome(outcome)
 
     def _fix(self) -> Fix:
         client = self.target.client

@@ -130,8 +130,7 @@ async def _roll_back(
             result = "but is still not healthy" if is_unhealthy else "and is healthy again"
     else:
         error, result = NotHealthyError(cause, *AFTER_FAILED_CHANGE), "and is healthy again"
-    error.outcome = f"{name} was rolled back, {result}. {others}".rstrip()
-    raise error from None
+    raise error.with_outcome(f"{name} was rolled back, {result}. {others}".rstrip()) from None
 
 
 def _describe_others(name: str, observation: Observation, desired: Desired) -> str:

@@ -84,7 +84,7 @@ def _advise_remaining_hosts(
     rebooted = ", ".join(sorted({*names} - {*remaining}))
     fix = with_other_action(error.fix, AGAIN, reboot_rest)
     fix = fix or (fix_option(reboot_rest, when="the cause is fixed"),)
-    error.reword(f"{error.problem.rstrip()}\nThe reboot of {rebooted} is done.", *fix)
+    error.with_outcome(f"The reboot of {rebooted} is done.").reword(error.parts, *fix)
 
 
 COMMAND = Subcommand(

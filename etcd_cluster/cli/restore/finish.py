@@ -150,12 +150,12 @@ def _unfinished_error(
 ) -> OperationError:
     if isinstance(error, ScriptError):
         error = with_fix(error, other_sources=())
-    problem = f"{error.problem.rstrip()}\nThe restore is not finished."
+    outcome = "The restore is not finished."
     is_damaged = any(damage_cause(host, observation) for host in observation.hosts)
     if isinstance(error, NotHealthyError) and is_damaged and not abort_obstacle(observation):
         note = "This aborts it: it cannot be finished with damaged data. Then restore again."
         abort = fix_option(restore_command(desired, "--abort"), note=note)
-        return OperationError(problem, abort, issues=error.issues)
+        return OperationError(error.parts, abort, issues=error.issues).with_outcome(outcome)
     fix_options = list(error.fix)
     if isinstance(error, NotHealthyError) and error.unhealthy:
         untried = error.unhealthy.intersection(untried_members(observation, restored))
@@ -163,7 +163,7 @@ def _unfinished_error(
             desired.stack, not_as_configured(restored, desired), untried
         )
     fix_options += options_to_end_restore(observation, desired)
-    return OperationError(problem, *fix_options, issues=error.issues)
+    return OperationError(error.parts, *fix_options, issues=error.issues).with_outcome(outcome)
 
 
 def _other_file_set_options(

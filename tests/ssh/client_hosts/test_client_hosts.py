@@ -44,7 +44,9 @@ def test_a_new_host_gets_all_files_as_they_are_and_a_second_plan_is_empty(node: 
 def test_a_check_that_fails_brings_back_the_previous_files_and_reloads_them(node: Node) -> None:
     node.update()
     before = node.files
-    with pytest.raises(OperationError, match="check exited with code 1\nIt has its previous files again, and works"):
+    with pytest.raises(
+        OperationError, match=r"(?s)It has its previous files again, and works.*check exited with code 1"
+    ):
         node.update("bad")
     assert (node.files, node.reloads, node.plan()) == (before, ["one", "bad", "one"], ClientUpdates())
 
@@ -69,7 +71,7 @@ def test_a_check_that_fails_does_not_delete_a_file_again_that_the_host_had_lost(
 )
 def test_a_first_delivery_that_fails_names_its_cause_and_keeps_the_files(node: Node, keys: dict, problem: str) -> None:
     node.keys |= keys
-    with pytest.raises(OperationError, match=f"{problem}\nIt had no files before, so it keeps the new ones"):
+    with pytest.raises(OperationError, match=f"(?s)It had no files before, so it keeps the new ones.*{problem}"):
         node.update()
     assert sorted(node.files) == ["ca.crt", "client.crt", "client.key", "endpoints"]
 
