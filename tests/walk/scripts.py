@@ -202,7 +202,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
 
     def _rollback(self) -> None:
         previous = self.machine.last_good
-        self.check(previous and previous.id == self["REVISION"], "file_set_deleted", file_set=self["REVISION"])
+        self.check(previous and previous.id == self["REVISION"], "file_set_deleted")
         self.machine.current = previous
         if self["RESTARTED"] == "yes":
             self.machine.start()

@@ -7,6 +7,6 @@ source "$LIBRARY/service.sh"
 
 lock
 previous="$ROOT/revisions/$REVISION"
-[[ -d "$previous" ]] || fault 66 file_set_deleted file_set="$REVISION"
+[[ -d "$previous" ]] || fault 66 file_set_deleted
 activate_existing "$REVISION"
 [[ "$RESTARTED" != yes ]] || restart_etcd
