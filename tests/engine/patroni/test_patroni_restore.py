@@ -25,7 +25,7 @@ nft 'add chain inet lag out { type filter hook output priority 0; }'
 nft add rule inet lag out oifname != lo tcp dport 5432 reject with tcp reset
 """
 LEASED = "etcdctl put {key} holder --lease $(etcdctl lease grant {seconds} | cut -d' ' -f2)"
-COMMAND = re.compile(r"^ +(?!\d\. )(\S.*)", re.MULTILINE)
+COMMAND = re.compile(r"^ {7}(\S.*)", re.MULTILINE)  # below a numbered step
 
 
 @pytest.fixture(scope="module")
@@ -77,7 +77,8 @@ def lagging_replica(stack: Stack, database: Database) -> Iterator[str]:
 
 def commands_below(heading: str, printed: str) -> list[str]:
     """Return the commands below the first line that starts with one of these headings."""
-    return COMMAND.findall(re.search(rf"^(?:{heading}).*\n((?: .*\n)+)", printed, re.MULTILINE)[1])
+    below = re.search(rf"^(?:{heading}).*\n((?: .*\n)+)", printed, re.MULTILINE)[1]
+    return COMMAND.findall(below) or [below.strip()]  # a single step has no number
 
 
 def stop_as_printed(stack: Stack, database: Database, *arguments: str) -> None:
