@@ -108,6 +108,8 @@ class Administrator:
                 return bool(self._repairs(names))
             case fixes.RevertKeys():
                 return self._with_previous_values(action) != self.site.config
+            case fixes.ByHand(task="correct_configuration"):
+                return self._is_possible(fixes.RevertKeys())
             case fixes.Pulumi(arguments=arguments):  # a walk keeps no copy of a lost state
                 return arguments[0] != "destroy" and arguments[:2] != ("stack", "import")
         return self._is_practised(action)
@@ -139,6 +141,8 @@ class Administrator:
                 return self._command(("pulumi", *(word for word in arguments if word != "--skip-preview")))
             case fixes.Command(arguments=arguments):
                 return self._command(tuple(self._copies.get(word, word) for word in arguments))
+            case fixes.ByHand(task="correct_configuration"):
+                self._configure(fixes.RevertKeys())
             case fixes.CopyFile() | fixes.ByHand():
                 self._on_this_machine(action)
             case fixes.FreeSpace(member=name, path=path):

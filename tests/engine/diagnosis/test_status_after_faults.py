@@ -29,7 +29,8 @@ def test_status_shows_a_stopped_member_and_the_plan(cluster: Stack, machines: Ma
     done = cluster.attempt_operation("status")
     assert done.returncode == 4
     assert "2 of 3 members healthy" in done.stdout
-    assert max(map(len, done.stdout.splitlines())) <= 100
+    prose = [line for line in done.stdout.splitlines() if not line.startswith(("  error: ", "  warn: "))]
+    assert max(map(len, prose)) <= 100, "only lines of the journal are never wrapped"
     assert "plan: start m2 (not running)" in done.stdout
     assert "start m2" in cluster.attempt_operation("plan").stdout
     logs = cluster.attempt_operation("logs", "m2", "--lines", "5")

@@ -65,7 +65,7 @@ def test_a_binary_that_cannot_be_executed_is_rolled_back(cluster: Breakable, wan
         cluster.machines.run(name, "cd /opt/etcd && cp -a current/. revisions/older && ln -sfT revisions/older proved")
     output = expect_rollback(cluster, bad)
     assert "etcd does not answer clients (unit activating/auto-restart" in output
-    assert "Failed to start etcd.service" in output
+    assert "etcd.service: Main process exited" in output, output
     assert cluster.converge(wanted)[0] == 0
 
 
@@ -101,7 +101,7 @@ def test_expired_certificates_are_renewed_without_a_restart(cluster: Breakable, 
     code, output = cluster.converge(renewed)
     assert code == 0, output
     assert "0 of 3 members healthy" in output
-    assert "renew the certificates of m1, m2, m3 (" in output
+    assert "renew the certificates of m1, m2, m3 (" in output, output
     assert cluster.starts() == before
     for member in wanted["members"]:
         store = f"/opt/etcd/credentials/{member['revision']['credentials']}"
