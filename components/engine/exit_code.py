@@ -37,7 +37,10 @@ def exit_on_error() -> Iterator[None]:
 def _error_as_exit() -> Iterator[None]:
     try:
         yield
-    except pulumi.RunError as error:
-        if str(error) != ENGINE_HAS_STOPPED:
+    except Exception as error:
+        # The SDK can also raise it as the cause of another cancelled request.
+        if ENGINE_HAS_STOPPED not in {str(error), str(error.__cause__)}:
+            if not isinstance(error, pulumi.RunError):
+                raise
             pulumi.log.error(str(error))
         sys.exit(ERROR_WAS_SHOWN)
