@@ -204,20 +204,24 @@ def _destinations(
 ) -> dict[str, _Destination]:
     """Return the destinations that `source` should try, keyed by ADDRESS/PORT.
 
-    A running member is skipped if its firewall does not allow this host yet.
+    A port is skipped if our own firewall table closes it to `source`. That is intended before
+    `source` joins, and for the client port during a restore.
     """
+    address = desired.target(source).address
     destinations = {}
     for name, host in facts.items():
-        if name == source or not _is_allowed(desired.target(source).address, host):
+        if name == source:
             continue
         for port in open_ports[name]:
-            if port in (desired.client_port, desired.peer_port):
+            is_tested = port in (desired.client_port, desired.peer_port)
+            if is_tested and _is_allowed(address, port, host):
                 destinations[f"{desired.target(name).address}/{port}"] = _Destination(name, port)
     return destinations
 
 
-def _is_allowed(address: str, target: Facts) -> bool:
-    return not target.table or address in target.table.replace(",", " ").split()
+def _is_allowed(address: str, port: int, target: Facts) -> bool:
+    rules = target.table.replace(",", " ").splitlines()
+    return not rules or any({address, str(port)} <= set(rule.split()) for rule in rules)
 
 
 async def _connect_from(

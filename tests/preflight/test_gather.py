@@ -9,6 +9,7 @@ import pytest
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.etcd.firewall import Networks, firewall_table
 from etcd_cluster.preflight.evaluate import all_findings
 from etcd_cluster.preflight.gather import gather_facts
 from etcd_cluster.ssh.script import Script
@@ -27,6 +28,7 @@ class Host:
     path: str = ""  # with it, the facts are from the real script
     is_dead: bool = False
     round_trip: str | None = None  # with it, the other hosts are reachable
+    table: str = ""  # our firewall table, if it is loaded
 
     async def ask(self, question: str, _: float) -> str:
         if self.is_dead or question.split(maxsplit=1)[0] == self.dies_at:
@@ -45,7 +47,8 @@ class Host:
 
     def facts(self) -> str:
         if not self.path:
-            return PRINTED.format(name=self.name, address=f"192.0.2.{self.name[1:]}")
+            table = "".join(f"table {line.strip()}\n" for line in self.table.splitlines())
+            return PRINTED.format(name=self.name, address=f"192.0.2.{self.name[1:]}") + table
         text = f"{self.script.text}facts\n"
         return subprocess.check_output(["bash", "-s"], input=text, text=True, env={"PATH": self.path})
 
@@ -105,3 +108,23 @@ def test_a_round_trip_is_short_too_long_or_not_checked() -> None:
     assert ["takes 131 ms" in one.found for one in findings(round_trip="130.4")] == [True] * 3
     [unmeasured] = findings(round_trip="")
     assert "round-trip times to the other members were not checked" in unmeasured.found
+
+
+@pytest.mark.parametrize(
+    ("allowed", "closed", "tried"),
+    [
+        (("m1", "m2", "m3"), False, {("m2", 2379), ("m2", 2380), ("m3", 2379), ("m3", 2380)}),
+        (("m1", "m2"), False, {("m2", 2379), ("m2", 2380)}),
+        (("m1", "m2", "m3"), True, {("m2", 2380), ("m3", 2380)}),
+    ],
+    ids=["all are members", "m3 has not joined", "during a restore"],
+)
+def test_a_port_that_our_own_firewall_closes_is_not_tried(allowed, closed, tried) -> None:
+    table = firewall_table(map(wanted().member, allowed), Networks(closed=closed))
+
+    class Hosts:
+        async def open_session(self, name: str, script: Script) -> Host:
+            return Host(name, script, round_trip="0.1", table=table if name == "m1" else "")
+
+    reaches = asyncio.run(gather_facts(wanted(), Hosts())).reaches
+    assert {(reach.source, reach.port) for reach in reaches if reach.target == "m1"} == tried
