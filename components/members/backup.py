@@ -92,7 +92,8 @@ def _secrets_line(backup: BackupSpec, password: str) -> str:
 
 def script_files(backup: BackupSpec, drill_at: str) -> dict[str, File]:
     """Return the backup scripts, their table of error causes, and the systemd units."""
-    files = {"bin/causes": File(content=store_causes.causes_table())}
+    causes = store_causes.causes_table(is_bucket=backup.store.startswith("s3:"))
+    files = {"bin/causes": File(content=causes)}
     for path in SCRIPTS.iterdir():
         text = library.program_text(path)
         if path.name.endswith(UNITS):

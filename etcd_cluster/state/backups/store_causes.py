@@ -5,7 +5,7 @@ program, for the journal of their timers and the output of `install`. So they ge
 as a file, in which `cause_of` in shell/restic.sh finds the first matching pattern.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from etcd_cluster.advice.fixes import UP, Action, ByHand, Fix, FixOption, Wait, fix_option
 from etcd_cluster.common.text_layout import sentence, with_commands
@@ -28,6 +28,10 @@ class StoreCause:
     def advice(self) -> str:
         """The fix as hosts print it: on one line, without the final period."""
         return " ".join(map(_one_line, self.fix)).removesuffix(".")
+
+    def without_expiry(self) -> "StoreCause":
+        """Return this cause for a store that is not a bucket, and so has no lifecycle rules."""
+        return replace(self, fix=tuple(option for option in self.fix if option != EXPIRED))
 
 
 def _one_line(option: FixOption) -> str:
@@ -347,16 +351,21 @@ CAUSES = (
 )
 
 
-def causes_table() -> str:
+def causes_table(*, is_bucket: bool) -> str:
     """Return the known backup store failures as TSV lines: name, pattern, problem, advice."""
+    causes = CAUSES if is_bucket else map(StoreCause.without_expiry, CAUSES)
     return "".join(
-        f"{cause.name}\t{cause.pattern}\t{cause.problem}\t{cause.advice}\n" for cause in CAUSES
+        f"{cause.name}\t{cause.pattern}\t{cause.problem}\t{cause.advice}\n" for cause in causes
     )
 
 
 def cause_named_in(report: str) -> StoreCause | None:
-    """Return the known backup store failure that a host's error message names, or None."""
-    return next((cause for cause in CAUSES if f"{cause.problem}: " in report), None)
+    """Return the known backup store failure that a host's error message names, or None.
+
+    Its fix mentions lifecycle rules only if the host's advice does.
+    """
+    cause = next((cause for cause in CAUSES if f"{cause.problem}: " in report), None)
+    return cause.without_expiry() if cause and EXPIRED.when not in report else cause
 
 
 def split_advice(report: str) -> tuple[str, Fix]:

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.state.backups.store_causes import CAUSES, cause_named_in, split_advice
+from etcd_cluster.advice.fixes import fix_text
+from etcd_cluster.state.backups.store_causes import CAUSES, cause_named_in, causes_table, split_advice
 from tests.etcd.backup_host import Host
 from tests.etcd.drill_host import Drilled
 from tests.etcd.real_store import RESTICS, RealStore, data, flip_a_bit_at
@@ -98,8 +99,19 @@ def test_a_known_cause_is_named_with_its_fix(host: Host, name: str, answer: str)
     done = host.run("list")
     assert cause_of(done) == name
     problem, fix = split_advice(done.stderr)
-    assert fix == KNOWN[name].fix
-    assert KNOWN[name].advice not in problem
+    in_directory = KNOWN[name].without_expiry()
+    assert fix == in_directory.fix
+    assert in_directory.advice not in problem
+
+
+@pytest.mark.parametrize("is_bucket", [True, False])
+def test_only_a_bucket_gets_advice_about_lifecycle_rules(host: Host, is_bucket: bool) -> None:
+    (host.root / "backup/bin/causes").write_text(causes_table(is_bucket=is_bucket))
+    (host.store / "error").write_text("Fatal: wrong password or no key found\n")
+    printed = host.run("list").stderr
+    problem, fix = split_advice(printed)
+    assert ("lifecycle" in printed, "lifecycle" in fix_text(fix)) == (is_bucket, is_bucket)
+    assert "recovery page" not in problem
 
 
 def test_an_unknown_error_is_quoted_by_all_programs_also_if_restic_has_used_up_its_time(host: Host) -> None:
