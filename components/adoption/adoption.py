@@ -7,7 +7,14 @@ from functools import partial
 
 import pulumi
 
-from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.fixes import (
+    GENERATION_KEY,
+    UP,
+    RemoveKey,
+    SetKey,
+    fix_option,
+    generation_action,
+)
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.quantities import format_duration
 from etcd_cluster.components.common.private_files import cluster_folders
@@ -74,7 +81,7 @@ class Adoption:
             quiet = format_duration(timedelta(seconds=spec.limits.quiet))
             messages.inform(adoption_phases.describe_adoption_phase(now, quiet))
         if now.phase == "done" and spec.certificates.authority.revoke_former:
-            messages.warn(rotation.REMOVE_REVOKE_FORMER)
+            rotation.warn_about_revoke_former()
         return RotationPhases(completed=completed, now=now)
 
     def effective(self, spec: ClusterSpec, now: Rotation) -> ClusterSpec:
@@ -161,12 +168,12 @@ class Adoption:
             problem = f"adopt: this stack has started to adopt the cluster {recorded}"
             note = f"To abandon the adoption instead, follow {PAGE}."
             finish = fix_option(SetKey(key="adopt", value=recorded), UP, note=note)
-            raise messages.run_error(problem_with_fix(problem, [finish]))
+            raise messages.RefusedRunError(problem_with_fix(problem, [finish]))
         if wanted and self._has_cluster and wanted != recorded:
-            raise messages.run_error(
-                f"adopt: this stack has a cluster already, so it cannot adopt {wanted}. "
-                "Remove `adopt`, or create another stack for that cluster"
-            )
+            problem = f"adopt: this stack has a cluster already, so it cannot adopt {wanted}"
+            note = "To adopt that cluster, create another stack."
+            remove = fix_option(RemoveKey(key="adopt"), UP, note=note)
+            raise messages.RefusedRunError(problem_with_fix(problem, [remove]))
 
     def _refuse_new_members(self, spec: ClusterSpec) -> None:
         """Raise RunError if a member is new or has moved since the adoption.
@@ -208,8 +215,14 @@ def _refuse_configuration(spec: ClusterSpec) -> None:
 def _refuse_other_generation(spec: ClusterSpec, completed: Rotation) -> None:
     wanted = spec.certificates.authority.generation
     if wanted != completed.generation:
-        raise messages.run_error(
-            f"{rotation.KEY}: {wanted} is not possible, because members still trust the "
-            f"CAs of the adopted cluster. Write {completed.generation}. To replace those "
-            f'CAs, set adopted_certificates to "replace" ({PAGE})'
+        problem = (
+            f"{GENERATION_KEY}: {wanted} is not possible, because members still trust the "
+            f"CAs of the adopted cluster ({PAGE})"
         )
+        set_back = generation_action(completed.generation)
+        replace_cas = SetKey(key="adopted_certificates", value="replace")
+        fix = (
+            fix_option(set_back, UP),
+            fix_option(set_back, replace_cas, UP, when="you want to replace those CAs"),
+        )
+        raise messages.RefusedRunError(problem_with_fix(problem, fix))

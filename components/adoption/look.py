@@ -6,6 +6,8 @@ from dataclasses import replace
 import pulumi
 
 from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.advice.fixes import UP, RemoveKey, fix_option
+from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.bridge.operation_input import FileSetInput, common_input, member_input
 from etcd_cluster.components.clients.accounts import configured_passwords, with_users
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
@@ -45,10 +47,9 @@ async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
     if refusals := judge_adoption(cluster, desired, spec):
         raise messages.RefusedRunError(*refusals)
     if not cluster.formers:
-        raise messages.run_error(
-            "adopt: the hosts run a cluster that this stack has bootstrapped itself. "
-            "Remove `adopt`, then run 'pulumi up'"
-        )
+        problem = "adopt: the hosts run a cluster that this stack has bootstrapped itself"
+        remove = fix_option(RemoveKey(key="adopt"), UP)
+        raise messages.RefusedRunError(problem_with_fix(problem, [remove]))
     password = cluster.backups.password if cluster.backups else ""
     return _adopted(spec, desired.adopt, cluster.formers.values()), password
 

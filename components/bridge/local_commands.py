@@ -107,7 +107,7 @@ def required_stdout(resource: command.local.Command, title: str) -> pulumi.Outpu
         if stdout is None:
             raise messages.run_error(
                 f"this run is not complete, because {title} failed or was skipped. "
-                "Repair the other errors of this run, then run 'pulumi up' again, without --target"
+                "Follow the fixes of the other errors, then run 'pulumi up' again, without --target"
             )
         return stdout
 

@@ -7,6 +7,8 @@ from functools import partial
 
 import pulumi
 
+from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.bridge.operation_input import DesiredInput, UserInput
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
@@ -24,8 +26,9 @@ Passwords = Mapping[str, pulumi.Output[str]]  # by client
 
 STAYS_ON = (
     "the configuration has no key `authentication` any more, so authentication stays on, "
-    "and the users stay as they are. To turn it off, write `authentication: false`"
+    "and the users stay as they are"
 )
+TURN_OFF = fix_option(SetKey(key="authentication", value="false"), UP, when="you want it off")
 
 
 def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
@@ -50,7 +53,7 @@ def print_warnings(spec: ClusterSpec, memory: Memory) -> None:
     for warning in access_warnings(spec):
         messages.warn(warning)
     if spec.configuration.authentication is None and memory.recorded_input(ROLLOUT).authentication:
-        messages.warn(STAYS_ON)
+        messages.warn(problem_with_fix(STAYS_ON, [TURN_OFF]))
 
 
 def configured_passwords(late: LateSpec) -> Passwords:

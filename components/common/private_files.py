@@ -60,7 +60,7 @@ def explained_errors() -> Iterator[None]:
     except OSError as error:
         raise messages.run_error(
             f"{error.filename or 'a file'} cannot be written on this machine: {error.strerror}. "
-            "Repair this, then run 'pulumi up' again"
+            "Check its permissions and the free space, then run 'pulumi up' again"
         ) from None
 
 

@@ -48,9 +48,11 @@ async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
             replaced.add(name)
     is_plugin = pulumi.runtime.get_root_resource() is None
     if is_plugin and (unknown or has_unknown_machine) and len(replaced) > 1:
-        raise messages.run_error(blocked_plugin_text(late.spec.name, sorted(replaced)))
+        raise messages.RefusedRunError(blocked_plugin_text(late.spec.name, sorted(replaced)))
     if unknown and len(replaced) > 1:
-        raise messages.run_error(blocked_text(late.spec.name, sorted(replaced), sorted(unknown)))
+        raise messages.RefusedRunError(
+            blocked_text(late.spec.name, sorted(replaced), sorted(unknown))
+        )
 
 
 async def _is_login_known(late: LateSpec, name: str) -> bool:
@@ -63,7 +65,7 @@ def blocked_text(cluster: str, replaced: list[str], unknown: list[str]) -> str:
     return (
         f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
         "Members are replaced one at a time, and a member cannot join while the address or the "
-        f"host key of another one is unknown ({', '.join(unknown)}). No host was changed.\n"
+        f"host key of another one is unknown ({', '.join(unknown)}).\n"
         "Change one machine in each run. To replace several in one run, give the machines fixed "
         "addresses and host keys, and the members a machine_id "
         f"({manual_page('component')}).\n{ONLY_UPDATED}"
@@ -75,6 +77,6 @@ def blocked_plugin_text(cluster: str, replaced: list[str]) -> str:
     return (
         f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
         "Members are replaced one at a time, but Pulumi replaces all machines before the plugin "
-        "can let a member join. No host was changed.\n"
+        "can let a member join.\n"
         f"Change one machine in each run.\n{ONLY_UPDATED}"
     )

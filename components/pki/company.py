@@ -10,7 +10,13 @@ from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.advice.fixes import UP, RemoveKey, SetKey, fix_option, revoke_option
+from etcd_cluster.advice.fixes import (
+    UP,
+    RemoveKey,
+    fix_option,
+    generation_action,
+    revoke_option,
+)
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.components.engine import messages
@@ -54,7 +60,7 @@ def read_signatures(spec: ClusterSpec, memory: Memory, now: Rotation) -> Signatu
     if len(trusted) > 1 and not has_bridge(*trusted):
         is_reencoded = trusted[1] is not None and trusted[1].is_reencoded
         explain = _reencoded_error if is_reencoded else _no_bridge_error
-        raise messages.run_error(explain(now.generation))
+        raise messages.RefusedRunError(explain(now.generation))
     warnings = tuple(_warnings(spec, chains, now))
     for warning in warnings:
         messages.warn(warning)
@@ -92,13 +98,13 @@ def _chain(
             )
         except company_answer.AnswerError as error:
             write_request(str(folder), plane, generation, str(request))
-            raise messages.run_error(f"{path} {error}. No host was changed") from None
+            raise messages.RefusedRunError(f"{path} {error}.") from None
     elif not (is_in_use and recorded):
         return UNSIGNED if folder else None
     elif generation == now.generation:
         if folder:
             write_request(folder, plane, generation, request or "")
-        raise messages.run_error(_lost_files_error(generation))
+        raise messages.RefusedRunError(_lost_files_error(generation))
     elif datetime.fromisoformat(recorded.not_after) < datetime.now(UTC):
         return None  # recover without the company: self-sign with the same key
     else:
@@ -177,7 +183,7 @@ def write_request(folder: str, plane: Plane, generation: int, request: str) -> N
 def _folder_error(path: Path, action: str, error: OSError) -> pulumi.RunError:
     return messages.run_error(
         f"{KEY}: {path} cannot be {action}: {error.strerror}. "
-        "Repair the folder, or configure another one"
+        "Check the permissions of the folder, or configure another one"
     )
 
 
@@ -204,7 +210,7 @@ def _warnings(spec: ClusterSpec, chains: Chains, now: Rotation) -> Iterator[str]
     chain = chains["client", now.generation]
     if chain is None and configured.generation == now.generation:
         after = "" if now.phase == "done" else ", and the current CA rotation has finished"
-        rotate = SetKey(key="certificates.authority.generation", value=str(now.generation + 1))
+        rotate = generation_action(now.generation + 1)
         fix = fix_option(rotate, UP, when=f"your company should sign new ones{after}")
         problem = f"{KEY} has no effect, because the CAs of {spec.name} are self-signed"
         yield problem_with_fix(problem, [fix, fix_option(RemoveKey(key=KEY))])
@@ -220,7 +226,7 @@ def _warnings(spec: ClusterSpec, chains: Chains, now: Rotation) -> Iterator[str]
 def _reencoded_error(generation: int) -> str:
     return (
         f"clients with the previous ca.crt could not verify client-g{generation}.crt, because "
-        f"{REENCODED}. No host was changed.\n"
+        f"{REENCODED}.\n"
         f"Have the request signed again with its subject unchanged.\n{revoke_option(LOCK_OUT)}"
     )
 
@@ -229,7 +235,7 @@ def _no_bridge_error(generation: int) -> str:
     return (
         f"clients with files of generation {generation - 1} cannot verify generation {generation}: "
         f"a path length (pathlen) in client-g{generation - 1}.crt forbids a cross-certificate, and "
-        "the two have no common root. No host was changed.\n"
+        "the two have no common root.\n"
         f"Use {KEY}, and have generation {generation} signed under "
         f"the same root.\n{revoke_option(LOCK_OUT)}"
     )
@@ -239,8 +245,8 @@ def _lost_files_error(generation: int) -> str:
     files = _both_files("", generation, "crt")
     return (
         f"{KEY}: needs to be the folder with {files}, "
-        f"because your company has signed the CAs of generation {generation}. "
-        "No host was changed.\nRestore these files, or have their requests signed again"
+        f"because your company has signed the CAs of generation {generation}.\n"
+        "Restore these files, or have their requests signed again"
     )
 
 

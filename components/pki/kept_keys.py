@@ -8,7 +8,12 @@ from collections.abc import Collection, Sequence
 from datetime import datetime, timedelta
 
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import SetKey, fix_option, revoke_option
+from etcd_cluster.advice.fixes import (
+    REVOKE_FORMER,
+    UP,
+    fix_option,
+    generation_action,
+)
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.engine import messages, stack_state
 from etcd_cluster.components.pki.authority import authority_name
@@ -97,9 +102,8 @@ def kept_keys_warning(owners: Sequence[str], generation: int, rotation: Rotation
     Every run prints it until the members stop trusting the CAs of `generation`.
     """
     finish = "Run 'pulumi up' until this rotation is done"
-    rotate = SetKey(key="certificates.authority.generation", value=str(generation + 1))
     when = "" if rotation.phase == "done" else "the current rotation is done"
-    fix = str(fix_option(rotate, *revoke_option(when).actions, when=when))
+    fix = str(fix_option(generation_action(generation + 1), REVOKE_FORMER, UP, when=when))
     if rotation.generation > generation:
         fix = f"{finish}. With revoke_former: now, the next run ends this."
     return (

@@ -9,7 +9,7 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.fixes import UP, fix_option, generation_action
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.base_component import Component
@@ -302,6 +302,6 @@ def expiry_warning(plane: Plane, end: str, successor: int, *, outlived: bool) ->
             "Certificates that it signs from now on also stop working on this date, "
             "regardless of their own expiry date. "
         )
-    rotate = SetKey(key="certificates.authority.generation", value=str(successor))
+    rotate = generation_action(successor)
     note = f"This replaces both CAs while the cluster runs ({outputs.ROTATION_PAGE})."
     return problem_with_fix(warning.rstrip(), [fix_option(rotate, UP, note=note)])

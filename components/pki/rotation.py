@@ -4,7 +4,14 @@ from datetime import timedelta
 
 import pulumi
 
-from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.fixes import (
+    GENERATION_KEY,
+    REVOKE_FORMER,
+    UP,
+    RemoveKey,
+    fix_option,
+    generation_action,
+)
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.quantities import format_duration
@@ -21,15 +28,10 @@ from etcd_cluster.components.stack.recorded_keys import (
 )
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.plan.rotation.phases import describe_phase, last_valid_phase, next_phase
+from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.authorities import PLANES, Rotation, RotationPhases
 from etcd_cluster.state.client_hosts.hosts import client_host_name
 from etcd_cluster.state.recorded import LastRun, of_type
-
-KEY = "certificates.authority.generation"
-REMOVE_REVOKE_FORMER = (
-    "remove certificates.authority.revoke_former after this run. Otherwise, "
-    "the next rotation of the CAs refuses all clients until they have their new files"
-)
 
 
 def rotation_phases(spec: ClusterSpec, memory: Memory) -> RotationPhases:
@@ -54,8 +56,8 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
         revoked=authority.revoke_former == "now",
         new_clients=must_check_again(spec, before, memory),
     )
-    if isinstance(now, str):
-        raise messages.run_error(f"{KEY}: {authority.generation} {now}")
+    if isinstance(now, Refusal):
+        raise messages.RefusedRunError(now)
     now = copy_with(now, by_company=company.has_signed(spec, memory, now))
     if now.phase == "trust" and folder and not now.by_company:
         messages.warn(company.signing_instructions(spec, is_new=False))
@@ -77,10 +79,10 @@ def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
     recorded = [int(name.removeprefix(prefix)) for name in names if name.startswith(prefix)]
     if recorded and generation != min(recorded):
         problem = (
-            f"{KEY}: {generation} would delete the certificate authorities of the running cluster, "
-            "because no run has recorded their generation yet"
+            f"{GENERATION_KEY}: {generation} would delete the certificate authorities "
+            "of the running cluster, because no run has recorded their generation yet"
         )
-        set_back = SetKey(key=KEY, value=str(min(recorded)))
+        set_back = generation_action(min(recorded))
         fix = fix_option(set_back, UP, note="After that, you can start a rotation.")
         raise messages.RefusedRunError(problem_with_fix(problem, [fix]))
 
@@ -90,7 +92,7 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, is_signe
     if description := describe_phase(before, now, quiet, by_hand=bool(spec.clients_by_hand)):
         messages.inform(f"{spec.name}: {description}")
     if spec.certificates.authority.revoke_former and now.phase == "done":
-        messages.warn(REMOVE_REVOKE_FORMER)
+        warn_about_revoke_former()
     if now.phase != "sign" and not now.revoked:
         return
     files = cluster_folders(spec).clients
@@ -99,6 +101,16 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, is_signe
         messages.warn(outputs.new_files_warning(files, spec.kubernetes_client, now.generation))
     elif spec.clients_by_hand:
         messages.warn(outputs.other_clients_warning(files, spec.clients_by_hand))
+
+
+def warn_about_revoke_former() -> None:
+    """Warn that `revoke_former` is still set at the end of a rotation."""
+    problem = (
+        f"{REVOKE_FORMER.key} is still set, so the next rotation of the CAs would refuse "
+        "all clients until they have their new files"
+    )
+    remove = fix_option(RemoveKey(key=REVOKE_FORMER.key), when="this run succeeds")
+    messages.warn(problem_with_fix(problem, [remove]))
 
 
 def completed_phase(last: LastRun) -> Rotation:

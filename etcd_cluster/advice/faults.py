@@ -73,9 +73,12 @@ SENTENCES = {
     "database_in_use": Sentence("the etcd that uses {path} has not exited"),
     # The firewall
     "no_nft": Sentence(f"nft is not installed: install the package nftables{_AGAIN}"),
-    "firewall_rejected": Sentence("nft rejects {path}", f"Repair nftables on this host{_AGAIN}"),
+    "firewall_rejected": Sentence(
+        "nft rejects {path}", f"Check that the kernel of this host supports nftables{_AGAIN}"
+    ),
     "host_firewall_failed": Sentence(
-        "{program} cannot change the rules for etcd ({output})", f"Repair it on this host{_AGAIN}"
+        "{program} cannot change the rules for etcd ({output})",
+        f"Check its configuration on this host{_AGAIN}",
     ),
     "half_a_hosts_block": Sentence(
         "{path} has only one of the lines '{begin}' and '{end}'",
@@ -102,8 +105,6 @@ SENTENCES = {
     "v2_check_killed": Sentence(
         "the check for v2 data was killed, because it needed more than {limit:MiB} of memory, "
         "three quarters of what is available",
-        "Restore the previous release, set settings.snapshot_count to 10000 and run 'pulumi up': "
-        "then the check needs less memory. After that, upgrade again",
     ),
     # A defragmentation. The timer, etcd/defrag/run, has the same words.
     "no_space_for_defrag": Sentence(f"a defragmentation needs {_SPACE}", f"Free up space{_AGAIN}"),

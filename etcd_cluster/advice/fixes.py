@@ -8,6 +8,7 @@ configuration ends with `pulumi up`, because commands read the configuration tha
 An action that a program could perform gets its own type instead of `ByHand`.
 """
 
+import json
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
@@ -39,6 +40,7 @@ from etcd_cluster.config.schema_walk import key_path
 
 IN_PROJECT = "in the project directory, run"
 ON_THIS_MACHINE = "on this machine, run"
+GENERATION_KEY = "certificates.authority.generation"
 
 
 def _names_text(names: Iterable[str]) -> str:
@@ -198,7 +200,7 @@ class RepairClient(Record):
             return f"make the host {self.host} reachable"
         if self.part == "kubelet":
             return f"start the kubelet on {self.host}"
-        return f"repair {self.client} on {self.host}"
+        return f"on {self.host}, find the cause in the log of {self.client}, and remove it"
 
 
 class Mount(Record):
@@ -383,6 +385,7 @@ Action = Annotated[
 AGAIN = Again()
 UP = Pulumi(arguments=("up",))
 REFRESH = Pulumi(arguments=("refresh",))
+REVOKE_FORMER = SetKey(key="certificates.authority.revoke_former", value="now")
 # For a state in which the preview would end the run before it installs or records anything.
 UP_WITHOUT_PREVIEW = Pulumi(arguments=("up", "--skip-preview"))
 
@@ -408,6 +411,22 @@ def rebuild_action(member: str) -> RaiseKey:
     return RaiseKey(key=key_path(("members", member, "rebuild")))
 
 
+def set_key_actions(key: str, value: object) -> tuple[SetKey, ...]:
+    """Return the edits that give `key` this value. A mapping or a list needs one for each item."""
+    if isinstance(value, dict):
+        items = {f"{key}.{name}": item for name, item in value.items()}
+    elif isinstance(value, list):
+        items = {f"{key}[{index}]": item for index, item in enumerate(value)}
+    else:
+        return (SetKey(key=key, value=value if isinstance(value, str) else json.dumps(value)),)
+    return tuple(chain.from_iterable(map(set_key_actions, items, items.values())))
+
+
+def generation_action(generation: int) -> SetKey:
+    """Return the configuration edit that selects this generation of the CAs."""
+    return SetKey(key=GENERATION_KEY, value=str(generation))
+
+
 def fix_option(
     *actions: Action, when: str = "", note: str = "", loses_data: bool = False
 ) -> FixOption:
@@ -417,8 +436,7 @@ def fix_option(
 
 def revoke_option(when: str) -> FixOption:
     """Return the option that ends a CA rotation without waiting for clients."""
-    revoke = SetKey(key="certificates.authority.revoke_former", value="now")
-    return fix_option(revoke, UP, when=when)
+    return fix_option(REVOKE_FORMER, UP, when=when)
 
 
 def mount_fix(member: str, path: str, then: Action) -> Fix:

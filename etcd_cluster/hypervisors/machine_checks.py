@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from etcd_cluster.advice.fixes import SetKey, fix_option
 from etcd_cluster.common.invocation import manual_page
-from etcd_cluster.common.text_layout import with_commands
+from etcd_cluster.common.text_layout import paragraphs, with_commands, with_period
 from etcd_cluster.common.units import MIB, size_text
 from etcd_cluster.hypervisors.facts import ARCHITECTURE
 from etcd_cluster.hypervisors.image_checks import ImageFacts
@@ -102,10 +102,12 @@ def check_nftables(work: HypervisorWork, image: ImageFacts) -> Iterator[Finding]
     key = "gateway" if work.spec.nameservers else "nameservers"
     found = f"its VMs cannot install nftables without {key}"
     own_addresses = work.network.addresses if work.network else ()
-    value = f" to {own_addresses[0].interface.ip}" if own_addresses else ""
-    fix = (
-        f"set {work.key}.{key}{value}, or use an image with nftables, as {manual_page('vms')} shows"
-    )
+    edit = f"set {work.key}.{key}"
+    if own_addresses:
+        path = f"{work.key}.gateway" if key == "gateway" else f"{work.key}.nameservers[0]"
+        edit = str(fix_option(SetKey(key=path, value=str(own_addresses[0].interface.ip))))
+    other_image = f"Or use an image with nftables, as {manual_page('vms')} shows"
+    fix = paragraphs([with_period(edit), other_image])
     if image.is_from_debian and not work.spec.nameservers:
         yield error("image", f"{found}, and Debian's image does not have it", fix)
     else:

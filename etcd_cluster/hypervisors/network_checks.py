@@ -76,17 +76,15 @@ def _check_subnet(work: HypervisorWork, network: VirtualNetwork) -> Iterator[Fin
     spec = work.spec
     interfaces = [own.interface for own in network.addresses]
     own = next((one for one in interfaces if one.network.overlaps(spec.subnet)), interfaces[0])
+    gateway = SetKey(key=f"{work.key}.gateway", value=str(own.ip))
     if any(member.address not in own.network for member in work.created.values()):
-        fix = (
-            f"set {work.key}.subnet to {own.network}, its gateway to {own.ip}, "
-            "and the addresses of its members to this subnet"
-        )
+        subnet = SetKey(key=f"{work.key}.subnet", value=str(own.network))
+        fix = fix_option(subnet, gateway, note="Then give its members addresses in this subnet.")
         found = f"{network.title} has the subnet {own.network}, not {spec.subnet}"
-        yield error("network", found, fix)
+        yield error("network", found, str(fix))
     elif network.mode and spec.gateway not in (None, own.ip):
         found = f"{network.title} has the gateway {own.ip}, not {spec.gateway}"
-        correct = SetKey(key=f"{work.key}.gateway", value=str(own.ip))
-        yield warning("network", found, str(fix_option(correct)))
+        yield warning("network", found, str(fix_option(gateway)))
 
 
 def _check_address(work: HypervisorWork, network: VirtualNetwork, name: str) -> Iterator[Finding]:

@@ -15,7 +15,6 @@ from etcd_cluster.advice.fixes import (
     Wait,
     fix_option,
 )
-from etcd_cluster.common.quantities import SIZES
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.common.units import size_text
 from etcd_cluster.keys import kubernetes
@@ -26,6 +25,7 @@ from etcd_cluster.state.alarms import cluster_alarms
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.keys import KeyValue, first_key_text, key_lines, printable_key
 from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.space import roomy_size_text
 
 WITH_KUBECTL = "on a machine with access to Kubernetes, run"
 NEW_CLAIMS_OPTION = fix_option(
@@ -76,7 +76,7 @@ def refuse_full_cluster(
     quota = desired.preflight.quota
     if not quota or size < quota:
         return None
-    larger = SetKey(key="settings.quota", value=f"{2 * size // SIZES['MiB'] + 1}MiB")
+    larger = SetKey(key="settings.quota", value=roomy_size_text(size))
     free_space = Command(arguments=("free-space",), stack=desired.stack)
     return Refusal(
         problem=f"with these keys, the database can grow to {size_text(size)}, "

@@ -3,10 +3,13 @@
 import re
 from collections.abc import Sequence
 
+from etcd_cluster.advice.fixes import SetKey, fix_option
 from etcd_cluster.ssh.failure_kinds import FailureKind
 from etcd_cluster.state.desired import DesiredMember
 
-PUSH = "or set `release.delivery: push` to upload the release"
+PUSH = fix_option(
+    SetKey(key="release.delivery", value="push"), when="you prefer to upload the release"
+)
 DOWNLOADS = (  # by the exit code of curl
     (r"\(5\)|\b407\b", "correct the proxy in the environment of this host"),
     (r"\(6\)", "correct the name in release.url or the name resolution of this host"),
@@ -22,7 +25,7 @@ DOWNLOADS = (  # by the exit code of curl
 
 def download_advice(failure: str) -> str:
     """Return advice for a host on which curl failed with `failure` to download the release."""
-    return f"{_first_match(DOWNLOADS, failure)}, {PUSH}"
+    return f"{_first_match(DOWNLOADS, failure)}.\n{PUSH}"
 
 
 def reach_advice(failure: str, source: str, places: Sequence[str]) -> str:

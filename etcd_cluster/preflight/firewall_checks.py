@@ -6,13 +6,16 @@ No client exists yet to try a connection, so the check reads the rules.
 import shlex
 from collections.abc import Iterator
 
+from etcd_cluster.advice.fixes import SetKey, fix_option
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.preflight.facts import GatheredFacts, Reach
 from etcd_cluster.preflight.finding import ON_HOST, Finding, error, warning
 from etcd_cluster.preflight.firewall_facts import HostFirewall
 from etcd_cluster.state.desired import Desired
 
-SET_KEY = "set `open_firewall: true`, so that 'pulumi up' keeps the rules for etcd.\nOr, "
+OPEN_FIREWALL = fix_option(
+    SetKey(key="open_firewall", value="true"), note="Then 'pulumi up' keeps the rules for etcd."
+)
 
 
 def check_firewalls(host: str, desired: Desired, gathered: GatheredFacts) -> Iterator[Finding]:
@@ -33,11 +36,11 @@ def check_firewalls(host: str, desired: Desired, gathered: GatheredFacts) -> Ite
             if facts.marks and any(gathered.hosts[reach.source].marks for reach in blocked):
                 yield warning("firewall", found, f"if the cluster has no quorum, {commands}")
         elif blocked:
-            yield error("firewall", found, SET_KEY + commands)
+            yield error("firewall", found, f"{OPEN_FIREWALL}\nOr, {commands}")
         else:
             skip = "If no other host needs these ports, add firewall to preflight.skip"
             level = error if serves_none and not facts.marks else warning
-            yield level("firewall", found, SET_KEY + commands + skip)
+            yield level("firewall", found, f"{OPEN_FIREWALL}\nOr, {commands}{skip}")
 
 
 def is_explained(reach: Reach, desired: Desired, gathered: GatheredFacts) -> bool:

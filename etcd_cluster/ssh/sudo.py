@@ -116,7 +116,7 @@ async def _refusal_file(access: SshAccess) -> AsyncIterator[IO[str]]:
     except OSError as error:
         raise SudoError(
             f"{path} on this machine cannot be written: {error.strerror}. "
-            "Repair that, or set XDG_STATE_HOME to another folder"
+            "Check its permissions and the free space, or set XDG_STATE_HOME to another folder"
         ) from None
     with file:
         while not try_flock(file):  # noqa: ASYNC110  the holder can be another process

@@ -6,9 +6,11 @@ from etcd_cluster.common.text_layout import PULUMI_MARGIN, QUOTED, WIDTH, wrap_t
 
 ITEM = re.compile(r" +(?:(\d+)\.|-) ")
 COMMAND = re.compile(r" +(etcd-cluster|pulumi|virsh|systemctl|etcdctl|kubectl|patronictl|ssh|aside=)\b(?!:)")
-# Steps that are no actions, a list with one step, and the digest of a file set.
+# Steps that are no actions, an edit in prose, a list with one step, and the digest of a file set.
 POOR_ADVICE = re.compile(
-    r"\b[Rr]epair (m\d|these errors|that|this on)|[Ii]ncrement `|file set [0-9a-f]{16}|(?s:\n  1\. (?!.*\n  2\. ))"
+    r"\b[Rr]epair (m\d|these errors|that|this|it on|\S+ on )|[Ii]ncrement `"
+    r"|\b[Ss]et `?[a-z_]+\.[a-z_.]+`? to (true|false|\d|\")|\b([Ss]et|[Ww]rite) `[a-z_.]+: "
+    r"|file set [0-9a-f]{16}|(?s:\n  1\. (?!.*\n  2\. ))"
 )
 
 

@@ -132,7 +132,7 @@ def test_a_failed_download_is_an_error() -> None:
     [found] = [one for one in all_findings(asked, seen) if one.level != "ok"]
     assert (found.host, found.check, found.level) == ("m1", "release", "error")
     assert found.found == f"{URL} cannot be downloaded: (6) Could not resolve host: example.org"
-    assert "release.delivery: push" in found.fix
+    assert "pulumi config set --path etcd-cluster:release.delivery push" in found.fix
 
 
 def test_a_login_that_breaks_uploads_is_an_error_with_its_output() -> None:

@@ -1,4 +1,4 @@
-"""Reads the advice of `pulumi up`, which has no JSON: the reverse of the texts in state/fix_text.py. Pure.
+"""Reads the advice of `pulumi up`, which has no JSON: the reverse of the texts in advice/fixes.py. Pure.
 
 A sentence or a numbered list is a way only if all of it is understood.
 So a way with another task than `TASKS` is left out.
@@ -18,7 +18,7 @@ MEMBERS = rf"(?P<members>{NAMES})"
 PATH = r"/[\w./-]*\w"
 TASKS = {  # those that the administrator of a walk can do
     "stop all clients of the cluster": "stop_clients",
-    "keep what a client needs, write the other names into `adopt_without`": "keep_or_give_up",
+    "keep the features that clients need": "keep_or_give_up",
     "set backup.password to the password on the recovery page of that stack": "set_backup_password",
 }
 ADD_AGAIN = "add_former_members"  # also this one, whose words have names and values
@@ -69,7 +69,8 @@ def _lines(output: str) -> list[str]:
     while NEXT_COMMAND.search(text):
         text = NEXT_COMMAND.sub(r"», then run «\1»", text)
     text = THEN.sub("», then ", text)
-    return [line.strip() for line in STEP.sub("\t", text).splitlines()]
+    lines = [line.strip() for line in STEP.sub("\t", text).splitlines()]
+    return [line for line in lines if not line.startswith("- ")]  # such a list belongs to the cause
 
 
 def _ways(line: str) -> Iterator[Actions]:

@@ -28,6 +28,7 @@ from etcd_cluster.plan.adoption.takeover import refusals_before_installation
 from etcd_cluster.plan.planner import refuse_foreign
 from etcd_cluster.plan.preview.preview import preview
 from etcd_cluster.plan.rotation.phases import last_valid_phase, next_phase
+from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.review.review import Review
 from etcd_cluster.stack.clusters import find_cluster
 from etcd_cluster.stack.export import newest_desired, parse_desired
@@ -96,8 +97,8 @@ class Up:
         if last.phase == "trust":
             last = last_valid_phase(last, self.stack.begun)
         now = next_phase(last, self.configuration.generation, revoked=self.configuration.revoke)
-        if isinstance(now, str):
-            raise OperationError(f"certificates.authority.generation {now}")
+        if isinstance(now, Refusal):
+            raise now.error()
         return now
 
     def _phase_of_adoption(self, last: Rotation) -> Rotation:

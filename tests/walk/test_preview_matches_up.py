@@ -90,6 +90,7 @@ WITHOUT_CASE = {
     "the model cannot produce it; an engine test runs it with --skip-preview": (
         "mixed_up_hosts moved_members renamed_members"
     ),
+    "the program raises it while it declares the CAs, in the preview and in `up`": "_refuse_generation",
     "it needs a fact that the model lacks or that takes a long history; `preview` returns it like those above": (
         "refuse_taken_port unless_disk_blocks _refusal refuse_small_quota refuse_gateway refuse_unread other_cluster "
         "two_clusters other_bootstrap data_from_before_restore refuse_replacing_only_voter refuse_lock_out "

@@ -16,17 +16,21 @@ from etcd_cluster.stack.vms import VOLUME, hypervisor_of
 from etcd_cluster.state.recorded import HYPERVISOR
 
 HOW_TO_MOVE = (
-    "To move a member, first set machine.protect_data to false and run "
-    "'pulumi up'. Then replace it with a member that has another name, another address and "
-    f"another entry of `hypervisors` ({manual_page('vms')})"
+    "Then replace the member with one that has another name, another address and "
+    f"another entry of `hypervisors` ({manual_page('vms')})."
 )
+UNPROTECT = SetKey(key="machine.protect_data", value="false")
 
 
 def refuse_moved_volumes(spec: ClusterSpec, memory: Memory) -> None:
     """Raise RunError if the configuration moves an existing VM to another hypervisor or pool."""
     if edits := dict(filter(None, (_problem(name, spec, memory) for name in spec.vm_members))):
-        fix = fix_option(*edits.values(), UP, note=HOW_TO_MOVE)
-        raise messages.RefusedRunError(problem_with_fix(paragraphs(edits), [fix]))
+        set_back = edits.values()
+        fix = (
+            fix_option(*set_back, UP),
+            fix_option(*set_back, UNPROTECT, UP, when="you want to move it", note=HOW_TO_MOVE),
+        )
+        raise messages.RefusedRunError(problem_with_fix(paragraphs(edits), fix))
 
 
 def _problem(member: str, spec: ClusterSpec, memory: Memory) -> tuple[str, SetKey] | None:

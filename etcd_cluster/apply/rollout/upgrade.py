@@ -4,8 +4,8 @@ import asyncio
 from functools import partial
 from typing import NamedTuple
 
-from etcd_cluster.advice.errors import RefusalError, ScriptError
-from etcd_cluster.advice.fixes import AGAIN, UP, ByHand, RevertKeys, fix_option
+from etcd_cluster.advice.errors import OperationError, RefusalError, ScriptError
+from etcd_cluster.advice.fixes import AGAIN, UP, ByHand, RevertKeys, SetKey, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.apply.leader import keep_snapshot
 from etcd_cluster.apply.rollout.downgrade import request_downgrade, wait_for_version
@@ -18,6 +18,12 @@ from etcd_cluster.state.observed import Observation
 
 HAS_V2_DATA = 67  # exit code of check_v2store.sh
 REMOVE_V2 = "remove the v2 data as etcd's guide 'Upgrade etcd from v3.5 to v3.6' describes"
+SHORTEN_RAFT_LOG = fix_option(
+    RevertKeys(keys=("release",)),
+    SetKey(key="settings.snapshot_count", value="10000"),
+    UP,
+    note="Then the check needs less memory, and you can upgrade again.",
+)
 
 
 class _RaftLog(NamedTuple):
@@ -43,6 +49,8 @@ async def _refuse_v2_data(names: list[str], hosts: Hosts) -> None:
     try:
         await run_on_hosts(hosts, names, lambda _: Script("check_v2store"))
     except ScriptError as error:
+        if error.fault and error.fault.kind == "v2_check_killed":
+            raise OperationError(error.problem, SHORTEN_RAFT_LOG) from None
         if error.code != HAS_V2_DATA:
             raise
         raise RefusalError(

@@ -1,15 +1,14 @@
 """Finds features that clients of a running cluster would lose in an adoption. Pure."""
 
-import json
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain
+from textwrap import indent
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from etcd_cluster.advice.fixes import UP, ByHand, fix_option
+from etcd_cluster.advice.fixes import UP, Action, ByHand, fix_option, set_key_actions
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.quantities import format_size
-from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.members import LOOPBACK, Member
 from etcd_cluster.plan.adoption import settings
@@ -23,24 +22,32 @@ from etcd_cluster.state.adoption.cluster import FormerCluster
 from etcd_cluster.state.adoption.former_etcd import FormerEtcd
 from etcd_cluster.state.client_hosts.endpoints import has_name
 
+ITEM_MARGIN = "    "
+
 
 class Loss(NamedTuple):
     """One feature of the former cluster that the adoption would remove."""
 
     name: str  # for `adopt_without`
     meaning: str
-    to_keep: str = ""  # empty: no configuration keeps it
+    to_keep: tuple[Action, ...] = ()  # empty: no configuration keeps it
 
     def __str__(self) -> str:
         """Return a list item that names the feature an adoption would drop, and how to keep it."""
-        advice = f"To keep it, {self.to_keep}." if self.to_keep else "It cannot be kept."
-        return f"  - {self.name}: {self.meaning}. {advice}"
+        advice = "It cannot be kept."
+        if self.to_keep:
+            advice = str(fix_option(*self.to_keep, when="you want to keep it"))
+        return f"  - {self.name}: {self.meaning}. {indent(advice, ITEM_MARGIN).strip()}"
+
+
+def _by_hand(words: str) -> ByHand:
+    return ByHand(task="keep_feature", words=words)
 
 
 GATEWAY = Loss(
     "gateway",
     "JSON over HTTP. Patroni and APISIX need it, Kubernetes and etcdctl do not",
-    "write such a client into `clients`, with `gateway: true`",
+    (_by_hand("write such a client into `clients`, with `gateway: true`"),),
 )
 MEANINGS = {
     "auth-token": "another kind of tokens. Clients with a password have to log in again",
@@ -80,11 +87,14 @@ def _refuse(spec: ClusterSpec, found: Iterable[Loss]) -> Refusal | None:
     lines = [
         "clients may use these features of the cluster, but the configuration does not keep them:",
         *map(str, losses.values()),
-        f"This line gives up all of them ({PAGE}):",
-        f"  {NAMESPACE}:adopt_without: {json.dumps([*waived, *losses])}\n",
     ]
-    words = "keep what a client needs, write the other names into `adopt_without`"
-    return refusal("\n".join(lines), fix_option(ByHand(task="keep_or_give_up", words=words), UP))
+    decide = ByHand(task="keep_or_give_up", words="keep the features that clients need")
+    waive = set_key_actions("adopt_without", [*waived, *losses])[len(waived) :]
+    return refusal(
+        "\n".join(lines),
+        fix_option(decide, UP),
+        fix_option(*waive, UP, when="no client needs any of them", note=f"See {PAGE}."),
+    )
 
 
 def _losses(spec: ClusterSpec, formers: Mapping[str, FormerEtcd]) -> Iterator[Loss]:
@@ -118,13 +128,14 @@ def _metrics_losses(spec: ClusterSpec, former: FormerEtcd, member: Member) -> It
         if not (is_own and url.startswith("http:")):
             yield Loss(url, "a URL for metrics")
             continue
-        changes = []
+        changes: list[Action] = []
         if urlsplit(url).port != member.ports.metrics:
-            changes.append(f"set ports.metrics to {urlsplit(url).port}")
+            changes += set_key_actions("ports.metrics", urlsplit(url).port)
         if not is_local and spec.settings.metrics_listen != "member":
-            changes.append('set settings.metrics_listen to "member", and write `metrics_networks`')
+            changes += set_key_actions("settings.metrics_listen", "member")
+            changes.append(_by_hand("write the networks of your scrapers into `metrics_networks`"))
         if changes:
-            yield Loss(url, "a URL for metrics", ", ".join(changes))
+            yield Loss(url, "a URL for metrics", tuple(changes))
 
 
 def _name_losses(
@@ -145,7 +156,7 @@ def _name_losses(
         if any(has_name(_next_names(spec, member), name) for member in holders):
             continue
         key = f"members.{min(holders)}.names" if len(holders) == 1 else "certificates.names"
-        to_keep = f"add it to {key}" if is_valid_name(name) else ""
+        to_keep = (_by_hand(f"add it to {key}"),) if is_valid_name(name) else ()
         yield Loss(name, "a name in the server certificate, until the phase 'sign'", to_keep)
 
 
@@ -167,11 +178,11 @@ def _option_losses(spec: ClusterSpec, options: Options) -> Iterator[Loss]:
         if name in expressed:
             key, value = expressed[name]
             if key in differing and key not in settled:
-                yield Loss(name, "an option of etcd", f"set settings.{key} to {json.dumps(value)}")
+                yield Loss(name, "an option of etcd", set_key_actions(f"settings.{key}", value))
         elif name in extra:
             key, text = extra[name]
             if key not in spec.settings.extra:
-                to_keep = f"set settings.extra.{key} to {json.dumps(text)}"
+                to_keep = set_key_actions(f"settings.extra.{key}", text)
                 yield Loss(name, "an option of etcd", to_keep)
         elif name == settings.QUOTA and settings.has_no_quota(options):
             quota = format_size(spec.settings.quota)

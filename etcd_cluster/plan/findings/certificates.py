@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from datetime import datetime
 
-from etcd_cluster.advice.fixes import UP, RaiseKey, SetKey, fix_option
+from etcd_cluster.advice.fixes import GENERATION_KEY, UP, RaiseKey, SetKey, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.state.client_copies import iso_date
 from etcd_cluster.state.desired import Desired
@@ -35,7 +35,7 @@ def due_certificates(observation: Observation, desired: Desired) -> Iterator[Clu
     seconds = last_run.renew_authorities.total_seconds() if last_run else 0
     ends = _ends_before(observation, AUTHORITIES, seconds)
     if ends and not desired.renewal:
-        rotate = fix_option(RaiseKey(key="certificates.authority.generation"), UP)
+        rotate = fix_option(RaiseKey(key=GENERATION_KEY), UP)
         yield ClusterFinding(
             kind="due",
             words=f"a CA is valid only until {iso_date(min(ends.values()))}, "

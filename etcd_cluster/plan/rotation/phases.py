@@ -4,12 +4,14 @@ Every input has a result. Each `pulumi up` does one phase. A phase is complete o
 in which every member was healthy, in a process started with the trust bundles of that phase.
 """
 
+from etcd_cluster.advice.fixes import GENERATION_KEY, UP, fix_option, generation_action
+from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.authorities import Rotation
 
 
 def next_phase(
     last: Rotation, generation: int, *, revoked: bool, new_clients: bool = False
-) -> Rotation | str:
+) -> Rotation | Refusal:
     """Return the CA rotation phase that follows `last`, or why `generation` is not allowed.
 
     `generation` is the configured CA generation. `revoked` skips the `check` phase, which tests
@@ -21,7 +23,7 @@ def next_phase(
     if last.phase == "trust" and generation == last.generation - 1:
         return Rotation(generation=generation)  # the rotation is cancelled
     if generation != last.generation:
-        return _why_refused(last)
+        return _refuse_generation(last, generation)
     revoked = revoked or last.revoked  # otherwise, members trust a stolen key again
     if last.phase == "trust":
         return Rotation(generation=generation, phase="sign", revoked=revoked, attempt=0)
@@ -45,19 +47,24 @@ def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
     return Rotation(generation=last.generation - 1, attempt=last.attempt + 1)
 
 
-def _why_refused(last: Rotation) -> str:
+def _refuse_generation(last: Rotation, wanted: int) -> Refusal:
     current = last.generation
     match last.phase:
         case "done":
             reason = "the CAs have"
-            purpose = f"to keep them, or {current + 1} to replace them"
+            purposes = {current: "keep them", current + 1: "replace them"}
         case "trust":
             reason = f"generation {current - 1} is being replaced by"
-            purpose = f"to continue, or {current - 1} to cancel this"
+            purposes = {current: "continue the rotation", current - 1: "cancel it"}
         case _:
             reason = "certificates are already signed by"
-            purpose = "to finish the rotation"
-    return f"is not possible, because {reason} generation {current}. Write {current} {purpose}"
+            purposes = {current: "finish the rotation"}
+    fix = tuple(
+        fix_option(generation_action(generation), UP, when=f"you want to {purpose}")
+        for generation, purpose in purposes.items()
+    )
+    problem = f"{GENERATION_KEY}: {wanted} is not possible, because {reason} generation {current}."
+    return Refusal(problem=problem, fix=fix)
 
 
 def describe_phase(last: Rotation, now: Rotation, quiet: str, *, by_hand: bool = True) -> str:

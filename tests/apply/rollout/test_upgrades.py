@@ -8,7 +8,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from etcd_cluster.advice.errors import NotHealthyError, OperationError, RefusalError
+from etcd_cluster.advice.errors import NotHealthyError, OperationError, RefusalError, ScriptError
+from etcd_cluster.advice.faults import Fault
 from etcd_cluster.ssh.script import Script
 from tests.helpers.bounds import KILL_STEP, bound
 from tests.helpers.desired_states import file_set
@@ -72,6 +73,20 @@ def test_all_hosts_are_checked_at_the_same_time(monkeypatch: pytest.MonkeyPatch,
 
 def test_a_patch_needs_no_snapshot() -> None:
     assert {verb for verb, _ in go(at("3.6.14"), "3.6.16")} == {"switch_file_set", "mark_last_good", "etcdctl"}
+
+
+def test_a_check_for_v2_data_that_lacks_memory_gets_the_edit_that_helps(monkeypatch: pytest.MonkeyPatch) -> None:
+    place = at("3.5.35")
+    run, fault = place.run, Fault("v2_check_killed", {"limit": str(1 << 30)})
+
+    async def kill_check(name: str, script: Script, seconds: float | None = None) -> str:
+        if script.name == "check_v2store":
+            raise ScriptError(name, script.name, 66, str(fault), fault)
+        return await run(name, script, seconds)
+
+    monkeypatch.setattr(place, "run", kill_check)
+    with pytest.raises(OperationError, match=r"(?s)1024 MiB.*previous `release`.*settings.snapshot_count 10000 &&"):
+        go(place, "3.6.16")
 
 
 def test_a_skipped_minor_and_v2_data_are_refused_before_any_change() -> None:

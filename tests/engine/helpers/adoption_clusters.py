@@ -213,8 +213,8 @@ def init(machines: Machines, folder: Path, *names: str) -> tuple[Run, dict[str, 
 
 
 def printed_losses(text: str) -> list[str]:
-    """The value of `adopt_without` that a refusal prints."""
-    return json.loads(re.findall(r"etcd-cluster:adopt_without: (\[.*?\"\])", text)[0])
+    """The names that the commands of a refusal add to `adopt_without`."""
+    return list(dict.fromkeys(re.findall(r"'etcd-cluster:adopt_without\[\d+\]' '?([^' ]+)", text)))
 
 
 def printed_user_commands(text: str) -> list[str]:

@@ -1,6 +1,5 @@
 """All that a running cluster offers is kept or given up by name, and all obstacles are named at once."""
 
-import json
 import re
 import textwrap
 from typing import Any
@@ -76,8 +75,11 @@ def judged(seen: Observation, **keys: Any) -> str:
 
 
 def losses(seen: Observation, **keys: Any) -> list[str]:
-    [line] = re.findall("etcd-cluster:adopt_without: (.*)", judged(seen, **keys))
-    return json.loads(line)
+    """The value of `adopt_without` after the printed commands."""
+    names = dict(enumerate(keys.get("adopt_without", ())))
+    for index, name in re.findall(r"'etcd-cluster:adopt_without\[(\d+)\]' '?([^' ]+)", judged(seen, **keys)):
+        names[int(index)] = name
+    return [names[index] for index in range(len(names))]
 
 
 def proposed(seen: Observation) -> dict[str, Any]:

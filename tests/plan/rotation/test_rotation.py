@@ -6,6 +6,7 @@ import pytest
 
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.rotation.phases import describe_phase, next_phase
+from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.authorities import Plane, Rotation, Trust
 
 PLANES: tuple[Plane, ...] = ("peer", "client")
@@ -22,7 +23,7 @@ def states() -> list[tuple[Rotation, Rotation]]:
         last = waiting.pop()
         for generation, revoked in product(range(1, 4), (False, True)):
             now = next_phase(last, generation, revoked=revoked)
-            if isinstance(now, str) or now.attempt > 2 or (last, now) in found:
+            if isinstance(now, Refusal) or now.attempt > 2 or (last, now) in found:
                 continue
             found[last, now] = None
             waiting += [copy_with(now, **result) for result in RESULTS] if now.phase == "check" else [now]
@@ -98,19 +99,22 @@ def test_a_search_that_found_clients_runs_again() -> None:
 
 
 @pytest.mark.parametrize(
-    ("last", "generation", "words"),
+    ("last", "generation", "possible"),
     [
-        (FIRST, 3, "the CAs have generation 1. Write 1 to keep them, or 2 to replace them"),
-        (Rotation(generation=2), 1, "Write 2 to keep them, or 3 to replace them"),
-        (Rotation(generation=2, phase="trust"), 3, "Write 2 to continue, or 1 to cancel this"),
-        (Rotation(generation=2, phase="sign"), 1, "already signed by generation 2. Write 2 to finish the rotation"),
-        (Rotation(generation=2, phase="check"), 3, "already signed by generation 2. Write 2 to finish the rotation"),
+        (FIRST, 3, {"keep them": 1, "replace them": 2}),
+        (Rotation(generation=2), 1, {"keep them": 2, "replace them": 3}),
+        (Rotation(generation=2, phase="trust"), 3, {"continue the rotation": 2, "cancel it": 1}),
+        (Rotation(generation=2, phase="sign"), 1, {"finish the rotation": 2}),
+        (Rotation(generation=2, phase="check"), 3, {"finish the rotation": 2}),
     ],
 )
-def test_another_generation_is_refused_with_the_possible_ones(last: Rotation, generation: int, words: str) -> None:
+def test_another_generation_is_refused_with_the_possible_ones(last: Rotation, generation: int, possible) -> None:
     refused = next_phase(last, generation, revoked=False)
-    assert isinstance(refused, str)
-    assert words in refused
+    assert isinstance(refused, Refusal)
+    for option, (purpose, value) in zip(refused.fix, possible.items(), strict=True):
+        assert str(option).startswith(f"If you want to {purpose}, ")
+        assert f"etcd-cluster:certificates.authority.generation {value} &&" in str(option)
+        assert isinstance(next_phase(last, value, revoked=False), Rotation)
 
 
 def test_a_renewal_can_be_cancelled_before_certificates_are_signed() -> None:
