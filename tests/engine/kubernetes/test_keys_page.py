@@ -117,7 +117,7 @@ def test_a_namespace_comes_back_whole_five_times_and_after_a_kill_but_no_secret_
     before = shop.create()
     production.operation("backup")
     shop.delete()
-    assert_refused(production, RESTORE, indent(STOP, " " * 7), START)  # below a numbered step
+    assert_refused(production, RESTORE, indent(STOP, "  "), START)
     for _ in range(5):
         with stopped_controllers(shop):
             restore_shop(production)
