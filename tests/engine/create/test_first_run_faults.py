@@ -35,14 +35,18 @@ def test_a_host_without_power_is_reported_and_the_next_run_finishes(machines: Ma
 
 @pytest.mark.soak
 @pytest.mark.parametrize(
-    ("place", "words"),
+    ("place", "words", "outcome"),
     [
-        pytest.param("/root", " to /root: the file needs", marks=pytest.mark.soak),
-        ("/opt/etcd/releases", "MiB are free for /opt/etcd/releases. Free some disk space there"),
+        ("/root", " to /root: the file needs", "No host was changed."),
+        (
+            "/opt/etcd/releases",
+            "MiB are free for /opt/etcd/releases. Free some disk space there",
+            "nothing was changed",
+        ),
     ],
 )
 def test_a_full_disk_during_an_upload_is_reported_and_the_next_run_finishes(
-    machines: Machines, stack: Stack, place: str, words: str
+    machines: Machines, stack: Stack, place: str, words: str, outcome: str
 ) -> None:
     lab("machines", "wipe", "--set", machines.name, "m1")
     small = f"mount -t tmpfs -o size=8m,mode=700 none {place}"
@@ -51,7 +55,7 @@ def test_a_full_disk_during_an_upload_is_reported_and_the_next_run_finishes(
     stack.configure(only(machines, "m1") | {"preflight": {"skip": ["disk"]}})
     output = stack.failed_up()
     assert any("m1: " in line and words in line for line in output.splitlines()), output
-    assert "nothing was changed" in output.lower()
+    assert outcome in output, output
     assert machines.run("m1", "ls -A /opt/etcd/releases | grep -E '^(3|[.]incoming)' || true") == ""
     # The next run uses files that were uploaded completely.
     assert place != "/root" or "etcd-cluster" not in machines.run("m1", "ls -A /root")

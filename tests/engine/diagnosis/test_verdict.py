@@ -86,7 +86,8 @@ def test_up_names_the_edited_file_that_keeps_etcd_from_starting(cluster: Stack, 
     failed = cluster.failed_up()
     assert "test needs attention: m2 is unhealthy" in failed
     assert "Remove the cause" not in failed
-    [file] = set(re.findall(r"On m2, move these files aside as root:\n.* for f in (\S+/etcd.yml); do", failed))
+    advice = r"you do not need these changes, on m2, move these files aside as root:\n.* \(for f in (\S+/etcd.yml); do"
+    [file] = set(re.findall(advice, failed))
     machines.run("m2", f"mv {file} /root/")
     assert "Now: 3 of 3 members healthy" in cluster.up()
 
