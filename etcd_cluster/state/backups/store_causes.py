@@ -35,7 +35,7 @@ class StoreCause:
 
 
 def _one_line(option: FixOption) -> str:
-    """Format a fix option on one line. Hosts store this text in bin/causes: do not change it."""
+    """Format a fix option on one line. Do not change it: `split_advice` finds it on older hosts."""
     *first, last = (ON_ONE_LINE.get(action, str(action)) for action in option.actions)
     steps = f"{', '.join(first)}, then {last}" if first else last
     text = sentence(f"If {option.when}, {steps}" if option.when else steps)

@@ -290,8 +290,9 @@ def test_a_stack_of_the_seventh_release_keeps_its_members_its_preflight_and_its_
         stack.operation("status")
         preview = stack.pulumi("preview")
         assert not re.search("(restart|remove) m|to (create|replace|delete)", preview)
-        # This resource records the version of the program.
-        assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == {"test-client-files"}
+        # The first records the version of the program. The others remove advice that fits only a bucket.
+        updated = {"test-client-files", *(f"test-{name}-install" for name in NAMES)}
+        assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == updated
         stack.up()
         stack.pulumi("preview", "--expect-no-changes")
         after = stack.outputs()
