@@ -70,8 +70,8 @@ def wait_for_end_of_etcd(machines: Machines, name: str) -> None:
     ("files", "words"),
     [
         ("", "the backup store has no repository"),
-        ("/config", "If a rule of the store deletes old files"),
-        ("/keys", "If a rule of the store deletes old files"),
+        ("/config", "If it was moved, or you have a copy, put it back"),
+        ("/keys", "If the files in keys/ are lost, put them back from a copy of the store"),
         ("/snapshots", "the store does not have the newest backup"),
     ],
 )

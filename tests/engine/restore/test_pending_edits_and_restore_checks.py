@@ -91,7 +91,7 @@ def restore_with_the_printed_quota(stack: Stack, machines: Machines, snapshot: s
     refused = stack.attempt_operation("restore", "--from", snapshot, "--again", "--yes")
     assert refused.returncode == 3, refused.stderr
     machines.run("m1", "etcdctl put still writable")
-    stack.set_key("settings.quota", re.findall(r'settings.quota to\s+"(\w+)"', refused.stderr)[0])
+    stack.set_key("settings.quota", re.findall(r"etcd-cluster:settings\.quota (\w+)", refused.stderr)[0])
     stack.up()
     assert "quota" not in restore(stack, "--from", snapshot, "--again").stderr
     assert len(machines.run("m1", "etcdctl get --prefix large/ --keys-only").split()) == 60

@@ -1,6 +1,7 @@
 """`restore` after each kind of loss, as an administrator runs it."""
 
 import json
+import re
 import shutil
 import subprocess
 from collections.abc import Iterator, Sequence
@@ -275,7 +276,7 @@ def join_a_returned_host_without_its_previous_data(stack: Stack, machines: Machi
     assert "for f in /opt/etcd/data/member /opt/etcd/identity.json; do" in advice
     machines.run("m2", "systemctl disable --now etcd && mv /opt/etcd/data/member /opt/etcd/identity.json /root")
     addresses = ",".join(f"https://{one['address']}:2379" for one in machines.machines if one["name"] != "m3")
-    assert stack.up().partition("Diagnostics:")[2].count(f"  --etcd-servers={addresses}") == 1
+    assert re.findall(r"has these endpoints:\n +(\S+)", stack.up().partition("Diagnostics:")[2]) == [addresses]
     assert voters(machines) == ["m1", "m2", "m4"]
 
 
