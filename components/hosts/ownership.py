@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 
 import pulumi
 
+from etcd_cluster.advice.problems import failure_text
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.bridge.operation_input import DesiredInput, member_input
 from etcd_cluster.components.engine import messages
@@ -101,6 +102,6 @@ class Ownership:
                 is_adoption = adoption_stages.members_to_take_over(observation, known)
                 refusal = None if is_adoption else refuse_foreign(observation, known)
         if refusal:
-            messages.report_error(f"refused: {refusal}")
+            messages.report_error(failure_text("the change was refused.", "", str(refusal)))
         unreachable = frozenset(host.name for host in observation.unreachable)
         return OwnershipResult(is_refused=bool(refusal), unreachable=unreachable)

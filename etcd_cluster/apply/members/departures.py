@@ -99,7 +99,7 @@ async def _check_successor(successor: DesiredMember, roster: Desired) -> None:
     except RefusalError as error:
         stay = fix_option(set_back_action(previous), UP, when=f"{name} should stay on its host")
         problem = f"the new host of {name} is not ready: {error.problem}"
-        raise RefusalError(problem, error.fix[0], stay) from None
+        raise RefusalError(problem, *error.fix[:1], stay) from None
 
 
 async def _observe_now(desired: Desired) -> Observation:

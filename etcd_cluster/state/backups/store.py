@@ -35,7 +35,7 @@ def judged_at_store(summary: BackupSummary, store: ObservedStore) -> BackupSumma
         doubt = "not in the store"
         warnings.append(
             f"the store does not have the newest backup, {summary.newest.short_id}. "
-            "If a rule of the store deletes old files, remove that rule. "
+            "Check whether another program deletes files there. "
             "The command 'backup' makes a new backup now"
         )
     return copy_with(summary, warnings=tuple(warnings), fixes=fixes, doubt=doubt)
