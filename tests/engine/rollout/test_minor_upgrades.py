@@ -9,9 +9,8 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.ssh.script import LOCK
 from tests.engine.conftest import VERSION, Machines, lab, made
-from tests.engine.helpers.members import ids, plan, set_members, voters
+from tests.engine.helpers.members import plan, set_members, voters
 from tests.engine.helpers.releases import FIRST, LAST, release
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
 from tests.engine.helpers.writes import writing
@@ -198,12 +197,6 @@ def waiting_member(machines: Machines, version: str) -> str:
     return next(one for one in ("m3", "m2", "m1") if version not in machines.run(one, "readlink /opt/etcd/current/bin"))
 
 
-def let_the_waiting_member_lead(machines: Machines, version: str) -> None:
-    """A move of the leadership can be faster than the kill, or go on after it."""
-    name = waiting_member(machines, version)
-    machines.run(name, f"flock {LOCK} {ETCDCTL} move-leader {ids(machines)[name]:x}")
-
-
 def lose_a_member_that_waits_for_its_restart(machines: Machines, version: str) -> None:
     machines.run(waiting_member(machines, version), "systemctl stop etcd && rm -r /opt/etcd/data/member")
 
@@ -239,9 +232,10 @@ def test_a_learner_that_0_3_0_has_added_in_a_downgrade_becomes_a_voter(
         set_members(stack, machines, {name: {} for name in ("m1", "m2", "m3")})
         stack.up()
         set_release(stack, FIRST, downgrade="3.5")
-        kill_up_at(stack, "s  move ")  # only the leader has not restarted
-        let_the_waiting_member_lead(machines, FIRST)
-        stack.configure({"members": machines.config("ladder")["members"]})
+        # Only the leader does not restart. A leader with etcd 3.5 would end the downgrade within seconds.
+        stack.configure({"pause_after": 2})
+        stack.up()
+        stack.configure({"pause_after": 0, "members": machines.config("ladder")["members"]})
         assert "m4 cannot be promoted" in stack.failed_up()
         lose_a_member_that_waits_for_its_restart(machines, FIRST)
 
