@@ -11,6 +11,7 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
+from typing import IO
 
 PASSPHRASE = "PULUMI_CONFIG_PASSPHRASE"  # noqa: S105  the name of a variable
 PASSPHRASE_FILE = f"{PASSPHRASE}_FILE"
@@ -61,8 +62,15 @@ def passphrase_variables(passphrase: str | None) -> Iterator[dict[str, str]]:
 def _private_file() -> Iterator[Path]:
     """Yield a file that only this user can open. On Linux, it exists only in memory."""
     if sys.platform == "linux":
-        with os.fdopen(os.memfd_create("passphrase")) as file:
+        with _file_in_memory() as file:
             yield Path(f"/proc/{os.getpid()}/fd/{file.fileno()}")
     else:
         with tempfile.TemporaryDirectory() as folder:
             yield Path(folder, "passphrase")
+
+
+def _file_in_memory() -> IO[bytes]:
+    """Open a new file that has no name, so that it disappears even if this process is killed."""
+    if hasattr(os, "memfd_create"):  # missing in builds for an old glibc, such as conda's
+        return os.fdopen(os.memfd_create("passphrase"), "rb")
+    return tempfile.TemporaryFile(dir="/dev/shm")
