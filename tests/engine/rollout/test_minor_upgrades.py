@@ -197,6 +197,13 @@ def waiting_member(machines: Machines, version: str) -> str:
     return next(one for one in ("m3", "m2", "m1") if version not in machines.run(one, "readlink /opt/etcd/current/bin"))
 
 
+def fail_moves_of_the_leadership(program: Path) -> None:
+    """A kill could come after the move, and a leader with etcd 3.5 ends the downgrade within seconds."""
+    script = program / "etcd_cluster/operations/ssh/scripts/etcdctl.sh"
+    fault = '[[ "$ARGUMENTS" != move-leader* ]] || { echo the leader stays >&2; exit 1; }\n'
+    script.write_text(script.read_text().replace("\nlock\n", f"\nlock\n{fault}"))
+
+
 def lose_a_member_that_waits_for_its_restart(machines: Machines, version: str) -> None:
     machines.run(waiting_member(machines, version), "systemctl stop etcd && rm -r /opt/etcd/data/member")
 
@@ -232,10 +239,9 @@ def test_a_learner_that_0_3_0_has_added_in_a_downgrade_becomes_a_voter(
         set_members(stack, machines, {name: {} for name in ("m1", "m2", "m3")})
         stack.up()
         set_release(stack, FIRST, downgrade="3.5")
-        # Only the leader does not restart. A leader with etcd 3.5 would end the downgrade within seconds.
-        stack.configure({"pause_after": 2})
-        stack.up()
-        stack.configure({"pause_after": 0, "members": machines.config("ladder")["members"]})
+        fail_moves_of_the_leadership(stack.program)
+        assert "the leader stays" in stack.failed_up()  # only the leader has not restarted
+        stack.configure({"members": machines.config("ladder")["members"]})
         assert "m4 cannot be promoted" in stack.failed_up()
         lose_a_member_that_waits_for_its_restart(machines, FIRST)
 
