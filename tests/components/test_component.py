@@ -210,10 +210,17 @@ LATE_ADDRESSES = (
 )
 
 
+TWO_REPLACED = re.compile(
+    r"the change was refused\. No host was changed\.\n"
+    r"Cause: c: this run may replace the machines of m1, m3\..*one machine in each run",
+    re.DOTALL,
+)
+
+
 def test_a_preview_refuses_to_replace_two_machines_whose_addresses_it_does_not_know(program, refusal) -> None:
     state = state_of(program("cluster()"))
     text = refusal("REPLACED = {'m1', 'm3'}", *LATE_ADDRESSES, "cluster()", state=state)
-    assert re.search(r"Cause: c: this run may replace the machines of m1, m3\..*one machine in each", text, re.DOTALL)
+    assert TWO_REPLACED.match(text)
     other_key = f"HOSTS['m2']['host_key'] = {host_key(9)!r}"
     assert "machines of m1, m2." in refusal("REPLACED = {'m1'}", *LATE_ADDRESSES, other_key, "cluster()", state=state)
     program("REPLACED = {'m1'}", *LATE_ADDRESSES, "cluster()", state=state)
@@ -229,7 +236,7 @@ def test_in_the_plugin_only_one_machine_with_an_id_can_be_replaced_in_a_run(prog
     plugin = ("pulumi.runtime.settings.set_root_resource(None)", "HOSTS['m1']['machine_id'] = unknown('m1')")
     program(*plugin, "cluster()", state=state)
     text = refusal(*plugin, "HOSTS['m3']['machine_id'] = unknown('m3')", "cluster()", state=state)
-    assert re.search(r"Cause: c: this run may replace the machines of m1, m3\..*one machine in each", text, re.DOTALL)
+    assert TWO_REPLACED.match(text)
     assert "machine_id" not in text
 
 

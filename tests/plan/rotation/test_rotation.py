@@ -111,6 +111,9 @@ def test_a_search_that_found_clients_runs_again() -> None:
 def test_another_generation_is_refused_with_the_possible_ones(last: Rotation, generation: int, possible) -> None:
     refused = next_phase(last, generation, revoked=False)
     assert isinstance(refused, Refusal)
+    reasons = {"done": "the CAs have", "trust": "generation 1 is being replaced by"}
+    reason = reasons.get(last.phase, "certificates are already signed by")
+    assert refused.problem.endswith(f"{generation} is not possible, because {reason} generation {last.generation}.")
     for option, (purpose, value) in zip(refused.fix, possible.items(), strict=True):
         assert str(option).startswith(f"If you want to {purpose}, ")
         assert f"etcd-cluster:certificates.authority.generation {value} &&" in str(option)
