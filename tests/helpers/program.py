@@ -9,15 +9,18 @@ import runpy
 import subprocess
 import sys
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
+from contextlib import chdir, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 from unittest.mock import patch
 
 import pulumi
 from pulumi.runtime import mocks
 
+from etcd_cluster.components.bridge import local_commands
 from etcd_cluster.components.remote.shell_input import readable_input
 from etcd_cluster.state.recorded import COMPONENT
 from tests.helpers import forks
@@ -188,11 +191,20 @@ async def _run(monitor: Monitor, config: dict[str, Any], program: str, preview: 
         await pulumi.runtime.stack.run_pulumi_func(lambda: runpy.run_path(program, run_name="__main__"))
 
 
+@contextmanager
+def _scratch_checkout() -> Iterator[None]:
+    """Keep the program's files out of the real checkout, where root owns them after `sudo make up`."""
+    with TemporaryDirectory() as folder, chdir(folder), patch.object(local_commands, "CHECKOUT", Path.cwd()):
+        Path("tests").symlink_to(PROJECT / "tests")  # configurations name their files by relative paths
+        yield
+
+
 def _print_resources(
     config: dict[str, Any], outputs: dict[str, Any], path: str, preview: bool, slow: list[str]
 ) -> None:
     monitor = Monitor(outputs, slow)
-    asyncio.run(_run(monitor, config, path, preview))
+    with _scratch_checkout():
+        asyncio.run(_run(monitor, config, path, preview))
     resources = {name: vars(resource) for name, resource in monitor.program.items()}
     sys.stdout.write(json.dumps(resources, default=str))
 
