@@ -8,6 +8,17 @@ from tests.engine.conftest import Machines
 from tests.engine.helpers.mixups import refused_edit, swap_forwarded_ports, swap_ssh_settings, text_of
 from tests.engine.helpers.stack import Stack
 
+DISK = "/etc /home /opt /root /usr /var"
+# The kernel refuses to make / itself read-only while any process writes to it. A new mount has no writers.
+MAKE_READ_ONLY = f"""set -e
+mkdir /run/disk
+mount --bind --make-private / /run/disk
+mount -o remount,bind,ro /run/disk
+for place in {DISK}; do mount --bind /run/disk$place $place; done
+umount /run/disk
+rmdir /run/disk
+"""
+
 
 def test_a_mix_up_of_two_hosts_is_reported_as_such(cluster: Stack, machines: Machines) -> None:
     swap_ssh_settings(cluster, machines)
@@ -23,11 +34,12 @@ def test_a_refused_address_replaces_no_certificate(cluster: Stack, machines: Mac
 
 @pytest.mark.soak
 def test_a_read_only_disk_gets_the_same_fix_from_status_and_up(cluster: Stack, machines: Machines) -> None:
-    machines.run("m2", "systemctl stop etcd && mount -o remount,bind,ro / && (systemctl start etcd || true)")
+    machines.run("m2", "systemctl stop etcd")
+    machines.run("m2", f"{MAKE_READ_ONLY}systemctl start etcd || true")
     try:
         outputs = [cluster.attempt_operation("status").stdout for _ in range(4)] + [cluster.failed_up()]
     finally:
-        machines.run("m2", "mount -o remount,bind,rw /")
+        machines.run("m2", f"umount --lazy {DISK}")
     for output in map(text_of, outputs):
         assert "is read-only" in output, output
         assert "mount it for writing" in output, output
