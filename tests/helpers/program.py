@@ -194,6 +194,7 @@ async def _run(monitor: Monitor, config: dict[str, Any], program: str, preview: 
 @contextmanager
 def _scratch_checkout() -> Iterator[None]:
     """Keep the program's files out of the real checkout, where root owns them after `sudo make up`."""
+    assert local_commands.CHECKOUT.samefile(PROJECT)  # the patch must not hide a wrong value
     with TemporaryDirectory() as folder, chdir(folder), patch.object(local_commands, "CHECKOUT", Path.cwd()):
         Path("tests").symlink_to(PROJECT / "tests")  # configurations name their files by relative paths
         yield
