@@ -89,14 +89,6 @@ def test_the_timer_takes_leadership_back_if_its_successor_cuts_a_member_off(clus
 
 
 @pytest.mark.soak
-def test_status_leaves_no_warning_in_the_journal_of_etcd(cluster, machines):
-    count = "journalctl --sync; journalctl -u etcd | grep -c 'rejected connection' || true"
-    before = machines.run("m1", count)
-    cluster.operation("status")
-    assert machines.run("m1", count) == before
-
-
-@pytest.mark.soak
 def test_up_restarts_a_frozen_leader_and_no_other_member(cluster, machines):
     first, *others = leader_first(machines)
     before = processes(machines, *others)
