@@ -58,6 +58,14 @@ RELEASED_MODELS = {
     released.FIFTH: MODELS_IN_OPERATIONS | RELEASED_FIX,
     released.SIXTH: MODELS_IN_OPERATIONS | RELEASED_FIX,
     released.SEVENTH: MODELS_IN_OPERATIONS | {"fix": "etcd_cluster.operations.state.fixes:FixOption"},
+    released.EIGHTH: {
+        "observe": "etcd_cluster.state.observed:Observation",
+        "status": "etcd_cluster.cli.status.model:ClusterStatus",
+        "preflight": "etcd_cluster.preflight.finding:Finding",
+        "backups": "etcd_cluster.state.backups.reports:Backup",
+        "drill": "etcd_cluster.state.backups.reports:Drill",
+        "fix": "etcd_cluster.advice.fixes:FixOption",
+    },
 }
 PRINT_SCHEMAS = """
 import json, pkgutil, sys
@@ -154,7 +162,7 @@ def current_keys() -> set[str]:
     return printed_keys(released.PROJECT, MODELS | FIX)
 
 
-@pytest.fixture(scope="module", params=[released.SIXTH, released.SEVENTH], ids=released.VERSIONS.get)
+@pytest.fixture(scope="module", params=[released.SIXTH, released.SEVENTH, released.EIGHTH], ids=released.VERSIONS.get)
 def release(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
     return released.checkout(tmp_path_factory.mktemp("release"), request.param)
 
@@ -183,12 +191,13 @@ def test_manual_actions_keep_the_names_of_their_tasks(release: Path) -> None:
 
 
 @pytest.mark.slow
-def test_the_schema_for_editors_keeps_its_file_name_and_its_keys(tmp_path: Path) -> None:
+@pytest.mark.parametrize("commit", [released.SEVENTH, released.EIGHTH], ids=released.VERSIONS.get)
+def test_the_schema_for_editors_keeps_its_file_name_and_its_keys(commit: str, tmp_path: Path) -> None:
     def schema_keys(program: Path) -> set[str]:
         name, schema = printed_json(program, PRINT_EDITOR_SCHEMA)
         return set(keys(name, schema, schema.get("$defs") or schema.get("definitions", {})))
 
-    previous = schema_keys(released.checkout(tmp_path, released.SEVENTH))
+    previous = schema_keys(released.checkout(tmp_path, commit))
     assert "etcd-cluster.schema.json.config.etcd-cluster:settings.heartbeat_interval: ['string', 'number']" in previous
     assert sorted(previous - schema_keys(released.PROJECT)) == []
 

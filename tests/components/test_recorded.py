@@ -11,7 +11,7 @@ from etcd_cluster.version import VERSION
 from tests.components.recorded import released
 from tests.components.stacks import PREVIOUS, RELEASE, VIRTUAL, existing, host_key, virtual
 from tests.helpers.program import run, run_release
-from tests.helpers.released import SEVENTH, SIXTH, VERSIONS, checkout
+from tests.helpers.released import EIGHTH, SEVENTH, SIXTH, VERSIONS, checkout
 
 # Written once, by the program of 39062f2: `released` of its resources. Never write it again.
 GOLDEN = Path(__file__).parent / "golden/recorded.json"
@@ -25,6 +25,7 @@ PROGRAMS: dict[str, dict[str, Any]] = {
     },
     "VMs": VIRTUAL | {"members": virtual("m1", "m2", "m3"), "certificates": {"clients": ["backup"]}},
 }
+TIMING = {"heartbeat_interval": "200ms", "election_timeout": "2s"}  # an input of the preflight, since 0.7.0
 
 
 # The directory with the settings and scripts of a member: another script changes its name, and restarts no member.
@@ -46,8 +47,8 @@ def test_a_stack_of_the_first_release_keeps_all_its_resources(of: str) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("commit", "settings"),
-    [(SIXTH, {}), (SEVENTH, {"heartbeat_interval": "200ms", "election_timeout": "2s"})],  # an input of the preflight
-    ids=["0.6.0", "0.7.0"],
+    [(SIXTH, {}), (SEVENTH, TIMING), (EIGHTH, TIMING)],
+    ids=["0.6.0", "0.7.0", "0.8.0"],
 )
 def test_vms_of_a_release_keep_their_resources_and_their_reserved_addresses(
     commit: str, settings: dict[str, str], tmp_path: Path

@@ -15,7 +15,7 @@ from tests.engine.helpers.members import etcdctl, ids, named, processes, set_mem
 from tests.engine.helpers.sshd import PROXY
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
 from tests.helpers.company_ca import LAST_CA, root_ca
-from tests.helpers.released import FIFTH, FOURTH, SECOND, SEVENTH, SIXTH, THIRD, checkout
+from tests.helpers.released import EIGHTH, FIFTH, FOURTH, SECOND, SEVENTH, SIXTH, THIRD, VERSIONS, checkout
 from tests.soak.events import DAMAGE
 
 ELSEWHERE = ("/usr/local/bin", "/etc/systemd/system", "/etc/chrony", "/root")
@@ -272,27 +272,34 @@ def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_it
 
 
 @pytest.mark.usefixtures("the_lab")
-def test_a_stack_of_the_seventh_release_keeps_its_members_its_preflight_and_its_backup(
-    tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+@pytest.mark.parametrize(
+    ("commit", "updated"),
+    [
+        # The installations lose advice that fits only a bucket.
+        pytest.param(SEVENTH, {f"test-{name}-install" for name in NAMES}, marks=pytest.mark.soak, id="0.7.0"),
+        pytest.param(EIGHTH, set(), id="0.8.0"),
+    ],
+)
+def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_backup(
+    commit: str, updated: set[str], tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     lab("restic")
     settings = {"heartbeat_interval": "200ms", "election_timeout": "2s"}  # the preflight records the heartbeat
     with made("released") as machines:
-        stack = Stack("released-7", tmp_path, machines.config("test", backup=BACKUP, settings=settings))
+        stack = Stack(f"released-{commit[:8]}", tmp_path, machines.config("test", backup=BACKUP, settings=settings))
         stack.secret("ssh.private_key", machines.key)
-        stack.program = checkout(tmp_path_factory.mktemp("seventh"), SEVENTH)
+        stack.program = checkout(tmp_path_factory.mktemp("release"), commit)
         stack.up()
         before, running = stack.outputs(), processes(machines, *NAMES)
-        assert before["etcd_cluster_version"] == "0.7.0"
+        assert before["etcd_cluster_version"] == VERSIONS[commit]
         stored = json.loads(stack.operation("backup", "--json").stdout)["id"]
 
         stack.program = PROJECT
         stack.operation("status")
         preview = stack.pulumi("preview")
         assert not re.search("(restart|remove) m|to (create|replace|delete)", preview)
-        # The first records the version of the program. The others remove advice that fits only a bucket.
-        updated = {"test-client-files", *(f"test-{name}-install" for name in NAMES)}
-        assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == updated
+        expected = {"test-client-files", *updated}  # the first records the version of the program
+        assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == expected
         stack.up()
         stack.pulumi("preview", "--expect-no-changes")
         after = stack.outputs()
@@ -305,14 +312,15 @@ def test_a_stack_of_the_seventh_release_keeps_its_members_its_preflight_and_its_
 
 @pytest.mark.soak
 @pytest.mark.usefixtures("the_lab")
-def test_destroy_removes_a_cluster_of_the_seventh_release_without_an_up(
-    tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+@pytest.mark.parametrize("commit", [SEVENTH, EIGHTH], ids=VERSIONS.get)
+def test_destroy_removes_a_cluster_of_a_recent_release_without_an_up(
+    commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
-    """Its recorded commands name modules that have moved since."""
+    """The recorded commands run the current code. Those of 0.7.0 name modules that have moved since."""
     with made("released", 1) as machines:
-        stack = Stack("released-7", tmp_path, machines.config("test"))
+        stack = Stack(f"released-{commit[:8]}", tmp_path, machines.config("test"))
         stack.secret("ssh.private_key", machines.key)
-        stack.program = checkout(tmp_path_factory.mktemp("seventh"), SEVENTH)
+        stack.program = checkout(tmp_path_factory.mktemp("release"), commit)
         stack.up()
         stack.program = PROJECT
         stack.remove()
