@@ -19,6 +19,8 @@ from tests.helpers.desired_states import desired
 from tests.helpers.directory import CLUSTER_FILES, Place
 
 WRITE = Path(__file__).parents[3] / "etcd_cluster/etcd/textfile/write"
+DIGEST = "0123456789abcdef"
+TOKEN = "c-stamp-restored-20260101T000000Z-0c5e1f2a"
 OURS = "# Put here by etcd-cluster; and so on\n[Service]\n"
 
 
@@ -27,18 +29,20 @@ def place(tmp_path: object) -> Place:
     made = Place(tmp_path)  # type: ignore[arg-type]
     made.settings("s")
     made.upload("settings/s/etcd.service", OURS)
+    for store in ("releases/1", "settings/s", "credentials/c"):
+        made.upload(f"{store}/.sums", "x")
     assert made.run("bootstrap", **REVISION, **CLUSTER_FILES | {"FIREWALL_SERVICE": OURS}).returncode == 0
     made.upload("data/member/wal/0.wal", "x")
     made.upload("backup/bin/check", "x")
     for unit in ("etcd-backup.service", "etcd-backup.timer"):
         (made.root.parent / unit).write_text(OURS)
-    (made.root / "proved").symlink_to("revisions/one")
+    (made.root / "proved").symlink_to(f"revisions/{DIGEST}")
     (made.root / "data/.keep").unlink()
     return made
 
 
 REVISION = {
-    "REVISION": "one",
+    "REVISION": DIGEST,
     "SETTINGS": "s",
     "CREDENTIALS": "c",
     "RELEASE": "1",
@@ -85,15 +89,15 @@ def test_an_incomplete_upload_is_deleted(place: Place) -> None:
 
 def test_nothing_stays_if_the_data_are_deleted_too(place: Place) -> None:
     place.upload("data/left-20260101T000000Z/wal/0.wal", "x")
-    place.upload("snapshots/before.db", "x")
+    place.upload("snapshots/before-etcd-3.6.db", "x")
     assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").returncode == 0
     assert not place.root.exists()
 
 
 def test_the_copies_of_a_restore_are_deleted_and_the_data_before_it_are_archived_data(place: Place) -> None:
-    for name in ("restore/etcd.db", "data/restored-c-1/member/snap/db", "data/restored-c-2.new/x", "data/rescue/x"):
+    for name in ("restore/etcd.db", f"data/restored-{TOKEN}/member/x", f"data/restored-{TOKEN}.new/x", "data/rescue/x"):
         place.upload(name, "a copy")
-    place.upload("data/before-c-1/wal/0.wal", "x")
+    place.upload(f"data/before-{TOKEN}/wal/0.wal", "x")
     place.upload("snapshots/rescued.db", "x")
     assert place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stderr == ""
     assert sorted(path.name for path in place.root.iterdir()) == ["data", "snapshots"]
@@ -123,7 +127,7 @@ def test_a_host_of_another_stack_is_not_changed(place: Place) -> None:
 
 
 def test_a_host_whose_member_was_renamed_is_not_changed(place: Place) -> None:
-    place.upload("revisions/one/cfg/etcd.yml", 'name: "m1"\ndata-dir: "/opt/etcd/data"\n')
+    place.upload(f"revisions/{DIGEST}/cfg/etcd.yml", 'name: "m1"\ndata-dir: "/opt/etcd/data"\n')
     done = place.run("uninstall", DATA="delete", TOKEN_PREFIX="c-stamp", MEMBER="a")
     assert (done.returncode, done.stdout) == (0, "m1\n")
     assert (place.root / "data/member/wal/0.wal").exists()
@@ -147,6 +151,40 @@ def test_files_of_other_programs_stay(tmp_path: object) -> None:
     assert (place.root / "backup/monday.db").exists()
     assert (place.root / "restore/monday.db").exists()
     assert "disable" not in (place.bin / "systemctl.log").read_text()
+
+
+@pytest.mark.parametrize(
+    "theirs",
+    [
+        "releases/v3.5.9/etcd",
+        "releases/3.5.9-20240101/etcd",
+        "releases/etcd.tar.gz",
+        "settings/etcd.yml",
+        "credentials/server.key",
+        "revisions/2024/etcd.yml",
+        "snapshots/monday.db",
+        "snapshots/before-migration.db",
+        "data/restored-monday/member/snap/db",
+        "data/before-upgrade/snap/db",
+        "data/left-over/snap/db",
+    ],
+)
+def test_only_our_own_files_leave_a_shared_directory(place: Place, theirs: str) -> None:
+    place.upload(theirs, "theirs")
+    place.upload(f"credentials/{DIGEST}-former.new/server.key", "of an interrupted run")
+    place.upload("credentials/.incoming.AbCdEf/server.key", "of an interrupted run")
+    place.upload("snapshots/before-adoption.db", "x")
+    done = place.run("uninstall", DATA="delete", TOKEN_PREFIX="")
+    assert (done.stdout, done.stderr) == ("", "")
+    assert [path for path in place.root.rglob("*") if not path.is_dir()] == [place.root / theirs]
+
+
+@pytest.mark.parametrize("link", ["cfg", "ssl", "check", "current", "proved"])
+def test_a_link_of_an_etcd_that_was_given_back_stays(place: Place, link: str) -> None:
+    (place.root / link).unlink()
+    (place.root / link).symlink_to(place.bin)
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").stderr == ""
+    assert [path.name for path in place.root.iterdir()] == [link]
 
 
 def warnings_after(place: Place, program: str, argument: str) -> str:

@@ -2,7 +2,8 @@
 # Uninstalls etcd from the host of MEMBER. If the host now belongs to another stack (its token does
 # not begin with TOKEN_PREFIX), or to another member, this script changes nothing and prints
 # 'foreign' or the name of that member. With DATA 'keep', the data get a dated name; with 'delete'
-# they are deleted. Units that this program did not install stay.
+# they are deleted. Units and files that this program did not install stay: an etcd that was given
+# back after an adoption may use the same directories.
 # Prints 'failed PART ERROR' for each part that has failed, and 'kept PATH' for data that stay.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/firewall.sh"
@@ -35,11 +36,20 @@ remove_service() {
   remove_unit "$UNIT"
 }
 
+# A store has checksums. A file set, and a store that is incomplete, are recognized by their names.
+remove_installed() { # DIRECTORY
+  local entry
+  for entry in "$1"/*; do
+    if [[ -f "$entry/.sums" || "${entry##*/}" =~ ^[0-9a-f]{16}(-former|-new|\.new)*$ ]]; then rm -rf "$entry"; fi
+  done
+  rm -rf "$1"/.incoming.*
+  rmdir "$1" 2>/dev/null || true
+}
+
 remove_keys() {
-  local places=("$ROOT/credentials")
+  remove_installed "$ROOT/credentials"
   # Without bin/check, this program has not created the directory.
-  [[ ! -e "$ROOT/backup/bin/check" ]] || places+=("$ROOT/backup")
-  rm -rf "${places[@]}"
+  [[ ! -e "$ROOT/backup/bin/check" ]] || rm -rf "$ROOT/backup"
 }
 
 remove_firewall() {
@@ -52,19 +62,26 @@ remove_firewall() {
 
 remove_link() { [[ "$(readlink "$WRAPPER" || true)" != "$ROOT/"* ]] || rm "$WRAPPER"; }
 
+delete_archives() { # only those with the names that this program and its manual choose
+  rm -rf "$ROOT"/data/{left-*Z,before-*restored-*,before-recovery}
+  rm -f "$ROOT"/snapshots/{before-{adoption,compaction,{downgrade-to,etcd}-3.*},last,rescued}.db{,.new,.new.part}
+  rmdir "$ROOT/snapshots" 2>/dev/null || true
+}
+
 archive_or_delete_data() {
-  # Data with these names and snapshots were always created by this program.
-  rm -rf "$ROOT"/data/{restored-*,rescue} "$ROOT/key-source" # copies of other data
-  if [[ "$DATA" == delete ]]; then rm -rf "$ROOT"/data/{left,before}-* "$ROOT/snapshots"; fi
+  rm -rf "$ROOT"/data/{restored-*restored-*,rescue} "$ROOT/key-source" # copies of other data
+  [[ "$DATA" != delete ]] || delete_archives
   # Without one of these files, the data were not created by this program.
   [[ -e "$ROOT/initial.yml" || -e "$ROOT/identity.json" ]] || return 0
   if [[ "$DATA" == delete ]]; then rm -rf "$ROOT/data/member"; else archive_data; fi
 }
 
 remove_files() {
-  local link
-  for link in cfg ssl check; do [[ ! -L "$ROOT/$link" ]] || rm "$ROOT/$link"; done
-  rm -rf "$ROOT"/{current,proved,revisions,settings,releases}
+  local place
+  for place in "$ROOT"/{cfg,ssl,check,current,proved}; do
+    [[ ! "$(readlink "$place")" =~ ^(current/(cfg|ssl|settings/check)|revisions/[0-9a-f]{16})$ ]] || rm "$place"
+  done
+  for place in "$ROOT"/{revisions,settings,releases}; do remove_installed "$place"; done
   [[ ! -e "$ROOT/defrag/.bundle" ]] || rm -rf "$ROOT/defrag"
   if [[ -e "$ROOT/textfile/write" ]]; then
     "$ROOT/textfile/write" remove || true # node_exporter would serve the last values for ever

@@ -169,9 +169,11 @@ report_addresses() {
 }
 
 has_other_etcd() {
+  local binary
   [[ "$(exec ss -Hltnp "sport = :${PEER##*:}" 2>/dev/null)" =~ \"etcd\",pid=([0-9]+) ]] || return 1
-  # The member may have started after its unit was read.
-  [[ "$(exec readlink "/proc/${BASH_REMATCH[1]}/exe")" != "$REAL/releases/"* ]]
+  # The member may have started after its unit was read. Only our releases have checksums.
+  binary=$(exec readlink "/proc/${BASH_REMATCH[1]}/exe") || true
+  [[ "$binary" != "$REAL/releases/"* || ! -e "${binary%/*}/.sums" ]]
 }
 
 # `kubeadm reset` empties its default for the data of etcd, or the directory of a stacked etcd.
