@@ -96,6 +96,10 @@ SENTENCES = {
         "Check this host before a new member starts on it",
     ),
     "other_peer_url": Sentence("the member on this host does not have the peer URL {url}"),
+    "forced_cluster": Sentence(
+        "{path} sets force-new-cluster, so a start of etcd would remove all other members",
+        f"Remove that option{_AGAIN}",
+    ),
     "etcd_stopped": Sentence("etcd does not run on this host any more"),
     "wrong_read": Sentence("a read does not return what was just written"),
     "no_reboot": Sentence(

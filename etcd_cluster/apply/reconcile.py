@@ -20,6 +20,7 @@ from etcd_cluster.apply.client_hosts.waits import (
     wait_for_new_machines,
 )
 from etcd_cluster.apply.client_ports import PortWatch
+from etcd_cluster.apply.edits import EditNotice
 from etcd_cluster.apply.interrupt import Interrupts
 from etcd_cluster.apply.step import apply_step
 from etcd_cluster.common.copies import copy_with
@@ -216,6 +217,7 @@ async def _do_steps(
     has_begun = False
     surprises = 0
     ports = PortWatch(desired, hosts)
+    edits = EditNotice(desired, hosts)
     peer_urls = {member.peer_url for member in desired.voters}
     for turn in count():
         observation = await with_client_hosts(
@@ -246,6 +248,7 @@ async def _do_steps(
             return observation
         if turn == 0:
             _announce_plan(steps, observation, desired)
+        await edits.announce(steps, observation)
 
         interrupts.between_steps()
         with interrupts.idle():

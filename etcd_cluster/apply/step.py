@@ -61,7 +61,7 @@ async def apply_step(
     Raise OperationError if the step fails.
     """
     # Change the owner only now: an etcd that runs as the previous owner would lose access.
-    if _starts_etcd(step):
+    if starts_etcd(step):
         wrong_owners = [name for name in step.members if observation[name].has_wrong_owner]
         await run_on_hosts(hosts, wrong_owners, lambda _: Script("repair_owner"))
     if _is_adoption_step(step, observation):
@@ -108,7 +108,8 @@ def _is_adoption_step(step: Step, observation: Observation) -> bool:
     return isinstance(step, TakeOver | GiveBack | UpdatePeerUrls)
 
 
-def _starts_etcd(step: Step) -> bool:
+def starts_etcd(step: Step) -> bool:
+    """Return whether the step starts or restarts etcd.service on its members."""
     if isinstance(step, Roll):
         return step.restarted
     return isinstance(step, Start | StartLearner | SwitchFileSet | StartRestored | FinishAbort)

@@ -91,6 +91,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         lacks_user=MISSING_USER in values["missing"],
         runs_as_other=values["runs_as"] not in {"", "etcd"},
         disabled=tuple(values["disabled"].split()),
+        forcing_files=tuple(values["forcing"].splitlines()),
         files=files_digest(values["files"]),
         peers=members_in(values["peers"]),
         status=parse_status(values["status"]),

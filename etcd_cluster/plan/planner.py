@@ -21,6 +21,7 @@ from etcd_cluster.plan.bootstrap import finish_bootstrap, plan_bootstrap
 from etcd_cluster.plan.client_hosts.order import with_client_steps
 from etcd_cluster.plan.client_hosts.passwords import with_passwords_on_hosts
 from etcd_cluster.plan.firewall import with_firewall_step
+from etcd_cluster.plan.forced_cluster import refuse_forced_cluster
 from etcd_cluster.plan.installation import refuse_missing_files
 from etcd_cluster.plan.links import unless_links_block
 from etcd_cluster.plan.lost_quorum import refuse_unstarted_voters, restore_options
@@ -129,8 +130,12 @@ def refuse_replaced(
 
 
 def refuse_any_change(observation: Observation, desired: Desired) -> Refusal | None:
-    """Return a refusal if a restore is unfinished, or a host has foreign or unusable data."""
-    return refuse_during_restore(observation, desired) or refuse_hosts(observation, desired)
+    """Return a refusal if a restore is unfinished, or a host has unusable data or settings."""
+    return (
+        refuse_during_restore(observation, desired)
+        or refuse_hosts(observation, desired)
+        or refuse_forced_cluster(observation)
+    )
 
 
 def refuse_hosts(observation: Observation, desired: Desired) -> Refusal | None:
@@ -155,7 +160,7 @@ def refuse_foreign(observation: Observation, desired: Desired) -> Refusal | None
 
 def _plan_cluster(observation: Observation, desired: Desired) -> Plan | Refusal:
     if members_to_take_over(observation, desired):
-        return plan_adoption(observation, desired)
+        return refuse_forced_cluster(observation) or plan_adoption(observation, desired)
     return with_firewall_step(_plan_members(observation, desired), observation, desired)
 
 

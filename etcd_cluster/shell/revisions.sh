@@ -76,6 +76,6 @@ keep_last_three() {
   running=$(readlink "/proc/$(systemctl show -p MainPID --value etcd.service)/cwd" || true)
   find "$ROOT/revisions" -mindepth 1 -maxdepth 1 -type d -printf '%T@ %p\n' | sort -rn | tail -n +4 | cut -d' ' -f2- |
     while IFS= read -r old; do
-      case "${old##*/}" in "${last_good##*/}" | "${running##*/}") ;; *) rm -rf "$old" ;; esac
+      case "${old##*/}" in "${last_good##*/}" | "${running##*/}") ;; *) [[ ! -L "$old/settings" ]] || rm -rf "$old" ;; esac
     done
 }

@@ -2,6 +2,7 @@
 # Starts and stops etcd.service.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
+source "$LIBRARY/forced_cluster.sh"
 source "$LIBRARY/frozen.sh"
 source "$LIBRARY/units.sh"
 source "$LIBRARY/user_namespaces.sh"
@@ -32,6 +33,7 @@ adapt_unit() { # before etcd starts: the host may have changed since the last st
 }
 
 start_etcd() { # does not wait: etcd is ready only when the cluster has quorum
+  require_no_forced_cluster
   stop_if_frozen
   mount_data
   enable_unit etcd.service
@@ -41,6 +43,7 @@ start_etcd() { # does not wait: etcd is ready only when the cluster has quorum
 }
 
 restart_etcd() {
+  require_no_forced_cluster
   stop_if_frozen
   systemctl reset-failed etcd.service 2>/dev/null || true
   systemctl restart --no-block etcd.service

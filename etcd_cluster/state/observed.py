@@ -171,6 +171,8 @@ class ObservedHost(Record):
     lacks_user: bool = Field(default=False, exclude=True)  # kept if a preview clears `missing`
     runs_as_other: bool = Field(default=False, exclude=True)  # the etcd user's ID has changed
     disabled: tuple[str, ...] = Field(default=(), exclude_if=not_)  # our units that are not enabled
+    # The files that enable force-new-cluster for the next start.
+    forcing_files: tuple[str, ...] = Field(default=(), exclude_if=not_)
 
     # Digest of the files in etcd/firewall.py. Empty if one is missing or the rules are not loaded.
     files: str

@@ -41,7 +41,15 @@ def hopeless(one: Cluster) -> Iterator[str]:
         yield "a change without quorum, and a member is stopped"
     elif not one.quorum and _never_again(one):
         yield "too many members lost their data"
+    yield from _maybe_expelled(one)
     yield from _illegal(one)
+
+
+def _maybe_expelled(one: Cluster) -> Iterator[str]:
+    for number in one.target.members:
+        host = one.hosts[number - 1]
+        if len(one.voters) == 1 and host.data and host.identity and not one.entry(number):
+            yield f"m{number} has data, and its removal looks like a start of the only voter with force-new-cluster"
 
 
 def _bootstrapped_with_members(one: Cluster) -> bool:

@@ -96,7 +96,7 @@ WITHOUT_CASE = {
         "two_clusters other_bootstrap data_from_before_restore refuse_replacing_only_voter refuse_lock_out "
         "refuse_running_copies refuse_missing_password refuse_password_change bootstrap_interrupted "
         "data_lost_during_bootstrap members_changed_during_bootstrap release_changed_during_bootstrap foreign_etcd "
-        "foreign_data _refuse_blind_bootstrap"
+        "foreign_data _refuse_blind_bootstrap refuse_expelled refuse_forced_cluster"
     ),
     "the preview only warns, because a host is unreachable or lacks files, or it is an error of another command": (
         "nothing_to_plan_from unreachable_before_bootstrap unreachable_host unreachable_newcomer refuse_missing_files "

@@ -22,7 +22,7 @@ CASES = {
     "the user etcd does not get its files back": Case(
         events.the_user_is_deleted,
         0,
-        {"apply.step._starts_etcd": lambda _: False},
+        {"apply.step.starts_etcd": lambda _: False},
         "law 4",
     ),
     "a host that was reinstalled with its previous key gets no installation": Case(

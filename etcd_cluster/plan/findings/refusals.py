@@ -4,12 +4,17 @@ from collections.abc import Collection, Iterable
 
 from etcd_cluster.advice.fixes import Fix
 from etcd_cluster.advice.health_issue import HealthIssue
-from etcd_cluster.plan.findings.next_boot import boot_findings
+from etcd_cluster.etcd import paths
+from etcd_cluster.plan.findings.next_boot import boot_findings, changed_files
+from etcd_cluster.plan.findings.unchecked import unchecked_findings
 from etcd_cluster.plan.refusals import after_repair
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.finding import ClusterFinding
+from etcd_cluster.state.inspection import Inspection
 from etcd_cluster.state.links import client_port_findings
 from etcd_cluster.state.observed import Observation
+
+DROP_INS = f"{paths.UNIT}.d/"
 
 
 def refuse_findings(problem: str, found: Iterable[ClusterFinding]) -> Refusal | None:
@@ -34,8 +39,24 @@ def refuse_reboots(observation: Observation, names: Collection[str]) -> Refusal 
     """Return a refusal if rebooting the hosts `names` could make etcd unavailable to clients.
 
     That is the case if etcd on one of these hosts would not serve after a reboot, or if another
-    member's client port is unreachable.
+    member's client port is unreachable. A reboot has no rollback, so it is also refused if
+    installed files were changed or not checked. Drop-ins are allowed: no setting replaces them.
     """
     found = [one for one in boot_findings(observation) if one.members[0] in names]
     found += [one for one in client_port_findings(observation) if set(one.members) != set(names)]
-    return refuse_findings("a reboot would make a member unavailable to its clients.", found)
+    return refuse_findings(
+        "a reboot would make a member unavailable to its clients.", found
+    ) or _refuse_unchecked_files(observation, names)
+
+
+def _refuse_unchecked_files(observation: Observation, names: Collection[str]) -> Refusal | None:
+    inspections = {}
+    for name, inspection in observation.inspections.items():
+        if name in names:
+            changed = (path for path in inspection.changed if not path.startswith(DROP_INS))
+            inspections[name] = Inspection(changed=tuple(changed), problem=inspection.problem)
+    files = Observation(hosts=observation.hosts, inspections=inspections)
+    return refuse_findings(
+        "after a reboot, etcd would start with files that have passed no health check.",
+        [*changed_files(files), *unchecked_findings(files)],
+    )

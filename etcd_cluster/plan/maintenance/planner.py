@@ -12,6 +12,7 @@ from etcd_cluster.advice.fixes import AGAIN, UP, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan import refusals
 from etcd_cluster.plan.alarms import refuse_alarms
+from etcd_cluster.plan.forced_cluster import refuse_forced_cluster
 from etcd_cluster.plan.links import unless_links_block
 from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.maintenance.steps import Compact, Defragment, Reboot, SaveSnapshot, TryWrite
@@ -95,7 +96,8 @@ def plan_reboot(
     tolerated: set[str] = set()
     if len(unhealthy) == 1:
         tolerated = unhealthy.intersection(remaining, observation.reached)
-    if refusal := _refuse_unhealthy(observation, desired, tolerated):
+    refusal = _refuse_unhealthy(observation, desired, tolerated)
+    if refusal := refusal or refuse_forced_cluster(observation):
         return refusal
     if untested := [
         name for name in remaining if observation[name].current != observation[name].last_good

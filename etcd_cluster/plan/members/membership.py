@@ -1,5 +1,6 @@
 """Plans the steps that make a running cluster's member list match the configuration. Pure."""
 
+from etcd_cluster.plan.forced_cluster import refuse_expelled
 from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.members import membership_refusals
 from etcd_cluster.plan.members.join import JoinRule, plan_join
@@ -37,6 +38,8 @@ def plan_joins(
     `rule` is an additional check that can refuse a join. If one member is refused but another has
     steps, return the steps, because they may remove the reason for the refusal.
     """
+    if expelled := refuse_expelled(observation, desired, names):
+        return expelled
     steps: list[Step] = []
     first_refusal: Refusal | None = None
     for name in _join_order(observation, desired, names):

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable
 
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.plan.forced_cluster import refuse_forced_cluster
 from etcd_cluster.plan.links import refuse_interruption
 from etcd_cluster.plan.members import membership_refusals
 from etcd_cluster.plan.questions import is_checked, names_of, quorum_of, voting_entries
@@ -34,6 +35,8 @@ def refuse_stop(
     own_url = desired.member(name).client_url
     if not (desired.known_cluster or observation.identities or observation.statuses):
         return None  # no cluster was ever in use
+    if forced := refuse_forced_cluster(observation):
+        return forced  # a replaced VM can keep its files
     if _is_seen_down(observation, name):
         return None  # this etcd does not vote
     if not observation.has_quorum:

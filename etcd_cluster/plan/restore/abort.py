@@ -7,6 +7,7 @@ host aborts.
 from collections.abc import Collection
 
 from etcd_cluster.advice.fixes import fix_option
+from etcd_cluster.plan.forced_cluster import refuse_forced_cluster
 from etcd_cluster.plan.questions import restoring_members, with_only
 from etcd_cluster.plan.refusals import refusal
 from etcd_cluster.plan.restore.participants import refuse_unreachable_hosts, refuse_wrong_lost
@@ -56,6 +57,8 @@ def plan_abort(observation: Observation, desired: Desired) -> Plan | Refusal:
     begun = restoring_members(observation)
     if not begun:
         return ()
+    if forced := refuse_forced_cluster(observation):
+        return forced
     waiting = tuple(name for name in begun if undo_state(observation[name]) != "returned")
     steps: list[Step] = []
     if running := tuple(name for name in waiting if not _is_stopped_for_abort(observation[name])):

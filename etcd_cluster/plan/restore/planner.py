@@ -15,6 +15,7 @@ from collections.abc import Collection
 from etcd_cluster.plan.accounts.order import plan_restored_accounts
 from etcd_cluster.plan.accounts.steps import CompareAccounts
 from etcd_cluster.plan.firewall import restore_firewall
+from etcd_cluster.plan.forced_cluster import refuse_forced_cluster
 from etcd_cluster.plan.lost_quorum import newest_member
 from etcd_cluster.plan.questions import restoring_members
 from etcd_cluster.plan.restore.participants import refuse_unreachable_hosts
@@ -78,7 +79,7 @@ def plan_restore(
         *_replace_steps(observation, desired, waiting, snapshot),
         *_start_steps(observation, desired, replaced),
     )
-    return _with_last_steps(steps, observation, desired)
+    return refuse_forced_cluster(observation) or _with_last_steps(steps, observation, desired)
 
 
 def plan_preparation(

@@ -6,6 +6,7 @@
 source "$LIBRARY/checksums.sh"
 source "$LIBRARY/data.sh"
 source "$LIBRARY/files.sh"
+source "$LIBRARY/forced_cluster.sh"
 source "$LIBRARY/links.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/sandbox.sh"
@@ -30,6 +31,7 @@ require_space() { # DIRECTORY BYTES
 
 copy_data() {
   if [[ "$state" == *ing ]]; then # without quorum, etcd never becomes active
+    require_no_forced_cluster
     stopped=yes
     systemctl stop etcd.service
   fi

@@ -1,11 +1,13 @@
 # shellcheck shell=bash
 # Stops the member, and reboots its host. It is one script, so that a killed run leaves no stopped
 # member.
+source "$LIBRARY/forced_cluster.sh"
 source "$LIBRARY/frozen.sh"
 source "$LIBRARY/locks.sh"
 
 lock
 lock_maintenance
+require_no_forced_cluster
 trap '' HUP PIPE
 systemctl enable --quiet --no-reload etcd.service
 stop_if_frozen

@@ -69,6 +69,16 @@ print_changed_files() {
   [[ ! -d "$UNIT.d" ]] || find "$UNIT.d" -type f ! -name revision.conf -printf 'changed %p\n'
 }
 
+# Edits that `status` does not report: a package may own such a drop-in, and only a run can write
+# initial.yml again.
+print_other_edits() {
+  local file
+  for file in {/run,/usr/local/lib,/usr/lib}/systemd/system/etcd.service.d/*.conf; do
+    [[ ! -f "$file" ]] || echo "edited $file"
+  done
+  ! grep -qsvE '^(initial-|#|$)' "$ROOT/initial.yml" || echo "edited $ROOT/initial.yml"
+}
+
 read_journal() { # journalctl also fails when `head` has enough, but then nothing reads that line
   journalctl -u etcd.service --no-pager -o short-unix --reverse --since=-1h ||
     echo "unchecked journal 'journalctl' fails with exit code $?"
@@ -125,6 +135,7 @@ if [[ "$unit" =~ NRestarts=([0-9]+) ]]; then echo "restarts ${BASH_REMATCH[1]}";
 sed -n 's/^quota-backend-bytes: /quota /p' "$file_set/cfg/etcd.yml" || true
 print_certificates
 print_changed_files
+print_other_edits
 print_unreadable_files
 print_passing_mount
 print_passing_ports

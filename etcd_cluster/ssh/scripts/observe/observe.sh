@@ -5,6 +5,7 @@
 # program for work that the shell can do itself. In a subshell, `exec` saves a process.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/etcdctl.sh"
+source "$LIBRARY/forced_cluster.sh"
 source "$LIBRARY/frozen.sh"
 source "$LIBRARY/host_firewall_state.sh"
 source "$LIBRARY/hosts_block.sh"
@@ -250,6 +251,8 @@ report running "$running"
 report wrong_owner "$wrong_owner"
 report runs_as "$runs_as"
 report missing "$missing"
+find_forcing_files
+report forcing "$FORCING"
 report_disabled_units
 report_addresses
 compgen -G "$ROOT/releases/*/etcd" >/dev/null || report installed no
