@@ -6,7 +6,7 @@ Only their owner can read them, and git ignores them.
 import hashlib
 import os
 from collections.abc import AsyncGenerator
-from contextlib import aclosing
+from contextlib import aclosing, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import BinaryIO
@@ -32,7 +32,8 @@ async def save_snapshot(path: Path, parts: AsyncGenerator[bytes]) -> None:
     except OSError as error:
         raise _write_error(path, error) from None
     finally:
-        incomplete.unlink(missing_ok=True)
+        with suppress(OSError):  # on a read-only file system, this fails even for a missing file
+            incomplete.unlink()
 
 
 async def _write_and_verify(file: BinaryIO, parts: AsyncGenerator[bytes]) -> None:
