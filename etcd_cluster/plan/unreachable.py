@@ -13,6 +13,7 @@ from etcd_cluster.plan.questions import (
     names_of,
     quorum_of,
     repairable_voters,
+    restoring_members,
 )
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.alarms import cluster_alarms, ended_alarms, without_quota
@@ -28,8 +29,11 @@ ALLOW_INTERRUPTION = "--allow-interruption"
 def can_skip_unreachable(observation: Observation, desired: Desired) -> bool:
     """Return whether a run can continue without the unreachable members.
 
-    They must all be voters, the others must be a healthy quorum, and no member may be leaving.
+    They must all be voters, the others must be a healthy quorum, no member may be leaving, and no
+    restore may be unfinished.
     """
+    if restoring_members(observation):
+        return False
     entries = [listed_entry(observation, desired, name) for name in observation.why_unreachable]
     if not all(entry and not entry.learner for entry in entries) or leaving_urls(
         observation, desired

@@ -44,6 +44,13 @@ def reinstall_and_write_key(world: World, name: str) -> None:
     world.configuration = world.configuration.with_member(Declared(name, key=2))
 
 
+def test_pulumi_up_does_not_skip_an_unreachable_host_during_an_unfinished_restore() -> None:
+    world = restore_killed_when(lambda one: one.machines["m1"].restore.undo == "impossible", cluster_with_backup())
+    world.machines["m2"].power = "silent"
+    assert "the restore of c is not finished" in command(world, *UP_WITHOUT_PREVIEW).words
+    assert_leads_out(world)
+
+
 def test_the_only_restored_member_is_kept_although_its_join_was_refused_before() -> None:
     world = cluster_with_backup(1)
     add_m4(world)
