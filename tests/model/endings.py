@@ -41,15 +41,16 @@ def hopeless(one: Cluster) -> Iterator[str]:
         yield "a change without quorum, and a member is stopped"
     elif not one.quorum and _never_again(one):
         yield "too many members lost their data"
-    yield from _maybe_expelled(one)
+    yield from (f"the user must decide about the data of m{number}" for number in maybe_expelled(one))
     yield from _illegal(one)
 
 
-def _maybe_expelled(one: Cluster) -> Iterator[str]:
+def maybe_expelled(one: Cluster) -> Iterator[int]:
+    """Members with data whose removal looks like a start of the only voter with force-new-cluster."""
     for number in one.target.members:
         host = one.hosts[number - 1]
         if len(one.voters) == 1 and host.data and host.identity and not one.entry(number):
-            yield f"m{number} has data, and its removal looks like a start of the only voter with force-new-cluster"
+            yield number
 
 
 def _bootstrapped_with_members(one: Cluster) -> bool:

@@ -10,7 +10,7 @@ from etcd_cluster.plan.steps import Plan, Refusal
 from tests.model.cluster import Cluster, DesiredMember
 from tests.model.comings import Doing
 from tests.model.effects import doing
-from tests.model.endings import endangered, healed, hopeless
+from tests.model.endings import endangered, healed, hopeless, maybe_expelled
 from tests.model.invariants import broken
 from tests.model.seen import Look, look, observation, wanted
 from tests.model.verdicts import disorder, matches_configuration, unclear
@@ -81,6 +81,9 @@ class Search:
                 continue
             reached[one] = left
             waiting.extendleft((other, left) for other in self.after(one).all)
+            for number in maybe_expelled(one):  # the user follows the fix, which is no disturbance
+                stopped = one.put(number, wanted=False, running=None, opened=False)
+                waiting.appendleft((stopped.put(number, data=None, identity=None), left))
             if left:
                 waiting.extend((other, left - 1) for other in disturbed(one))
                 leaves = [other for number in one.target.members for other in self.left(one, number).all]
