@@ -12,6 +12,7 @@ from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 
+LOCAL_SECONDS = 120  # for a tool that needs no network
 SECONDS_TO_EXIT = 2  # limited, because a daemon such as an SSH master can keep the pipes open
 
 
@@ -42,7 +43,7 @@ async def detached_process(
 
 async def run_detached(
     *argv: str,
-    seconds: float | None = None,
+    seconds: float = LOCAL_SECONDS,
     cwd: Path | None = None,
     variables: Mapping[str, str] | None = None,
 ) -> tuple[int, str, str]:

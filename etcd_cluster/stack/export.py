@@ -12,7 +12,7 @@ from etcd_cluster.advice.fixes import UP, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.stack import clusters, version
 from etcd_cluster.stack.clusters import RecordedCluster
-from etcd_cluster.stack.pulumi_cli import READ_STATE, run_pulumi
+from etcd_cluster.stack.pulumi_cli import READ_STATE, run_pulumi, set_deadline
 from etcd_cluster.stack.unreadable import unreadable_error
 from etcd_cluster.state.desired import Desired, DesiredMember, LastRunFacts
 from etcd_cluster.state.recorded import (
@@ -125,8 +125,10 @@ def with_records(
     """Return `desired`, the input of a command, completed with what earlier runs recorded.
 
     Pass None for `cluster` or `last_run` if it was not read from the stack. They have no defaults,
-    so that a caller cannot forget them.
+    so that a caller cannot forget them. Every command gets its desired state here, so this also
+    applies its `limits.step` to later calls of Pulumi.
     """
+    set_deadline(desired.limits.step)
     return copy_with(
         desired,
         known_cluster=rollout.cluster_id,

@@ -4,7 +4,9 @@ Secrets are passed through pipes or a private file, never in arguments or enviro
 """
 
 import os
+import signal
 import subprocess
+import termios
 from collections.abc import Iterator, Mapping
 from concurrent.futures import Future
 from contextlib import contextmanager, suppress
@@ -19,8 +21,18 @@ NOT_FOUND = "pulumi is not on PATH. Install Pulumi, or correct PATH"
 CONFIG_FILE = "PULUMI_OPTION_CONFIG_FILE"  # overrides the stack file, so it suits only one stack
 READ_STATE = ("stack", "export", "--show-secrets")
 READ_CONFIG = ("config", "--json", "--show-secrets")
+# These take as long as their hosts or downloads need, while the user waits for them.
+WITHOUT_DEADLINE = (("preview",), ("plugin", "install"))
+TIMED_OUT = "did not end within"
+SHORTEST_DEADLINE = 30.0  # seconds
 
+_deadline = {"seconds": 300.0}  # the default of limits.step, until the stack has been read
 _shared_reads: dict[tuple[str, ...], Future[Finished]] = {}  # by the stack and the arguments
+
+
+def set_deadline(step: float) -> None:
+    """Limit each later call of Pulumi to `step`, the stack's `limits.step`."""
+    _deadline["seconds"] = max(step, SHORTEST_DEADLINE)
 
 
 @contextmanager
@@ -61,8 +73,8 @@ def run_pulumi(
 ) -> Finished:
     """Run `pulumi` non-interactively and return the finished process.
 
-    If it lacks the passphrase, prompt for it in a terminal, and run it again. If it cannot start,
-    return a failed process with the reason in `stderr`.
+    If it lacks the passphrase, prompt for it in a terminal, and run it again. If it cannot start
+    or exceeds its deadline, return a failed process with the reason in `stderr`.
     """
     while True:
         if read := _shared_reads.get((stack, *arguments)):
@@ -91,15 +103,8 @@ def _run(
         environment.pop(CONFIG_FILE, None)
 
     def run() -> Finished:
-        # In the foreground, Ctrl-C must reach Pulumi, and a credential helper may ask a question.
-        return subprocess.run(
-            argv,
-            input=stdin,
-            capture_output=True,
-            text=True,
-            env=environment,
-            start_new_session=_is_in_background(),
-        )
+        is_limited = all(arguments[: len(verb)] != verb for verb in WITHOUT_DEADLINE)
+        return _run_until(_deadline["seconds"] if is_limited else None, argv, stdin, environment)
 
     try:
         with passphrase_variables(typed_passphrase()) as passphrase:
@@ -109,6 +114,42 @@ def _run(
         return Finished(argv, 127, "", NOT_FOUND)
     except OSError as error:
         return Finished(argv, 126, "", f"pulumi cannot start: {error.strerror}")
+
+
+def _run_until(
+    seconds: float | None, argv: list[str], stdin: str, environment: Mapping[str, str]
+) -> Finished:
+    """Run Pulumi, and kill it after `seconds`, unless somebody is typing a password."""
+    # In the foreground, Ctrl-C must reach Pulumi, and a credential helper may ask a question.
+    is_detached = _is_in_background()
+    pipe = subprocess.PIPE
+    with subprocess.Popen(
+        argv,
+        stdin=pipe,
+        stdout=pipe,
+        stderr=pipe,
+        text=True,
+        env=environment,
+        start_new_session=is_detached,
+    ) as process:
+        unsent: str | None = stdin
+        try:
+            while unsent is not None or (not is_detached and _is_password_prompt_open()):
+                with suppress(subprocess.TimeoutExpired):
+                    output, errors = process.communicate(unsent, seconds)
+                    return Finished(argv, process.returncode, output, errors)
+                unsent = None
+        finally:
+            if process.poll() is None:
+                (os.killpg if is_detached else os.kill)(process.pid, signal.SIGKILL)
+    return Finished(argv, 124, "", f"'{' '.join(argv[:3])}' {TIMED_OUT} {seconds:g} s")
+
+
+def _is_password_prompt_open() -> bool:
+    """Return whether the terminal hides what is typed."""
+    with suppress(OSError, termios.error), Path("/dev/tty").open("rb") as terminal:
+        return not termios.tcgetattr(terminal)[3] & termios.ECHO
+    return False
 
 
 def _is_in_background() -> bool:

@@ -9,6 +9,7 @@ from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.advice.fixes import AGAIN, Action, ByHand, Local, Pulumi, fix_option
 from etcd_cluster.stack.checkpoint import BEING_WRITTEN
 from etcd_cluster.stack.passphrase import EXPORT_PASSPHRASE, INCORRECT, MISSING
+from etcd_cluster.stack.pulumi_cli import TIMED_OUT
 
 
 def _repair(words: str) -> ByHand:
@@ -18,6 +19,7 @@ def _repair(words: str) -> ByHand:
 EXPORT = Local(command=EXPORT_PASSPHRASE)
 # A pattern of Pulumi's error, the reason to print instead if any, and the fix. The first one wins.
 KNOWN: tuple[tuple[str, str, Action], ...] = (
+    (TIMED_OUT, "", _repair("check your access to Pulumi's backend, or increase limits.step")),
     (MISSING, "its passphrase is not set", EXPORT),
     (INCORRECT, "the passphrase is incorrect", EXPORT),
     ("unable to read PULUMI_CONFIG_PASSPHRASE_FILE", "", EXPORT),
