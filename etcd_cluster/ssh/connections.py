@@ -153,11 +153,11 @@ class Connections:
 
         Raise UnreachableError or ScriptError on failure. The default timeout is limits.step.
         """
-        if name in self._host_locks:
-            script = script.with_signature(self._host_locks.run)
         key = ""
         if seconds is None:
             seconds, key = self._limits.step, "limits.step"
+        if name in self._host_locks:
+            script = script.with_signature(self._host_locks.run, seconds)
         async with self._connection_to(name) as connection, time_limit(seconds, script, key):
             result = await self._shells[name].run(connection, script)
         login_output, begun, output = str(result.stdout or "").partition(BEGUN)

@@ -47,13 +47,14 @@ class Script:
     # If set, the shell stays open and reruns the script on request. The script must read no input.
     is_repeated: bool = False
 
-    def with_signature(self, run: str) -> "Script":
+    def with_signature(self, run: str, seconds: float) -> "Script":
         """Return a copy in which the variable RUN is `run`, the signature of the current run.
 
         A script that calls the shell function `lock` then fails if another run has locked the host
-        in the meantime. It continues if no run has locked the host since its last boot.
+        in the meantime. It continues if no run has locked the host since its last boot. After
+        `seconds`, the next script that needs the lock may kill it.
         """
-        return replace(self, values={**self.values, "RUN": run})
+        return replace(self, values={**self.values, "RUN": run, "TIME_LIMIT": f"{seconds:.0f}"})
 
     @property
     def text(self) -> str:
