@@ -1,9 +1,11 @@
 """Helpers that rely on undocumented internals of the Pulumi SDK."""
 
 import inspect
+import sys
 import traceback
 
 import pulumi
+from pulumi.runtime.settings import SETTINGS
 from pulumi.runtime.sync_await import _sync_await
 
 
@@ -19,6 +21,11 @@ def is_inside_apply() -> bool:
 def wait_for(output: pulumi.Output[None]) -> None:
     """Block until the Output resolves. Pulumi keeps processing the registered resources."""
     _sync_await(output.future())
+
+
+def parallel_operations() -> int:
+    """Return how many resource operations Pulumi runs at once, as set by `--parallel`."""
+    return sys.maxsize if SETTINGS.parallel is None else max(1, SETTINGS.parallel)
 
 
 def is_protected(resource: pulumi.Resource) -> bool:

@@ -13,6 +13,7 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
+from etcd_cluster.components.hosts.permanent_keys import permanent_key
 from etcd_cluster.components.hosts.ssh import ExistingHost
 from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.memory import Memory
@@ -32,12 +33,19 @@ async def check_before_vms(spec: ClusterSpec, memory: Memory) -> list[str]:
     """
     if not spec.used_hypervisors and not of_type(memory.resources, HYPERVISOR):
         return []
-    from etcd_cluster.components.hosts.libvirt import live_domains, preflight  # noqa: PLC0415
+    from etcd_cluster.components.hosts.libvirt import (  # noqa: PLC0415
+        live_domains,
+        outdated_state,
+        preflight,
+        protected_volumes,
+    )
 
     if spec.used_hypervisors:
         await preflight.refuse_unfit_hypervisors(spec, memory)
+        await outdated_state.refuse_unrecorded_vms(spec, memory)
         live_domains.report_enlarged_volumes(spec, memory)
     cautions = await live_domains.check_live_domains(spec, memory)
+    await protected_volumes.refuse_protected_volumes(spec, memory)
     for caution in () if pulumi.runtime.is_dry_run() else cautions:
         messages.warn(caution)
     return cautions
@@ -77,9 +85,7 @@ class ClusterHosts(Component):
         self.hosts = {}
         self.lifecycles = {}
         self._guards: list[pulumi.Resource] = []  # the next machine waits for these
-        self.operator = tls.PrivateKey(
-            f"{spec.name}-operator-key", algorithm="ED25519", opts=self.child()
-        )
+        self.operator = permanent_key(f"{spec.name}-operator-key", self, memory, is_ed25519=True)
         fingerprint = self.operator.public_key_fingerprint_sha256
         prefix = fingerprint.apply(partial(token_prefix, spec.name))
         self.common_input = replace(common_input(spec), founder=prefix)

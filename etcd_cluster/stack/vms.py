@@ -5,7 +5,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from etcd_cluster.state.recorded import HYPERVISOR, Resources, find_resource, of_type
+from etcd_cluster.state.recorded import (
+    HYPERVISOR,
+    RecordedResource,
+    Resources,
+    find_resource,
+    of_type,
+)
 
 DOMAIN = "libvirt:index/domain:Domain"
 VOLUME = "libvirt:index/volume:Volume"
@@ -42,11 +48,19 @@ class RecordedDomain:
 def recorded_domains(resources: Resources, cluster: str) -> dict[str, RecordedDomain]:
     """Return the VM of each member that has a data volume, by the name of the member."""
     domains = {}
-    for volume in of_type(resources, VOLUME):
-        member = re.fullmatch(rf"{re.escape(cluster)}-(.+)-data", volume.name)
-        if member and (hypervisor := hypervisor_of(member[1], resources, cluster)):
-            domains[member[1]] = _recorded_domain(member[1], hypervisor, resources, cluster)
+    for member in data_volumes(resources, cluster):
+        if hypervisor := hypervisor_of(member, resources, cluster):
+            domains[member] = _recorded_domain(member, hypervisor, resources, cluster)
     return domains
+
+
+def data_volumes(resources: Resources, cluster: str) -> dict[str, RecordedResource]:
+    """Return the recorded data volumes of the cluster, by the name of the member."""
+    volumes = {}
+    for volume in of_type(resources, VOLUME):
+        if member := re.fullmatch(rf"{re.escape(cluster)}-(.+)-data", volume.name):
+            volumes[member[1]] = volume
+    return volumes
 
 
 def hypervisor_of(member: str, resources: Resources, cluster: str) -> str:

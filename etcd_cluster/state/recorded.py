@@ -172,6 +172,7 @@ class RecordedResource:
     parent: str = ""
     created: str = ""  # as text that sorts by time
     modified: str = ""
+    protect: bool = False
     delete: bool = False  # it was replaced, and waits for its deletion
 
     @property

@@ -39,6 +39,7 @@ PROGRAM = """
     pulumi.export("stashed", [one.stashed for one in stack_state.recorded_resources() if one.name == "free"])
     pulumi.export("inside", [sdk.is_inside_apply(), free.urn.apply(lambda _: sdk.is_inside_apply())])
     pulumi.export("protected", [sdk.is_protected(child), sdk.is_protected(free)])
+    pulumi.export("parallel", sdk.parallel_operations())
     pulumi.export("config", list(_read_stack_config()))
     pulumi.export("files", pulumi.runtime.get_config("saved:files"))
 """
@@ -83,7 +84,7 @@ class Runs:
             command = ["pulumi", "config", "set", "--secret", "--path", f"saved:files[{number}]"]
             subprocess.run(command, input=content, cwd=stack.directory, env=stack.environment, check=True)
         self.first = stack.up()
-        stack.up()
+        stack.run("up", "--yes", "--skip-preview", "--parallel", "3")
         self.outputs = json.loads(stack.run("stack", "output", "--json").text)
         self.resources = stack.resources()
 
@@ -115,6 +116,10 @@ def test_a_callback_of_apply_is_recognised(runs: Runs) -> None:
 
 def test_a_resource_knows_the_protection_of_its_parent(runs: Runs) -> None:
     assert runs.outputs["protected"] == [True, False]
+
+
+def test_the_program_knows_how_many_operations_run_at_once(runs: Runs) -> None:
+    assert runs.outputs["parallel"] == 3
 
 
 def test_the_whole_configuration_can_be_listed_with_its_secrets(runs: Runs) -> None:

@@ -35,8 +35,3 @@ def is_from_earlier_release(member: str, memory: Memory) -> bool:
     new VM would join using the new keys of all VMs, while the others still have their old ones.
     """
     return memory.recorded(KEY, f"-{member}-host-key").outputs.get("algorithm") == "ED25519"
-
-
-def create_ecdsa_key(name: str, opts: pulumi.ResourceOptions) -> tls.PrivateKey:
-    """Create an SSH key that sshd also accepts in FIPS mode."""
-    return tls.PrivateKey(name, algorithm="ECDSA", ecdsa_curve="P256", opts=opts)

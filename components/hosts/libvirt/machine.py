@@ -20,9 +20,10 @@ from etcd_cluster.components.common.base_component import Component, in_turn
 from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, disks, seed
 from etcd_cluster.components.hosts.libvirt.boot_report import boot_hooks
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
-from etcd_cluster.components.hosts.libvirt.keys import LoginKeys, create_ecdsa_key
+from etcd_cluster.components.hosts.libvirt.keys import LoginKeys
 from etcd_cluster.components.hosts.libvirt.recorded_vm import ADDRESS, DATA_DEVICE, RecordedVm
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
+from etcd_cluster.components.hosts.permanent_keys import permanent_key
 from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.hosts import LibvirtMember
@@ -73,12 +74,16 @@ class Machine(Component):
         self.is_from_earlier_release = logins.ecdsa is None
         self._vm = RecordedVm(member, spec, memory)
         self._domain_name = hypervisor.prefix.apply(partial(domain_name, member=member))
-        host_key = self._create_host_key()
+        host_key = permanent_key(
+            f"{name}-host-key", self, memory, is_ed25519=self.is_from_earlier_release
+        )
         # The volumes of a pool are created one at a time: for each new volume, libvirt reads all
         # files again, and a file that is still being written looks shorter than it is
         # ("corrupted-image: EOF", seen with three seeds at once). The first volume waits for the
         # machines before it, and the others wait for the first.
-        data = self._create_data_volume(hypervisor.last_stored, turn=after)
+        # It also waits for the keys, so that nothing is replaced if a new key is refused.
+        turn = [*after, host_key, logins.used]
+        data = self._create_data_volume(hypervisor.last_stored, turn=turn)
         root = self._create_root_volume([data])
         documents = self._seed_documents(host_key)
         seed_volume = self._create_seed_volume(documents, [root])
@@ -104,12 +109,6 @@ class Machine(Component):
             ),
         )
         self.register_outputs({"identity": domain.id})
-
-    def _create_host_key(self) -> tls.PrivateKey:
-        name = f"{self.name}-host-key"
-        if self.is_from_earlier_release:
-            return tls.PrivateKey(name, algorithm="ED25519", opts=self.child())
-        return create_ecdsa_key(name, self.child())
 
     def _data_identity(self, root: libvirt.Volume, data: libvirt.Volume) -> pulumi.Output[str]:
         """Return a string that changes whenever the data volume or the root volume is replaced.

@@ -11,6 +11,7 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.libvirt import keys, seed, volumes
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.machine import Machine
+from etcd_cluster.components.hosts.permanent_keys import permanent_key
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.hosts import LibvirtMember
 
@@ -51,7 +52,7 @@ class VirtualMachines:
 
     @cached_property
     def _ecdsa_key(self) -> tls.PrivateKey:
-        return keys.create_ecdsa_key(f"{self._spec.name}-login-key", self._parent.child())
+        return permanent_key(f"{self._spec.name}-login-key", self._parent, self._memory)
 
     def create(
         self, member: str, declared: LibvirtMember, *, after: list[pulumi.Resource]

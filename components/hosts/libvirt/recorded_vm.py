@@ -113,7 +113,7 @@ class RecordedVm:
         """Which parts of the VM (domain, volumes, address reservation) this run must create."""
         stays = not self._has_moved
         keeps_root = stays and self._keeps_root_volume
-        keeps_data = stays and self._keeps_data_volume
+        keeps_data = stays and self.keeps_data_volume
         reserved = self.memory.command(f"-{self.member}{ADDRESS}").stdin
         is_reserved = reserved == self.address_input(recorded_prefix(self.memory))
         image = f"-{self.declared.hypervisor}-image-{self.spec.vm_image.checksum[:SHORT]}"
@@ -186,7 +186,8 @@ class RecordedVm:
         return size == wanted * GIB or (size > wanted * GIB and is_unedited)
 
     @property
-    def _keeps_data_volume(self) -> bool:
+    def keeps_data_volume(self) -> bool:
+        """Whether the recorded data volume has the configured pool and an acceptable size."""
         if self._outputs(VOLUME, "data").get("pool") != self.hypervisor.pool:
             return False
         if self.data_size == self.spec.machine.data_disk * GIB:

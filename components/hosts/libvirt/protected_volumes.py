@@ -1,0 +1,60 @@
+"""Refuses runs that would delete a protected data volume, before any resource changes.
+
+Pulumi's own refusal comes when it reaches the volume. Without a preview, the member has left and
+its VM is deleted by then.
+"""
+
+import asyncio
+from collections.abc import Collection
+
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.advice.fixes import UP, Pulumi, RevertKeys, fix_option
+from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.components.engine import messages, stack_state
+from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm, recorded_prefix
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.stack import export
+from etcd_cluster.stack.vms import data_volumes
+
+
+async def refuse_protected_volumes(spec: ClusterSpec, memory: Memory) -> None:
+    """Raise RunError if this run removes or replaces a data volume that Pulumi will not delete."""
+    prefix = recorded_prefix(memory)
+    deleted = {
+        volume.urn: name
+        for name, volume in data_volumes(memory.resources, memory.cluster).items()
+        # Volumes of other clusters in this stack can have a similar resource name.
+        if volume.outputs.get("name") == f"{prefix}-{name}-data" and _is_deleted(name, spec, memory)
+    }
+    if urns := await _protected_urns(deleted):
+        names = ", ".join(sorted(deleted[urn] for urn in urns))
+        unprotect = (Pulumi(arguments=("state", "unprotect", urn)) for urn in urns)
+        fix = (
+            fix_option(RevertKeys(), UP),
+            fix_option(*unprotect, UP, when="you want to delete that data"),
+        )
+        problem = f"this run would delete the protected data volume of {names}"
+        raise messages.RefusedRunError(problem_with_fix(problem, fix))
+
+
+async def _protected_urns(urns: Collection[str]) -> list[str]:
+    """Return those of `urns` that are protected. The engine does not tell, but an export does."""
+    if not urns:
+        return []
+    stack = stack_state.own_name()
+    try:
+        exported = await asyncio.to_thread(export.read_resources, stack, secrets=False)
+    except OperationError as error:
+        raise messages.RefusedRunError(error) from None
+    return [resource.urn for resource in exported if resource.protect and resource.urn in urns]
+
+
+def _is_deleted(member: str, spec: ClusterSpec, memory: Memory) -> bool:
+    """Return whether the volume is deleted in a way that its protection would block.
+
+    Pulumi allows a replacement in the run that turns `protect` off, but not a removal.
+    """
+    if member not in spec.vm_members:
+        return True
+    return spec.machine.protect_data and not RecordedVm(member, spec, memory).keeps_data_volume
