@@ -45,6 +45,7 @@ AsyncRead = Callable[[int, int], Awaitable[bytes]]  # the bytes at this offset, 
 
 LARGEST_PAGE = 1 << 16
 MOST_BYTES = 16 << 20  # of one page including its overflow pages
+BLOCK = 128 << 10  # bytes that are read from a host at once
 CORRUPT = 2  # the number of this alarm
 DAMAGED = "the snapshot is damaged: it has no database of etcd."
 
@@ -80,11 +81,24 @@ async def read_on_host(name: str, file: str, hosts: Hosts) -> SnapshotContents:
 
 
 def file_reader(name: str, file: str, hosts: Hosts) -> AsyncRead:
-    """Return a function that reads byte ranges of a file on the member's host."""
+    """Return a function that reads byte ranges of an unchanging file on the member's host.
 
-    async def read(offset: int, length: int) -> bytes:
+    Each read on the host runs a script, and 30,000 leases fill hundreds of pages. So the function
+    reads and keeps whole blocks.
+    """
+    blocks: dict[int, bytes] = {}
+
+    async def read_range(offset: int, length: int) -> bytes:
         script = Script("read_bytes", {"FILE": file, "OFFSET": str(offset), "LENGTH": str(length)})
         return base64.b64decode(await hosts.run(name, script))
+
+    async def read(offset: int, length: int) -> bytes:
+        block, start = divmod(offset, BLOCK)
+        if start + length > BLOCK:
+            return await read_range(offset, length)
+        if block not in blocks:
+            blocks[block] = await read_range(block * BLOCK, BLOCK)
+        return blocks[block][start : start + length]
 
     return read
 
