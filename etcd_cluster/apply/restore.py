@@ -10,12 +10,12 @@ from etcd_cluster.advice.errors import ChangedError
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.apply.members.identity import record_members
 from etcd_cluster.apply.scripts import firewall_variables, start_and_wait_script, switch_script
+from etcd_cluster.apply.stale_locks import delete_stale_locks
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.etcd.members import initial_cluster
 from etcd_cluster.etcd.render import render_initial
 from etcd_cluster.observe.wait import wait_healthy
 from etcd_cluster.plan.firewall import restore_firewall
-from etcd_cluster.plan.restore.patroni import role_keys
 from etcd_cluster.plan.restore.steps import (
     BeginAbort,
     BeginRestore,
@@ -37,7 +37,6 @@ from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.observed import Identity, Observation, ObservedHost
 from etcd_cluster.state.rebuilds import rebuild_mark
-from etcd_cluster.state.restores import LONGEST_LOCK
 
 AbortStep = BeginAbort | ReturnPreviousData | FinishAbort
 RestoreStep = (
@@ -95,13 +94,8 @@ async def _end_locks(observation: Observation, desired: Desired, hosts: Hosts) -
     if record is None or is_committed(observation) or not record.clients.may_have_locks:
         return
     name = desired.names[0]
-    variables = {
-        "ENDPOINT": desired.member(name).loopback_client_url,
-        "KEYS": "\n".join(role_keys(record.clients.patroni)),
-        "SPARED": "\n".join(record.clients.kubernetes),
-        "LONGEST": str(LONGEST_LOCK),
-    }
-    await hosts.run(name, Script("end_locks", variables), desired.limits.whole)
+    endpoint = desired.member(name).loopback_client_url
+    await delete_stale_locks(name, endpoint, record.clients, hosts, desired.limits.whole)
 
 
 async def _apply_abort_step(

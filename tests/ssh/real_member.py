@@ -1,15 +1,20 @@
 """A real member of etcd without TLS, on loopback, and its snapshots."""
 
+import base64
+import json
 import subprocess
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
+from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 
 from tests.etcd.releases import clean, free_ports, release
 
 PEER_URL = "http://127.0.0.1:1"  # no other member ever connects
+CONNECTIONS = 16  # etcd syncs the disk once for simultaneous requests
 
 
 class Running:
@@ -23,6 +28,28 @@ class Running:
         done = subprocess.run([*command, *map(str, arguments)], capture_output=True, text=True, env=clean(), timeout=30)
         assert not done.returncode, done.stderr
         return done.stdout
+
+    def grant(self, leases: Sequence[int], seconds: int) -> None:
+        """Create leases with these IDs."""
+        self._post("lease/grant", [{"ID": lease, "TTL": seconds} for lease in leases])
+
+    def put(self, leases: Mapping[bytes, int]) -> None:
+        """Write empty keys, each with the lease of this ID, or with none for 0."""
+        self._post("kv/put", [{"key": base64.b64encode(key).decode(), "lease": lease} for key, lease in leases.items()])
+
+    def _post(self, path: str, requests: Sequence[object]) -> None:
+        """Send requests to etcd's HTTP gateway, which is much faster than one etcdctl for each."""
+
+        def send(first: int) -> None:
+            with closing(HTTPConnection(self.endpoint.removeprefix("http://"), timeout=30)) as connection:
+                for request in requests[first::CONNECTIONS]:
+                    connection.request("POST", f"/v3/{path}", json.dumps(request))
+                    response = connection.getresponse()
+                    answer = response.read()
+                    assert response.status == 200, answer
+
+        with ThreadPoolExecutor(CONNECTIONS) as pool:
+            list(pool.map(send, range(CONNECTIONS)))
 
     def status(self) -> dict[str, str]:
         lines = self.etcdctl("endpoint", "status", "--write-out=fields").splitlines()

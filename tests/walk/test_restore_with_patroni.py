@@ -41,6 +41,8 @@ def outside(monkeypatch: pytest.MonkeyPatch) -> Outside:
                 return "4711\n" * (name == state.runs_on)
             case "clients" if state.connected:
                 return f"0 0 192.0.2.1:2379 {state.connected}:5000\n"
+            case "find_leases":
+                return ""
             case "end_locks":
                 self._run.change()
                 state.closed_at_deletions.append(self._run.world.machines["m1"].closed)

@@ -3,18 +3,16 @@
 import asyncio
 import subprocess
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
-from etcd_cluster.advice.errors import ScriptError
 from etcd_cluster.snapshot.clients import read_snapshot_clients
-from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.restores import SnapshotClients
 from tests.etcd.cases import RELEASES
 from tests.etcd.releases import clean, release
 from tests.helpers.directory import Place
 from tests.ssh.real_member import Running, running
+from tests.ssh.restore.lease_setup import PlaceAsHosts, delete_locks
 
 LEASES = {
     "/my db/orders/leader": 600,
@@ -40,13 +38,7 @@ OTHERS = {
 
 
 def clients_in(place: Place, file: Path) -> SnapshotClients:
-    async def run(name: str, script: Script, *_: float) -> str:
-        done = place.run(script.name, **script.values)
-        if done.returncode:
-            raise ScriptError(name, script.name, done.returncode, done.stderr)
-        return done.stdout
-
-    return asyncio.run(read_snapshot_clients("m1", str(file), SimpleNamespace(run=run), 60))
+    return asyncio.run(read_snapshot_clients("m1", str(file), PlaceAsHosts(place), 60))
 
 
 def put_leased(member: Running, key: str, seconds: int, value: str) -> str:
@@ -81,13 +73,8 @@ def test_the_locks_that_are_named_are_those_that_end(place: Place, tmp_path: Pat
             lasting=("/cache/pages/",),
         )
 
-        # Without the options for TLS.
-        place.upload("current/bin/etcdctl", f'#!/bin/bash\nexec "{release(version)}/etcdctl" "$1" "${{@:6}}"')
-        (place.root / "current/bin/etcdctl").chmod(0o755)
-        done = place.run(
-            "end_locks", ENDPOINT=member.endpoint, KEYS="/my db/orders/sync", SPARED="/k8s/", LONGEST="3600"
-        )
-        assert (done.returncode, done.stderr) == (0, "")
+        clients = SnapshotClients(patroni=("/my db/orders/",), kubernetes=("/k8s/",))
+        delete_locks(place, member, clients)
         left = member.etcdctl("get", "", "--prefix", "--keys-only").splitlines()
         assert unused in member.etcdctl("lease", "list")
     assert {*LEASES, *OTHERS} - {*left} == {"/my db/orders/leader", "/my db/orders/sync", "lock", "cilium/.locks/a/b"}

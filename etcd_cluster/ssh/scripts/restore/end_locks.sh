@@ -1,38 +1,36 @@
 # shellcheck shell=bash
-# At the member ENDPOINT, deletes the KEYS, and revokes each lease of at most LONGEST seconds that
-# has keys, but none below one of the prefixes SPARED. Both lists have an entry in each line.
-source "$LIBRARY/etcdctl.sh"
+# At the member ENDPOINT, deletes the KEYS, and revokes each of the LEASES that has a TTL of at most
+# LONGEST seconds and has keys, but none below one of the prefixes SPARED. Each list has one entry
+# per line.
 source "$LIBRARY/locks.sh"
+source "$LIBRARY/requests.sh"
 
-ask() { # a lease can end by itself at any time
-  local answer
-  answer=$(here --command-timeout=20s "$@" 2>&1) || [[ "$answer" == *"lease not found"* ]] ||
-    fault 66 etcd_error output="$(tail -n 1 <<<"$answer" | sed 's/^Error: //')"
-  echo "$answer"
-}
+delete_key() { ask_etcd del -- "$1" >/dev/null; } # KEY
 
 end_lease() { # ID
   local lease prefix granted='"GrantedTTL" : ([0-9]+)' key=$'\n"Key" : "'
-  lease=$(ask lease timetolive --write-out=fields --keys -- "$1")
+  lease=$(ask_etcd lease timetolive --write-out=fields --keys -- "$1")
   [[ "$lease" =~ $granted ]] && ((BASH_REMATCH[1] <= LONGEST)) || return 0
   [[ "$lease" == *"$key"* ]] || return 0
   while IFS= read -r prefix; do
     prefix=${prefix//\\/\\\\} # etcdctl prints each key as a quoted string of Go
     [[ -z "$prefix" || "$lease" != *"$key${prefix//\"/\\\"}"* ]] || return 0
   done <<<"$SPARED"
-  ask lease revoke -- "$1" >/dev/null
+  ask_etcd lease revoke -- "$1" >/dev/null
+}
+
+run_in_parallel() { # FUNCTION < LINES: calls it with each line
+  local batch line process running
+  while mapfile -t -n 8 batch && [[ "${batch[*]}" ]]; do
+    running=()
+    for line in "${batch[@]}"; do
+      "$1" "$line" </dev/null &
+      running+=($!)
+    done
+    for process in "${running[@]}"; do wait "$process"; done
+  done
 }
 
 lock
-while IFS= read -r key; do
-  [[ -z "$key" ]] || ask del -- "$key" >/dev/null
-done <<<"$KEYS"
-leases=$(ask lease list | sed -nE '/^-?[0-9a-f]+$/p')
-while mapfile -t -n 8 batch && [[ "${batch[*]}" ]]; do
-  running=()
-  for id in "${batch[@]}"; do
-    end_lease "$id" &
-    running+=($!)
-  done
-  for process in "${running[@]}"; do wait "$process"; done
-done <<<"$leases"
+run_in_parallel delete_key <<<"$KEYS"
+run_in_parallel end_lease <<<"$LEASES"

@@ -1,17 +1,10 @@
 # shellcheck shell=bash
 # Writes KEY at the member ENDPOINT, reads it and deletes it, as a client does. Fails with the error
 # of etcd.
-source "$LIBRARY/etcdctl.sh"
-
-ask() {
-  local answer
-  answer=$(here --command-timeout=20s "$@" 2>&1) ||
-    fault 66 etcd_error output="$(tail -n 1 <<<"$answer" | sed 's/^Error: //')"
-  echo "$answer"
-}
+source "$LIBRARY/requests.sh"
 
 value=written-$RANDOM$RANDOM
-ask put "$KEY" "$value" >/dev/null
-read=$(ask get "$KEY" --print-value-only)
+ask_etcd put "$KEY" "$value" >/dev/null
+read=$(ask_etcd get "$KEY" --print-value-only)
 [[ "$read" == *"$value"* ]] || fault 66 wrong_read
-ask del "$KEY" >/dev/null
+ask_etcd del "$KEY" >/dev/null
