@@ -119,8 +119,8 @@ soak-scenarios: venv ## run the tests that are too long for CI, and have not pas
 	$(PYTEST) $$part -m "soak and not engine" && exit $$code
 
 ONLY ?= dev hosts roll large restore keys members machines
-bench: venv ## measure times, and what clients notice (root). ONLY="hosts roll" chooses benchmarks
-	code=0; for name in $(ONLY); do $(BIN)/python -m bench.$$name || code=1; done; exit $$code
+bench: venv ## measure times, and what clients notice (root). ONLY="hosts roll" chooses benchmarks; restore includes leases
+	code=0; for name in $(patsubst restore,restore leases,$(ONLY)); do $(BIN)/python -m bench.$$name || code=1; done; exit $$code
 
 LOCK := $(BIN)/uv pip compile -q --upgrade --generate-hashes --no-annotate --python-version 3.11 --custom-compile-command 'make lock' pyproject.toml
 lock: venv ## write requirements*.txt: the newest versions that pyproject.toml allows, and the oldest
