@@ -15,7 +15,7 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import long_output, messages, saved_plans
 from etcd_cluster.components.hosts.departures import Departures
 from etcd_cluster.components.hosts.hosts import check_before_vms
-from etcd_cluster.components.hosts.parallelism import refuse_low_parallelism
+from etcd_cluster.components.hosts.parallelism import handle_low_parallelism
 from etcd_cluster.components.hosts.replacements import refuse_blocked_replacements
 from etcd_cluster.components.members.release import files_to_upload
 from etcd_cluster.components.pki.company import Signatures, read_signatures
@@ -97,7 +97,7 @@ def options_after_checks(run: PreparedRun, opts: pulumi.ResourceOptions) -> pulu
         await neighbours.refuse_shared_hosts(late, earlier, memory)
         with reviewed_refusals(late.spec.name, partial(known_changes, late, memory)):
             await refuse_blocked_replacements(late, memory)
-            await refuse_low_parallelism(late, memory)
+            await handle_low_parallelism(late, memory)
             departures.vm_cautions = await check_before_vms(late.spec, memory)
             await adoption.check()
             await departures.check()

@@ -1,12 +1,16 @@
 """Helpers that rely on undocumented internals of the Pulumi SDK."""
 
+import asyncio
 import inspect
 import sys
 import traceback
+from concurrent.futures import ThreadPoolExecutor
 
 import pulumi
 from pulumi.runtime.settings import SETTINGS
 from pulumi.runtime.sync_await import _sync_await
+
+THREADS = 1024  # more than the resources of a cluster. They are started on demand
 
 
 def is_inside_apply() -> bool:
@@ -26,6 +30,15 @@ def wait_for(output: pulumi.Output[None]) -> None:
 def parallel_operations() -> int:
     """Return how many resource operations Pulumi runs at once, as set by `--parallel`."""
     return sys.maxsize if SETTINGS.parallel is None else max(1, SETTINGS.parallel)
+
+
+def lift_thread_limit() -> None:
+    """Give the event loop enough threads for hooks, however many resources are waiting.
+
+    Pulumi allows four threads per operation, and each resource blocks one until it is done. If all
+    running operations are in hooks that need a thread, the run hangs forever.
+    """
+    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(THREADS))
 
 
 def is_protected(resource: pulumi.Resource) -> bool:

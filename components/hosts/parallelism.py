@@ -21,11 +21,19 @@ from etcd_cluster.stack.pulumi_run import current_run
 REPLACE_OPTIONS = {"--replace", "--target-replace"}
 
 
-async def refuse_low_parallelism(late: LateSpec, memory: Memory) -> None:
+async def handle_low_parallelism(late: LateSpec, memory: Memory) -> None:
+    """Keep a run with a low `--parallel` from hanging, or raise RunError if it is too low."""
+    allowed = sdk.parallel_operations()
+    if allowed <= len(late.spec.members):
+        sdk.lift_thread_limit()
+        await _refuse_blocked_run(allowed, late, memory)
+
+
+async def _refuse_blocked_run(allowed: int, late: LateSpec, memory: Memory) -> None:
     """Raise RunError if the commands that wait for members could occupy all of `--parallel`."""
-    members, allowed = late.spec.members, sdk.parallel_operations()
+    members = late.spec.members
     in_turn = {name for name, member in members.items() if is_new_machine(member)}
-    if not in_turn or not memory.is_bootstrapped or allowed > len(members):
+    if not in_turn or not memory.is_bootstrapped:
         return
     guarded = {name: one for name in members if (one := _guarded_machine(name, memory))}
     replaced = {name for name in guarded if await _is_replaced(name, guarded[name], late, memory)}

@@ -47,7 +47,7 @@ def lowest(monkeypatch: pytest.MonkeyPatch) -> Callable[..., int]:
         for allowed in range(1, 10):
             monkeypatch.setattr(sdk, "parallel_operations", lambda allowed=allowed: allowed)
             try:
-                await parallelism.refuse_low_parallelism(late, memory(resources=state))
+                await parallelism.handle_low_parallelism(late, memory(resources=state))
             except pulumi.RunError as error:
                 refusals.append(str(error))
             else:
