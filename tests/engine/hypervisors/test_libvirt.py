@@ -406,3 +406,42 @@ def test_enlarged_data_volumes_and_a_deleted_image_replace_no_vm(user: Workstati
     user.fail(f"{UP} --continue-on-error")
     local.virsh(f"start {vms[0]}")
     assert sorted([*local.virsh("list --uuid").split(), *local.belongings()]) == before
+
+
+@pytest.mark.soak
+def test_a_first_run_with_parallel_1_uploads_the_image_and_starts_the_vm(user: Workstation) -> None:
+    """The hook of the upload must not wait for a thread that a queued resource holds."""
+    user.succeed(f"etcd-cluster init {LOCAL}")
+    with user.edited() as config:
+        make_small(config)
+    assert "-vm is running" in user.fail(f"{UP} --parallel 1")
+
+
+@pytest.mark.soak
+def test_an_old_state_a_new_key_and_a_protected_volume_are_refused_before_any_vm_changes(user: Workstation) -> None:
+    local = user.hypervisor
+    user.succeed(ONE_VM)
+    with user.edited() as config:
+        make_small(config)
+        config["allow"].append("even_size")
+    user.fail(UP)  # the VMs never answer
+    user.succeed("pulumi stack export --file old.json")
+    only_m1 = local.belongings()
+    with user.edited() as config:
+        config["members"]["m2"] = config["members"]["m1"] | {"address": "192.168.122.102"}
+    user.fail(f"{UP} --continue-on-error")
+    both = local.virsh("list"), local.belongings()
+
+    assert "login-key cannot be replaced" in user.fail(f"{UP} --replace '**-login-key'")
+    with user.edited() as config:
+        second = config["members"].pop("m2")
+    [unprotect] = printed_blocks(user.run(UP).text, "pulumi state unprotect ")
+    assert "-m2-data" in unprotect
+    with user.edited() as config:
+        config["members"]["m2"] = second
+    user.succeed("pulumi stack import --file old.json")
+    [delete] = printed_blocks(user.run(UP).text, "virsh ")
+    assert (local.virsh("list"), local.belongings()) == both
+
+    user.succeed(delete)
+    assert [one for one in local.belongings() if one not in local.reservations()] == only_m1[:-1]
