@@ -63,6 +63,7 @@ def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, Rot
     Raise RunError if the configuration may not be applied.
     """
     protection.record_version(memory)
+    protection.refuse_after_destroy(memory)
     spec = with_default_profile(late.spec, memory)
     spec = replace(spec, by_name=not memory.is_stack_cluster)
     late.spec = spec = accounts.with_root_tools(spec, memory)

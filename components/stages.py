@@ -15,7 +15,10 @@ from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.private_files import WriteGate, cluster_folders
 from etcd_cluster.components.destroy.last_backup import back_up_on_destroy
-from etcd_cluster.components.destroy.login_check import check_logins_on_destroy
+from etcd_cluster.components.destroy.login_check import (
+    check_adoption_on_destroy,
+    check_logins_on_destroy,
+)
 from etcd_cluster.components.engine.sdk import is_protected
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.installed import installations
@@ -30,6 +33,7 @@ from etcd_cluster.components.pki.copies import record_copies
 from etcd_cluster.components.pki.pki import Pki, request_first_signatures
 from etcd_cluster.components.prechecks import PreparedRun
 from etcd_cluster.components.stack import protection
+from etcd_cluster.stack.deletions import note_deletion_allowed
 
 
 class ClusterStages:
@@ -127,7 +131,13 @@ class ClusterStages:
         """Create the resources that guard `pulumi destroy`, back up, and remove client files."""
         spec, hosts = self._spec, self._hosts
         everything: protection.Resources = [self._sentinel, hosts, hosts.complete, self.pki]
-        everything += [*self._members.values(), self._rollout]
+        everything += self._members.values()
+        if spec.adopt:  # the other safeguards exist only after the rollout has adopted all members
+            after_memberships = self._child(*everything, *self._rollout.memberships)
+            check_adoption_on_destroy(spec.name, hosts, after_memberships)
+        if spec.configuration.on_leave == "delete_data":
+            note_deletion_allowed(pulumi.get_stack(), spec.name)
+        everything.append(self._rollout)
         removal = client_files.remove_with_stack(
             spec.name, self._client_files, self._child(*everything)
         )

@@ -14,10 +14,10 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.stack import client_directories, recovery_files
-from etcd_cluster.stack.client_directories import REMOVAL, ClientFiles, files_stay_note, own_places
+from etcd_cluster.stack.client_directories import ClientFiles, files_stay_note, own_places
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.state.client_hosts.texts import CA, KEY, PASSWORD, authority_digests
-from etcd_cluster.state.recorded import ROLLOUT
+from etcd_cluster.state.recorded import REMOVAL, ROLLOUT
 from etcd_cluster.version import VERSION
 
 

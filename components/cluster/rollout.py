@@ -96,13 +96,13 @@ class BootstrapAndRollout(Component):
         self._check = ClusterCheck(desired, recorded, memory, probe=spec.configuration.probe)
 
         stdin = _membership_input(desired).as_stdin()
-        self._memberships = []
+        self.memberships = []
         for member in sorted(members):
             after = [hosts.lifecycles[member].shutdown, *members[member].resources]
             membership = self._create_membership(hosts.hosts[member], stdin, after, sentinel)
-            self._memberships.append(membership)
+            self.memberships.append(membership)
         if needs_bootstrap_resource(spec, memory):
-            cluster_id = create_bootstrap(desired, self, after=self._memberships)
+            cluster_id = create_bootstrap(desired, self, after=self.memberships)
             desired = replace(desired, known_cluster=cluster_id)
         self._create_rollout(desired)
         self.known_cluster = self._record_cluster_id()
@@ -217,13 +217,13 @@ class BootstrapAndRollout(Component):
         # After an interrupted run, the state has the previous input of the rollout, but the new
         # input of the memberships. If the previous configuration is restored, the memberships
         # change again, and their new output runs the rollout.
-        outputs = [required_stdout(membership, "a membership") for membership in self._memberships]
+        outputs = [required_stdout(membership, "a membership") for membership in self.memberships]
         stamps = pulumi.Output.all(*outputs).apply(" ".join)
         # Later stamps go into the environment, so that a preview knows the secret input. A saved
         # plan requires that.
         first_stamps = self._check.first_stamps
         stdin = replace(desired, stamps=stamps if first_stamps is None else first_stamps).as_stdin()
-        after_memberships = self.child(depends_on=self._memberships)
+        after_memberships = self.child(depends_on=self.memberships)
         self._rollout = rollout = local_command(
             f"{name}-rollout",
             stdin=stdin,

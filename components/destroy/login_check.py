@@ -1,5 +1,6 @@
-"""Stops `pulumi destroy` before it deletes anything if a host rejects the SSH credentials."""
+"""Stops `pulumi destroy` before it deletes anything if the hosts are not ready for it."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 import pulumi
@@ -7,6 +8,7 @@ import pulumi
 from etcd_cluster.components.bridge.local_commands import command_line, local_command
 from etcd_cluster.components.bridge.operation_input import member_input
 from etcd_cluster.components.hosts.hosts import ClusterHosts
+from etcd_cluster.components.remote.host import SshTarget
 
 
 def check_logins_on_destroy(
@@ -20,11 +22,26 @@ def check_logins_on_destroy(
     """
     existing = [host for _, host in sorted(hosts.hosts.items()) if not host.data_device]
     targets = [host for host in existing if host.needs_relay]
-    if not targets:
-        return None
+    return _check_on_delete(f"{cluster}-logins", targets, hosts, opts) if targets else None
+
+
+def check_adoption_on_destroy(
+    cluster: str, hosts: ClusterHosts, opts: pulumi.ResourceOptions
+) -> None:
+    """Create a resource whose deletion is refused while the adoption is unfinished.
+
+    The gate of `check-logins` refuses it. `opts` must not make the resource wait for the rollout.
+    """
+    targets = [host for _, host in sorted(hosts.hosts.items())]
+    _check_on_delete(f"{cluster}-adoption", targets, hosts, opts)
+
+
+def _check_on_delete(
+    name: str, targets: Sequence[SshTarget], hosts: ClusterHosts, opts: pulumi.ResourceOptions
+) -> pulumi.Resource:
     members = [member_input(host).without_identity() for host in targets]
     return local_command(
-        f"{cluster}-logins",
+        name,
         stdin=replace(hosts.common_input, members=members).as_stdin(),
         delete=command_line("check-logins"),
         opts=opts,

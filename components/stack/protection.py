@@ -7,10 +7,13 @@
 import pulumi
 
 from etcd_cluster.components.engine import messages
+from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.stack.memory import Memory, sentinel_name
 from etcd_cluster.config.hosts import LibvirtMember
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack import version
+from etcd_cluster.stack.pulumi_run import current_run
+from etcd_cluster.state.destroy import destroy_refusal, destroy_stage
 from etcd_cluster.version import VERSION
 
 Resources = list[pulumi.Input[pulumi.Resource]]
@@ -21,6 +24,13 @@ def record_version(memory: Memory) -> None:
     if refusal := version.version_refusal(pulumi.get_stack(), memory.last.etcd_cluster_version):
         raise messages.run_error(str(refusal))
     memory.outputs[version.OUTPUT] = VERSION
+
+
+def refuse_after_destroy(memory: Memory) -> None:
+    """Raise RunError if an unfinished destroy has deleted what the running members depend on."""
+    stage = destroy_stage(memory.resources, memory.cluster, memory.last)
+    if stage == "irreversible" and not current_run().is_destroy:
+        raise messages.RefusedRunError(destroy_refusal(memory.cluster, own_name(), stage))
 
 
 def create_sentinel(

@@ -190,10 +190,6 @@ async def follow_plan(
         done = []
     interrupts = Interrupts(hosts, desired.limits.whole)
     with interrupts.handled():
-        with interrupts.idle():
-            await hosts.lock(
-                target.name for target in desired.members if target.name in hosts.names
-            )
         try:
             return await _do_steps(
                 planner, desired, hosts, interrupts, done, reads_accounts=reads_accounts

@@ -8,7 +8,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.text_layout import wrap_text
 from etcd_cluster.common.units import size_text
@@ -130,6 +134,7 @@ COMMAND = Subcommand(
     group=CommandGroup.CREATE,
     summary="collect this tool, Pulumi, etcd and restic for a site without internet",
     example="--platform linux-amd64 --python 3.12",
+    changes=Scope.LOCAL_FILES,
     options=BundleOptions,
     action=make_bundle,
     stack_option=None,

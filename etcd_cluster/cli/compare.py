@@ -6,7 +6,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from etcd_cluster.advice.errors import InvalidInputError, OperationError
-from etcd_cluster.cli.shared.declaration import CommandGroup, StackOption, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    StackOption,
+    Subcommand,
+)
 from etcd_cluster.cli.shared.tables import draw_table
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.stack_names import in_one_organization, is_outputs_file
@@ -116,6 +121,7 @@ COMMAND = Subcommand(
     group=CommandGroup.ENVIRONMENTS,
     summary="show how the release, the settings and the VMs of two stacks differ",
     example="--stack production --with staging",
+    changes=Scope.NOTHING,
     options=CompareOptions,
     action=compare_stacks,
     stack_option=StackOption(allows_stdin=False),

@@ -11,7 +11,11 @@ from pathlib import Path
 from etcd_cluster.advice.errors import InvalidInputError, OperationError
 from etcd_cluster.cli.shared.arguments import command_parser
 from etcd_cluster.cli.shared.catalog import MODULES, load_command
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.invocation import PROGRAM
 from etcd_cluster.project.own_package import PACKAGE_FOLDER
@@ -149,6 +153,7 @@ COMMAND = Subcommand(
     group=CommandGroup.MANUAL,
     summary="print a page of the manual, search it for a word, or list the pages",
     example="recovery",
+    changes=Scope.NOTHING,
     options=HelpOptions,
     action=show_help,
     stack_option=None,

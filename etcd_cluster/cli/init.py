@@ -1,6 +1,6 @@
 """`init`: writes the project and the stack for a new cluster, on hosts or on VMs."""
 
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import CommandGroup, Scope, Subcommand
 from etcd_cluster.common.command import Answer
 from etcd_cluster.project.init import add, create
 from etcd_cluster.project.init.request import InitRequest
@@ -22,6 +22,7 @@ COMMAND = Subcommand(
         "then 'pulumi up' creates the cluster"
     ),
     example="root@db1 root@db2 root@db3",
+    changes=Scope.LOCAL_FILES,
     options=InitRequest,
     action=initialize,
     stack_option=None,

@@ -6,7 +6,12 @@ from dataclasses import dataclass
 
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
-from etcd_cluster.cli.shared.declaration import CommandGroup, MemberOptions, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    MemberOptions,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.cli.shared.diagnostics import warn
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer
@@ -60,6 +65,7 @@ COMMAND = Subcommand(
     group=CommandGroup.LOOK,
     summary="show the end of a member's journal",
     example="m1 --lines 50 --stack production",
+    changes=Scope.NOTHING,
     options=LogsOptions,
     action=OnHosts(show_logs),
 )

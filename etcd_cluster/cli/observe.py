@@ -1,6 +1,6 @@
 """`observe`: prints everything that is read from the hosts."""
 
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import CommandGroup, Scope, Subcommand
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.observe.client_hosts.read import observe_with_clients
@@ -19,6 +19,7 @@ COMMAND = Subcommand(
     group=CommandGroup.LOOK,
     summary="show everything that is read from the hosts, as JSON",
     example="--stack production",
+    changes=Scope.NOTHING,
     options=CommandOptions,
     action=OnHosts(show_observation, with_clients=True),
 )

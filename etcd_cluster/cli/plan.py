@@ -6,7 +6,11 @@ from collections.abc import Sequence
 
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.apply.reconcile import Planner
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.cli.shared.edits import read_edits
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer, CommandOptions
@@ -77,6 +81,7 @@ COMMAND = Subcommand(
     group=CommandGroup.LOOK,
     summary="show the steps that `converge` would do, or why it refuses; changes nothing",
     example="--json --stack production",
+    changes=Scope.NOTHING,
     options=PlanOptions,
     action=OnHosts(show_plan, with_clients=True),
 )

@@ -12,18 +12,31 @@ from importlib import import_module
 
 from pydantic import ValidationError
 
-from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
+from etcd_cluster.advice.errors import InvalidInputError, OperationError
 from etcd_cluster.cli.shared.catalog import load_command
-from etcd_cluster.cli.shared.declaration import NO_RESULT, CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    NO_RESULT,
+    CommandGroup,
+    Scope,
+    Subcommand,
+    Unfinished,
+)
+from etcd_cluster.cli.shared.destroy_checks import (
+    AGAIN,
+    check_cluster,
+    read_state,
+    warn_not_checked,
+)
 from etcd_cluster.cli.shared.diagnostics import warn
+from etcd_cluster.cli.shared.gate import Gate
 from etcd_cluster.common.command import Answer, CommandOptions
+from etcd_cluster.common.invocation import SUBJECT, Subject
 from etcd_cluster.common.text_layout import numbered_steps, paragraphs, with_commands
 from etcd_cluster.hypervisors.drift import leftovers
 from etcd_cluster.hypervisors.live import LiveVm, read_vms
-from etcd_cluster.hypervisors.virsh import connection_error, connection_problem
+from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.stack import export, version
 from etcd_cluster.stack.client_directories import (
-    REMOVAL,
     ClientFiles,
     files_stay_note,
     own_places,
@@ -32,11 +45,10 @@ from etcd_cluster.stack.client_directories import (
 from etcd_cluster.stack.clusters import RecordedCluster, recorded_clusters
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.stack.vms import recorded_domains
-from etcd_cluster.state.recorded import HYPERVISOR, of_type, rollout_output
+from etcd_cluster.state.recorded import REMOVAL, rollout_output
 
 # Modules that `vacate` imports lazily.
 LATE_IMPORTS = ("ssh.library", "stack.current_config")
-AGAIN = "then run 'pulumi destroy' again"
 ALL_HYPERVISORS = "the cluster has a hypervisor that does not answer"
 
 
@@ -61,10 +73,12 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
     if refusal := version.version_refusal(options.name, options.recorded_by):
         raise refusal
     _import_later_commands()
+    SUBJECT.set(Subject(stack=options.name))
     files = _read_input()
     cluster = _read_cluster(options.name, files)
     if cluster:
-        asyncio.run(_require_hypervisors(cluster))
+        asyncio.run(check_cluster(options.name, cluster))
+        asyncio.run(_refuse_during_adoption(options, cluster))
         asyncio.run(_warn_of_leftovers(cluster))
     try:
         for stack in files.stacks:
@@ -87,9 +101,9 @@ def _read_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
     which is wrong after `pulumi stack rename`.
     """
     try:
-        clusters = recorded_clusters(export.read_resources(stack))
+        clusters = recorded_clusters(read_state(stack))
     except OperationError as error:
-        _warn_not_checked(ALL_HYPERVISORS, error.problem)
+        warn_not_checked(ALL_HYPERVISORS, error.problem)
         return None
     for cluster in clusters.values():
         inputs = [
@@ -97,34 +111,18 @@ def _read_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
         ]
         if files in map(ClientFiles.model_validate_json, inputs):
             return cluster
-    _warn_not_checked(ALL_HYPERVISORS, f"the stack {stack} does not have this cluster any more")
+    warn_not_checked(ALL_HYPERVISORS, f"the stack {stack} does not have this cluster any more")
     return None
 
 
-def _warn_not_checked(question: str, reason: str) -> None:
-    fix = f"If a VM cannot be deleted, make its hypervisor reachable, {AGAIN}"
-    warn(paragraphs([f"not checked whether {question}: {reason}", fix]))
-
-
-async def _require_hypervisors(cluster: RecordedCluster) -> None:
-    """Raise RefusalError if a hypervisor that has volumes in the stack's state is unreachable.
-
-    After `pulumi refresh`, the state has no volumes on a lost hypervisor, so it passes.
-    """
-    with_volumes = {one.parent for one in cluster.resources if one.type.startswith("libvirt:")}
-    hypervisors = [one for one in of_type(cluster.resources, HYPERVISOR) if one.urn in with_volumes]
-    uris = {one.name: str(one.outputs["uri"]) for one in hypervisors if "uri" in one.outputs}
-    errors = await asyncio.gather(*map(connection_error, uris.values()))
-    problems = []
-    for (resource, uri), error in zip(uris.items(), errors, strict=True):
-        name = resource.removeprefix(f"{cluster.name}-")
-        if error and (problem := connection_problem(name, uri, error)):
-            problems.append(problem)
-        elif error:  # the provider needs no virsh, and may still connect
-            _warn_not_checked(f"the hypervisor {name} answers", str(error))
-    if problems:
-        end = "Then run 'pulumi destroy' again. Nothing was deleted."
-        raise RefusalError("\n".join([*problems, end]))
+async def _refuse_during_adoption(options: PreDestroyOptions, cluster: RecordedCluster) -> None:
+    """Pass the gate, if members of an adopted cluster can have been given back."""
+    commands = export.desired_state_commands(cluster.resources)
+    is_readable = all(command.stdin for command in commands)  # only with the passphrase
+    desired = export.newest_desired(cluster) if is_readable else None
+    if desired and desired.adopt:
+        async with Connections(desired.members, desired.limits, patience=0) as hosts:
+            await Gate(options).enter(desired, hosts)
 
 
 async def _warn_of_leftovers(cluster: RecordedCluster) -> None:
@@ -162,6 +160,9 @@ COMMAND = Subcommand(
     group=CommandGroup.PULUMI,
     summary="check that this machine can destroy the cluster, and delete the files of clients",
     example="production 0.4.0",
+    changes=Scope.LOCAL_FILES,
+    allowed_during=Unfinished.RESTORE | Unfinished.DESTROY,
+    is_destroy_step=True,
     options=PreDestroyOptions,
     action=pre_destroy,
     stack_option=None,

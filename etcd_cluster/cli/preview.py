@@ -8,7 +8,12 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
-from etcd_cluster.cli.shared.declaration import CommandGroup, StackOption, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    StackOption,
+    Subcommand,
+)
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.names import known_spelling
 from etcd_cluster.local.progress import print_progress
@@ -138,6 +143,7 @@ COMMAND = Subcommand(
     group=CommandGroup.LOOK,
     summary="show only the changes and the plan of `pulumi preview`, also as Markdown or JSON",
     example="--markdown --stack production",
+    changes=Scope.NOTHING,
     options=PreviewOptions,
     action=preview_stack,
     stack_option=StackOption(allows_stdin=False),

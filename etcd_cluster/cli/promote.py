@@ -15,7 +15,12 @@ from pydantic import ValidationError
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.advice.fixes import Pulumi, fix_option
 from etcd_cluster.cli.shared.argument_changes import argument_changes
-from etcd_cluster.cli.shared.declaration import CommandGroup, StackOption, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    StackOption,
+    Subcommand,
+)
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import CLUSTER_OPTION, SUBJECT, Subject
@@ -286,6 +291,7 @@ COMMAND = Subcommand(
         "another one"
     ),
     example="--from staging --to production",
+    changes=Scope.LOCAL_FILES,
     options=PromoteOptions,
     action=promote_values,
     stack_option=StackOption(

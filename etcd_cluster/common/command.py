@@ -23,7 +23,9 @@ class CommandOptions:
     stack: str = ""  # empty: the desired state is on standard input
     cluster: str = ""  # as it was typed; empty: the only cluster of the stack
     json: bool = False
-    dry_run: bool = False  # only some commands have this option
+    # Only some commands have these options.
+    dry_run: bool = False
+    yes: bool = False
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
@@ -38,6 +40,11 @@ class CommandOptions:
     def reads_stack_once(self) -> bool:
         """Whether one read of the state and the configuration is enough for the whole command."""
         return False
+
+    @property
+    def has_consent(self) -> bool:
+        """Whether the options say that the command need not ask before it changes the cluster."""
+        return self.yes
 
     def with_member_names(self, _spelling: Spelling, /) -> Self:
         """Return the options with member names spelled as in the configuration."""

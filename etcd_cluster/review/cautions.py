@@ -94,12 +94,16 @@ def _is_rebuilt(name: str, changes: Changes) -> bool:
     return next(before, "") != next(after, "")
 
 
+def _deletes_data(changes: Changes) -> bool:
+    return changes.text("on_leave") == changes.previous_text("on_leave") == "delete_data"
+
+
 def _losses(edit: Edit, changes: Changes) -> Iterator[str]:
     before, after = edit.before.text, edit.after.text
     match edit.place:
         case ("members", name, "kind") if before == "libvirt":
             yield f"the VM of {name} is deleted, with its data volume"
-        case ("members", name) if before and changes.text("on_leave") == "delete_data":
+        case ("members", name) if before and _deletes_data(changes):
             yield f"the data of {name} is deleted on its host"
         case ("release", "version") if Version.parse(after) < Version.parse(before):
             yield "this is a downgrade: etcd loses the fixes and features of the newer release"

@@ -10,7 +10,6 @@ from etcd_cluster.common.record import Record
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD, authority_digests
 
-REMOVAL = "-client-files"  # name suffix of the command whose input is `ClientFiles`
 FILES = (CA, CERTIFICATE, KEY)
 ARCHIVE = "clients"  # dated directories in `.recovery`, for keys that another stack displaced
 

@@ -12,6 +12,8 @@ from etcd_cluster.advice.errors import InvalidInputError, OperationError, Refusa
 from etcd_cluster.advice.fixes import Again, fix_option
 from etcd_cluster.common.invocation import CLUSTER_OPTION
 from etcd_cluster.common.names import known_spelling
+from etcd_cluster.state.desired import DestroyStage
+from etcd_cluster.state.destroy import destroy_stage
 from etcd_cluster.state.recorded import (
     COMPONENT,
     ROLLOUT,
@@ -21,6 +23,7 @@ from etcd_cluster.state.recorded import (
     RecordedResource,
     Resources,
     of_type,
+    rollout_output,
 )
 
 STACK_SENTINEL = "sentinel"  # the sentinels of other clusters end with -sentinel
@@ -40,6 +43,16 @@ class RecordedCluster:
     def is_in_program(self) -> bool:
         """Whether it is configured by arguments in a program instead of by the stack file."""
         return not self.is_stack_cluster or self.memory.from_arguments
+
+    @property
+    def cluster_id(self) -> str:
+        """The ID of the cluster, also after a destroy has deleted the rollout; empty if none."""
+        return rollout_output(self.resources, self.name).cluster_id or self.memory.cluster_id
+
+    @property
+    def destroy_stage(self) -> DestroyStage:
+        """How far an unfinished `pulumi destroy` has got, or "" if there is none."""
+        return destroy_stage(self.resources, self.name, self.memory)
 
 
 def recorded_clusters(resources: Resources) -> dict[str, RecordedCluster]:

@@ -2,6 +2,7 @@
 
 import json
 import re
+from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -15,6 +16,7 @@ from etcd_cluster.stack.clusters import RecordedCluster
 from etcd_cluster.stack.pulumi_cli import READ_STATE, run_pulumi, set_deadline
 from etcd_cluster.stack.unreadable import unreadable_error
 from etcd_cluster.state.desired import Desired, DesiredMember, LastRunFacts
+from etcd_cluster.state.destroy import destroy_refusal
 from etcd_cluster.state.recorded import (
     CLIENT_CERTIFICATE,
     MEMBERSHIP,
@@ -48,8 +50,7 @@ def read_cluster(stack: str, typed: str, *, secrets: bool = True) -> RecordedClu
 
 def read_cluster_id(desired: Desired) -> str:
     """Return the cluster ID recorded in the stack, or "" before the bootstrap."""
-    cluster = own_cluster(desired, read_resources(desired.stack))
-    return rollout_output(cluster.resources, cluster.name).cluster_id
+    return own_cluster(desired, read_resources(desired.stack, secrets=False)).cluster_id
 
 
 def own_cluster(desired: Desired, resources: Resources) -> RecordedCluster:
@@ -89,6 +90,8 @@ def export_stack(stack: str, *, secrets: bool) -> dict[str, Any]:
 def require_desired(stack: str, cluster: RecordedCluster) -> Desired:
     """Return the cluster's newest recorded desired state. Raise OperationError if it has none."""
     desired = newest_desired(cluster)
+    if desired is None and cluster.destroy_stage:
+        raise destroy_refusal(cluster.name, stack, cluster.destroy_stage)
     if desired is None:
         name = f" {cluster.name}" if cluster.has_neighbours else ""
         raise OperationError(f"the stack {stack} has no cluster{name} yet.", fix_option(UP))
@@ -104,13 +107,14 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
     # After a run that was interrupted or failed, only some of them have the newest desired state.
     desired = recorded_desired(max(commands, key=lambda command: command.modified))
     certificates = [resource for resource in resources if CLIENT_CERTIFICATE in resource.urn]
-    rollout = rollout_output(resources, cluster.name)
+    rollout = replace(rollout_output(resources, cluster.name), cluster_id=cluster.cluster_id)
     last_run = LastRunFacts(
         clients=_client_expiries(desired.cluster, certificates),
         client_copies=_copy_expiries(cluster.memory),
         renew_clients=_renewal_window(certificates),
         renew_authorities=timedelta(days=cluster.memory.authority_renew_days),
         risks=tuple(cluster.memory.risks),
+        destroy=cluster.destroy_stage,
     )
     return with_records(desired, rollout, cluster=cluster, last_run=last_run)
 

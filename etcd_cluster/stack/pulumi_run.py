@@ -38,11 +38,16 @@ class PulumiRun:
         return self.has_terminal and not self.words & WITHOUT_TABLE
 
     @property
+    def is_destroy(self) -> bool:
+        """Whether the run is a `pulumi destroy`."""
+        return bool(self.words & DESTROY)
+
+    @property
     def command(self) -> str:
         """The user's command, "pulumi up" or "pulumi destroy", or "" if there is no run."""
         if not self.engine:
             return ""
-        return "pulumi destroy" if self.words & DESTROY else "pulumi up"
+        return "pulumi destroy" if self.is_destroy else "pulumi up"
 
     @property
     def typed_command(self) -> str:

@@ -98,6 +98,6 @@ def dated_path(folder: Path, name: str) -> Path:
     time = datetime.now(UTC)
     while True:
         path = folder / f"{undated.stem}-{time:%Y%m%dT%H%M%SZ}{undated.suffix}"
-        if not path.exists():
+        if not os.path.exists(path):
             return path
         time += timedelta(seconds=1)

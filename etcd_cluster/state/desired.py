@@ -198,6 +198,10 @@ class DesiredPreflight(Record):
     programs: tuple[str, ...] = ()  # tools that only the configured backups need
 
 
+# Whether `pulumi up` can undo an unfinished `pulumi destroy`. Empty: none is unfinished.
+DestroyStage = Literal["", "reversible", "irreversible"]
+
+
 class LastRunFacts(Record):
     """The client certificates, renewal periods and warnings that the last `pulumi up` recorded."""
 
@@ -207,6 +211,7 @@ class LastRunFacts(Record):
     renew_clients: timedelta  # `pulumi up` renews client certificates this long before they expire
     renew_authorities: timedelta  # CAs are due this long before they expire
     risks: tuple[str, ...]  # warnings about the configuration
+    destroy: DestroyStage = ""
 
 
 class Desired(Record):

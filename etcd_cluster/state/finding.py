@@ -21,6 +21,7 @@ Trouble = Literal[
     "unreadable_files",
     "passing_mount",
     "passing_rule",
+    "unfinished_destroy",
 ]
 Notice = Literal[
     "rejected_client",

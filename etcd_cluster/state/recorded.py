@@ -31,6 +31,7 @@ ROLLOUT = "-rollout"
 MEMBERSHIP = "-membership"
 BOOTSTRAP = "-bootstrap"  # it keeps the input of its only run
 VACATE = "-vacate"  # its input has one member, on an existing host
+REMOVAL = "-client-files"  # its input is not a desired state, but `ClientFiles`
 # A secret is an object that has this key with this value.
 SIGNATURE = "4dabf18193072939515e22adb298388d"
 SECRET = "1b47061264138c4ac30d75fd1eb44270"  # noqa: S105

@@ -2,14 +2,17 @@
 
 import io
 import json
+from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
 
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.stack import export
-from etcd_cluster.stack.client_directories import REMOVAL, ClientFiles
-from etcd_cluster.state.recorded import HYPERVISOR, LOCAL_COMMAND
+from etcd_cluster.config.values import ConfiguredValue
+from etcd_cluster.environments.edits import configuration_record
+from etcd_cluster.stack import current_config, export
+from etcd_cluster.stack.client_directories import ClientFiles
+from etcd_cluster.state.recorded import HYPERVISOR, LOCAL_COMMAND, REMOVAL
 from etcd_cluster.version import VERSION
 from tests.cli.calls import answer_of
 from tests.stack.two_clusters import component, stack, wanted
@@ -25,9 +28,9 @@ def destroy_with_a_hypervisor_that_is_down(folder: Path, monkeypatch: pytest.Mon
     return destroy(folder, monkeypatch, *types)
 
 
-def destroy(folder: Path, monkeypatch: pytest.MonkeyPatch, *types: str) -> int:
+def destroy(folder: Path, monkeypatch: pytest.MonkeyPatch, *types: str, **memory: str) -> int:
     monkeypatch.chdir(folder)
-    resources = component(wanted("c"))
+    resources = component(wanted("c", by_name=False), **memory)
     own = resources[0]["urn"]
     resources += [
         {"urn": f"{own}{REMOVAL}", "type": LOCAL_COMMAND, "parent": own, "inputs": {"stdin": INPUT}},
@@ -62,3 +65,22 @@ def test_a_stack_that_cannot_be_read_is_not_checked(tmp_path: Path, monkeypatch:
     monkeypatch.setattr("sys.stdin", io.StringIO(INPUT))
     assert answer_of("pre-destroy", "production", VERSION).code == 0
     assert "not checked whether the cluster has a hypervisor" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("applied", "configured", "is_refused"),
+    [
+        ("false", {"machine": {"protect_data": True}}, True),
+        ("false", {}, True),
+        ("false", {"machine": {"protect_data": "No"}}, False),
+        ("true", {}, False),  # the user has unprotected the volumes in the state
+    ],
+)
+def test_volumes_that_the_configuration_protects_again_are_not_deleted(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, applied: str, configured, is_refused: bool
+) -> None:
+    monkeypatch.setattr(current_config, "read_without_secrets", lambda *_, **__: {"name": "c", **configured})
+    record = configuration_record({("machine", "protect_data"): ConfiguredValue(text=applied)})
+    way_out = "machine.protect_data false --stack production"
+    with pytest.raises(RefusalError, match=way_out) if is_refused else nullcontext():
+        destroy(tmp_path, monkeypatch, applied_configuration=record)

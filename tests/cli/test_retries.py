@@ -70,6 +70,6 @@ def test_any_other_error_of_etcd_stops_the_run_at_once() -> None:
 
 def test_shutdown_continues_after_an_election() -> None:
     place = troubled(3, PASSING[3])
-    place.held = set()
+    place.pass_gate()
     asyncio.run(stop_member("m1", place.wanted, place))
     assert not place.machines["m1"].wanted

@@ -73,6 +73,10 @@ class Machines:
         self.held |= taken
         return bool(taken)
 
+    def pass_gate(self) -> None:
+        """Hold the locks that a new command has when its work starts."""
+        self.held = {name for name, machine in self.machines.items() if machine.reachable}
+
     def may_stop(self, name: str) -> None:
         confirmed = any(machine.identity for machine in self.machines.values())
         if confirmed and len(self.voters()) > 1 and self.healthy(name):

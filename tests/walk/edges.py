@@ -93,8 +93,7 @@ STAND_INS = {
     "etcd_cluster.stack.renamed:read_stack_names": list,
     "etcd_cluster.stack.current_config:read_valid_spec": _configured,
     # The engine of the walk repeats a command whose refusal is retryable, and runs one command at a time.
-    "etcd_cluster.cli.shared.on_hosts:change_under_lock": _without_lock,
-    "etcd_cluster.cli.restore.command:change_under_lock": _without_lock,
+    "etcd_cluster.cli.shared.gate:change_under_lock": _without_lock,
     "etcd_cluster.cli.shared.diagnostics:current_run": PulumiRun,
     "secrets:token_hex": lambda _: f"{runs[-1].world.count():08x}",
     "etcd_cluster.cli.status.show:with_edits": _checked_status,

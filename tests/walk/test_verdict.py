@@ -12,7 +12,6 @@ from etcd_cluster.cli.shared.catalog import MODULES, load_command
 from etcd_cluster.cli.shared.declaration import NO_RESULT
 from etcd_cluster.plan.findings.verdict import TROUBLES
 from etcd_cluster.state.finding import Trouble
-from tests.cli.calls import action_of
 from tests.walk.commands import ending
 from tests.walk.engine import run_command
 from tests.walk.histories import cluster
@@ -71,9 +70,7 @@ def test_every_command_is_known_to_change_a_cluster_or_not() -> None:
     others = " ".join(OTHERS.values()).split()
     assert sorted([*CHANGING, *others]) == sorted(MODULES)
     for command in map(load_command, others):
-        assert not any(
-            (command.changes_cluster, command.detaches, getattr(action_of(command), "locks_stack", False))
-        ), command.name
+        assert not any((command.changes_cluster, command.detaches)), command.name
 
 
 def test_every_trouble_has_its_words_in_the_verdict() -> None:
@@ -84,6 +81,8 @@ def test_every_trouble_has_its_words_in_the_verdict() -> None:
 @pytest.mark.parametrize("name", CHANGING)
 def test_a_command_that_is_done_ends_with_the_verdict(name: str, is_closed: bool, monkeypatch) -> None:
     world = cluster()
+    if name == "vacate":
+        ending(world, "leave", *CHANGING[name], "--stack", "s")
     if name in WITHOUT_MODEL:
         monkeypatch.setitem(vars(load_command(name).action), "work", no_work)
     if is_closed:
@@ -101,7 +100,7 @@ def test_a_command_that_fails_ends_with_the_verdict(name: str, monkeypatch: pyte
     code, output = ending(world, name, *CHANGING[name], "--stack", "s")
     assert code == 1
     problems = "; ".join(json.loads(run_command("status", "--json", "--stack", "s").text)["problems"])
-    assert f"\n{name} failed.\nc needs attention: {problems} (" in output, output
+    assert f"\n{name} failed.\nc needs attention: {problems} (" in f"\n{output}", output
 
 
 def test_a_rollout_of_pulumi_that_fails_ends_with_the_verdict(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -14,7 +14,11 @@ from etcd_cluster.cli.backups.store import (
     is_store_read_only,
     observe_with_backups,
 )
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer, CommandOptions, Spelling
 from etcd_cluster.local.progress import print_progress
@@ -98,6 +102,7 @@ COMMAND = Subcommand(
         "the cluster can be changed at the same time"
     ),
     example="m2 --stack production",
+    changes=Scope.BACKUPS,
     options=BackupOptions,
     action=OnHosts(make_backup),
 )

@@ -7,7 +7,11 @@ from pydantic import ValidationError
 
 from etcd_cluster.cli.backups.program import program_error, run_program
 from etcd_cluster.cli.backups.store import observe_with_backups
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.text_layout import wrap_text
@@ -63,6 +67,7 @@ COMMAND = Subcommand(
     group=CommandGroup.BACKUPS,
     summary="restore a backup in a sandbox on one host, and compare it with its record",
     example="4f0c21ab --stack production",
+    changes=Scope.BACKUPS,
     options=DrillOptions,
     action=OnHosts(run_drill),
 )

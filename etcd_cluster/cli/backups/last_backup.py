@@ -4,18 +4,24 @@ Pulumi also runs it when `backup` is removed from the configuration. In that cas
 backups any more, and the command does nothing.
 """
 
+import asyncio
 import os
 from argparse import ArgumentParser
 from contextlib import suppress
 from dataclasses import dataclass
-from datetime import UTC, datetime
 from pathlib import Path
 
 from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.advice.fixes import AGAIN, ByHand, FixOption, fix_option
 from etcd_cluster.cli.backups.program import run_program
 from etcd_cluster.cli.backups.store import is_corrupt, is_store_read_only, members_with_backups
-from etcd_cluster.cli.shared.declaration import NO_RESULT, CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    NO_RESULT,
+    CommandGroup,
+    Scope,
+    Subcommand,
+    Unfinished,
+)
 from etcd_cluster.cli.shared.diagnostics import inform, warn
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.cli.shared.transfer import snapshot_parts
@@ -27,6 +33,7 @@ from etcd_cluster.plan.questions import with_only
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.stack import recovery_files
 from etcd_cluster.stack.folders import Folders
+from etcd_cluster.stack.logins import read_current_spec
 from etcd_cluster.stack.roster import read_roster
 from etcd_cluster.state.backups.reports import Backup
 from etcd_cluster.state.desired import Desired
@@ -55,8 +62,8 @@ async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: 
     """Before a destroy, save a local snapshot, a backup in the store, and restore instructions.
 
     Do nothing if no host makes backups. If both the snapshot and the backup fail, raise
-    RefusalError if a member responds or --required is set. The user can waive this with
-    ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP.
+    RefusalError if a member responds or a backup is required. Also raise it if the instructions
+    cannot be saved. The user can waive both with ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP.
 
     Never restart a member here: without quorum, a restarted member cannot save a snapshot.
     """
@@ -67,18 +74,23 @@ async def save_last_backup(options: LastBackupOptions, desired: Desired, hosts: 
     if not members_with_backups(observation) and (names or not observation.unreachable):
         return NO_RESULT
     folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
-    stem = f"{folder / desired.cluster}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
-    saved, problems = await _save_copies(Path(f"{stem}.db"), names, desired, observation, hosts)
+    page = recovery_files.dated_path(folder, f"{desired.cluster}.md")
+    page_saved, page_problems = _save_page(page, desired)
+    saved, problems = await _save_copies(
+        page.with_suffix(".db"), names, desired, observation, hosts
+    )
     if not saved:
         problems = [f"{desired.cluster} has no last backup: {paragraphs(problems)}\n"]
-        if (names or options.required) and not _is_waived():
+        if (names or options.required or await _is_required_now(desired)) and not _is_waived():
+            if page_saved:
+                await asyncio.to_thread(page.unlink)
             raise RefusalError(
                 problems[0], _repair_option(names, observation, desired), _waiver_option()
             )
-    try:
-        saved.append(_save_page(Path(f"{stem}.md"), desired))
-    except OperationError as error:
-        problems.append(str(error))
+    if page_saved:
+        _remove_outdated_pages(page, desired)
+    problems += page_problems
+    saved += page_saved
     summary = paragraphs([*problems, *saved, "'pulumi destroy' keeps these files and backups"])
     if problems:
         warn(summary)
@@ -156,17 +168,43 @@ async def _save_in_store(names: list[str], observation: Observation, hosts: Host
     return f"the backup store has the last backup: {backup.short_id}"
 
 
-def _save_page(path: Path, desired: Desired) -> str:
-    """Write the backup password and restore instructions to `path`, and return a message."""
+def _save_page(path: Path, desired: Desired) -> tuple[list[str], list[str]]:
+    """Write the backup password and restore instructions. Return the success or error message.
+
+    Raise RefusalError instead of returning an error, unless the user has waived the backup: the
+    destroy deletes the password, and without it no backup can be restored.
+    """
     text = desired.recovery_page.get_secret_value()
-    recovery_files.save_page(path, text)
-    # After `pulumi stack rename` without `pulumi up`, the page is still under the previous name.
+    if not text:  # only Pulumi's input has the page
+        return [], []
+    try:
+        recovery_files.save_page(path, text)
+    except OperationError as error:
+        if _is_waived():
+            return [], [str(error)]
+        raise RefusalError(
+            f"the password of the backup store would be lost with the stack: {error}.",
+            fix_option(REPAIR, AGAIN),
+            _waiver_option(),
+        ) from None
+    return [
+        f"the password of the backup store, and the steps to restore a backup, are in {path}"
+    ], []
+
+
+def _remove_outdated_pages(path: Path, desired: Desired) -> None:
+    """Delete the copies of the page at `path` that a renamed stack has under its previous name."""
     every_stack = Folders.of("*", desired.cluster, by_name=desired.by_name).recovery
     for page in Path().glob(f"{every_stack}/{recovery_files.PAGE}"):
         with suppress(OSError):
-            if page.parent != path.parent and page.read_bytes() == text.encode():
+            if page.parent != path.parent and page.read_bytes() == path.read_bytes():
                 page.unlink()
-    return f"the password of the backup store, and the steps to restore a backup, are in {path}"
+
+
+async def _is_required_now(desired: Desired) -> bool:
+    """Return whether today's configuration requires a last backup."""
+    spec = await asyncio.to_thread(read_current_spec, desired)
+    return bool(spec and spec.backup and spec.backup.before_destroy == "required")
 
 
 def _is_waived() -> bool:
@@ -193,6 +231,9 @@ COMMAND = Subcommand(
     group=CommandGroup.PULUMI,
     summary="save a snapshot on this machine and a backup in the store, before anything is deleted",
     example="--required --stack production",
+    changes=Scope.BACKUPS,
+    allowed_during=Unfinished.RESTORE | Unfinished.DESTROY,
+    is_destroy_step=True,
     options=LastBackupOptions,
     action=OnHosts(
         save_last_backup,

@@ -6,7 +6,11 @@ from datetime import datetime
 from typing import Any
 
 from etcd_cluster.cli.backups.store import is_store_read_only, observe_with_backups, stored_backups
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.cli.shared.tables import draw_table
 from etcd_cluster.common.command import Answer, CommandOptions
@@ -103,6 +107,7 @@ COMMAND = Subcommand(
     group=CommandGroup.BACKUPS,
     summary="list the backups in the store, newest first, with the last drill of each",
     example="--stack production",
+    changes=Scope.NOTHING,
     options=CommandOptions,
     action=OnHosts(list_backups),
 )

@@ -8,7 +8,12 @@ from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import AGAIN, Command, fix_option
 from etcd_cluster.apply.reconcile import converge, follow_plan
 from etcd_cluster.cli.converge.previous_clients import with_previous_clients
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+    Unfinished,
+)
 from etcd_cluster.cli.shared.diagnostics import warn
 from etcd_cluster.cli.shared.interruption import InterruptionOptions
 from etcd_cluster.cli.shared.on_hosts import OnHosts
@@ -48,7 +53,7 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
         observation = await follow_plan(plan_until_recorded, without_client_hosts(desired), hosts)
         return Answer(RolloutOutput(cluster_id=observation.cluster_ids[0]).as_json())
     if options.stack:
-        await _check_unchanged(options.stack, desired, hosts)
+        await _check_unchanged(options.stack, desired)
     await warn_of_rejections(desired, hosts)
     # When run by hand or by a script, `converge` reports an unreachable host in its exit code.
     planner = plan if options.stack and not options.allow_interruption else plan_reachable
@@ -63,8 +68,7 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
     return Answer(result.as_json())
 
 
-async def _check_unchanged(stack: str, desired: Desired, hosts: Hosts) -> None:
-    await hosts.lock(desired.names)
+async def _check_unchanged(stack: str, desired: Desired) -> None:
     recorded = await asyncio.to_thread(export.read_desired, stack, desired.cluster)
     if copy_with(recorded, departed=desired.departed) != desired:
         raise RefusalError(
@@ -96,15 +100,15 @@ COMMAND = Subcommand(
         "change the cluster until it matches the configuration that the last `pulumi up` recorded"
     ),
     example="--stack production",
+    changes=Scope.CLUSTER,
+    allowed_during=Unfinished.ADOPTION | Unfinished.DESTROY,
     options=ConvergeOptions,
     action=OnHosts(
         converge_cluster,
-        locks_stack=True,
         waits_for_boot=True,
         with_clients=True,
         refresh=lambda _, desired: with_departed(desired),
     ),
-    changes_cluster=True,
     is_rollout=True,
     detaches=True,
 )

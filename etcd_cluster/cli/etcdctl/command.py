@@ -14,7 +14,12 @@ from etcd_cluster.cli.etcdctl.one_member import (
     needs_one_member,
     one_member_note,
 )
-from etcd_cluster.cli.shared.declaration import CommandGroup, StackOption, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    StackOption,
+    Subcommand,
+)
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.invocation import CLUSTER_OPTION
 from etcd_cluster.config.certificates import ADMIN
@@ -120,6 +125,7 @@ COMMAND = Subcommand(
     group=CommandGroup.CHANGE,
     summary="run etcdctl with the cluster's endpoints and the admin certificate",
     example="get greeting --stack production",
+    changes=Scope.AS_ETCDCTL,
     options=EtcdctlOptions,
     action=run_as_admin,
     stack_option=STACK,

@@ -5,7 +5,11 @@ from argparse import ArgumentParser
 from dataclasses import dataclass
 
 from etcd_cluster.cli.etcdctl.binary import exec_etcdctl, find_etcdctl
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.common.command import Answer, CommandOptions
 
 
@@ -35,6 +39,7 @@ COMMAND = Subcommand(
         "contains the full command"
     ),
     example="production version",
+    changes=Scope.AS_ETCDCTL,
     options=RunEtcdctlOptions,
     action=run_etcdctl,
     stack_option=None,

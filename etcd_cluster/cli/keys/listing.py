@@ -5,7 +5,11 @@ import json
 from etcd_cluster.cli.keys.comparison import compare_keys, summary_table
 from etcd_cluster.cli.keys.options import KeyOptions
 from etcd_cluster.cli.keys.source import open_source
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.text_layout import count_text, wrap_text
@@ -50,6 +54,7 @@ COMMAND = Subcommand(
     group=CommandGroup.BACKUPS,
     summary="list the keys of a backup that are missing or changed in the cluster; changes nothing",
     example="--from latest --namespace shop --stack production",
+    changes=Scope.NOTHING,
     options=KeyOptions,
     action=OnHosts(list_keys),
 )

@@ -5,7 +5,7 @@ import sys
 from contextlib import suppress
 
 from etcd_cluster.cli.keys.source import kept_open
-from etcd_cluster.cli.restore.consent import Question, ask_for_consent
+from etcd_cluster.cli.shared.consent import Question, ask_for_consent
 from etcd_cluster.common.text_layout import escape_controls
 from etcd_cluster.ssh.interface import Session
 from etcd_cluster.state.desired import Desired

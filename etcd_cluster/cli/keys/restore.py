@@ -17,8 +17,14 @@ from etcd_cluster.cli.keys.transfer import find_losses, write_keys
 from etcd_cluster.cli.keys.undo import undo_keys
 from etcd_cluster.cli.keys.undo_file import UndoFile
 from etcd_cluster.cli.keys.writer import KeyWriter
-from etcd_cluster.cli.restore.consent import is_unattended, no_terminal_refusal
-from etcd_cluster.cli.shared.declaration import CommandGroup, StackOption, Subcommand
+from etcd_cluster.cli.restore.options import LATEST
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Consent,
+    Scope,
+    StackOption,
+    Subcommand,
+)
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.invocation import command_line
@@ -45,7 +51,6 @@ class RestoreKeysOptions(KeyOptions):
     """The options of `restore-keys`."""
 
     overwrite: bool
-    yes: bool
     undo: str | None
 
     @classmethod
@@ -67,7 +72,8 @@ class RestoreKeysOptions(KeyOptions):
             is_other = self.namespaces or self.etcd_prefix or self.without or self.overwrite
             if is_other or "" in self.prefixes:
                 return "--undo reverts all keys of its file, or those of a PREFIX: name no others"
-            return ""
+            has_source = self.source != LATEST or self.no_checksum
+            return "--undo reads only its file: omit --from and --no-checksum" if has_source else ""
         if self.is_whole:
             return "name the keys with a PREFIX or with --namespace. The command `keys` lists them"
         if any(not prefix.strip() for prefix in self.prefixes):
@@ -77,8 +83,6 @@ class RestoreKeysOptions(KeyOptions):
 
 async def restore_keys(options: RestoreKeysOptions, desired: Desired, hosts: Hosts) -> Answer:
     """Restore the selected etcd keys, or revert a restore with --undo, and return a summary."""
-    if not options.yes and is_unattended():
-        raise no_terminal_refusal()
     if options.undo is not None:
         prefixes = tuple(map(os.fsencode, options.prefixes))
         undone, kept = await undo_keys(
@@ -199,8 +203,9 @@ COMMAND = Subcommand(
     group=CommandGroup.BACKUPS,
     summary="restore deleted keys from a backup while the cluster runs; asks first",
     example="--from latest --namespace shop --stack production",
+    changes=Scope.CLUSTER,
+    consent=Consent.QUESTION,
     options=RestoreKeysOptions,
-    action=OnHosts(restore_keys, locks_stack=True),
+    action=OnHosts(restore_keys),
     stack_option=StackOption(allows_stdin=False),
-    changes_cluster=True,
 )

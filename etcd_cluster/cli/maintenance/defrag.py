@@ -7,7 +7,12 @@ from etcd_cluster.advice.fixes import Command, fix_option
 from etcd_cluster.cli.maintenance.options import ChosenMembersOptions
 from etcd_cluster.cli.maintenance.space import shrink_databases
 from etcd_cluster.cli.plan import show_steps
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+    Unfinished,
+)
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer
 from etcd_cluster.plan.maintenance.planner import plan_defrag
@@ -39,8 +44,10 @@ COMMAND = Subcommand(
     group=CommandGroup.CHANGE,
     summary="defragment one member at a time, and show the sizes of the databases before and after",
     example="--stack production",
+    changes=Scope.CLUSTER,
+    # `pulumi up`, which undoes a destroy, can need this repair first.
+    allowed_during=Unfinished.DESTROY,
     options=ChosenMembersOptions,
-    action=OnHosts(defragment_members, locks_stack=True),
-    changes_cluster=True,
+    action=OnHosts(defragment_members),
     detaches=True,
 )

@@ -11,7 +11,12 @@ from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.cli.maintenance.options import MaintenanceOptions
 from etcd_cluster.cli.maintenance.space import SpaceResult, shrink_databases
 from etcd_cluster.cli.plan import show_steps
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+    Unfinished,
+)
 from etcd_cluster.cli.shared.interruption import InterruptionOptions
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.cli.shared.tables import draw_table
@@ -117,8 +122,10 @@ COMMAND = Subcommand(
         "shows what fills it"
     ),
     example="--stack production",
+    changes=Scope.CLUSTER,
+    # `pulumi up`, which undoes a destroy, can need this repair first.
+    allowed_during=Unfinished.DESTROY,
     options=FreeSpaceOptions,
-    action=OnHosts(free_space, locks_stack=True),
-    changes_cluster=True,
+    action=OnHosts(free_space),
     detaches=True,
 )

@@ -6,12 +6,17 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from etcd_cluster.advice.errors import OperationError, RefusalError
-from etcd_cluster.advice.fixes import AGAIN, Again, Command, fix_option, with_other_action
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.advice.fixes import AGAIN, Command, fix_option, with_other_action
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.cli.maintenance.options import ChosenMembersOptions
 from etcd_cluster.cli.plan import show_steps
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Consent,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.text_layout import wrap_text
@@ -30,8 +35,6 @@ from etcd_cluster.state.desired import Desired
 class RebootOptions(ChosenMembersOptions):
     """The options of `reboot`."""
 
-    yes: bool
-
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Add the member arguments, --dry-run and --yes."""
@@ -42,12 +45,6 @@ class RebootOptions(ChosenMembersOptions):
 
 async def reboot_hosts(options: RebootOptions, desired: Desired, hosts: Hosts) -> Answer:
     """Reboot the selected members' hosts one at a time, and report which were rebooted."""
-    if _loses_quorum(desired) and not options.yes:
-        raise RefusalError(
-            f"{desired.cluster} has fewer than three members, "
-            "so it has no quorum while a host reboots",
-            fix_option(Again(add=("--yes",)), when="you accept this"),
-        )
     names = options.members or desired.names
     done: list[Step] = []
     observation = await observe_with_clients(desired, hosts)
@@ -92,8 +89,9 @@ COMMAND = Subcommand(
     group=CommandGroup.CHANGE,
     summary="reboot one host at a time, and wait until all members are healthy after each",
     example="m1 m3 --stack production",
+    changes=Scope.CLUSTER,
+    consent=Consent.IF_QUORUM_IS_LOST,
     options=RebootOptions,
-    action=OnHosts(reboot_hosts, locks_stack=True),
-    changes_cluster=True,
+    action=OnHosts(reboot_hosts),
     detaches=True,
 )

@@ -10,7 +10,13 @@ from contextlib import suppress
 
 from etcd_cluster.advice.errors import RefusalError, ScriptError, UnreachableError
 from etcd_cluster.advice.fixes import AGAIN, UP, ByHand, FixOption, fix_option
-from etcd_cluster.cli.shared.declaration import NO_RESULT, CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    NO_RESULT,
+    CommandGroup,
+    Scope,
+    Subcommand,
+    Unfinished,
+)
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.ssh.interface import Hosts
@@ -71,6 +77,9 @@ COMMAND = Subcommand(
     group=CommandGroup.PULUMI,
     summary="check that no host denies SSH access, before anything is deleted",
     example="--stack production",
+    changes=Scope.NOTHING,
+    allowed_during=Unfinished.RESTORE | Unfinished.DESTROY,
+    is_destroy_step=True,
     options=CommandOptions,
     action=OnHosts(
         check_logins, runs_on_delete=True, refresh=lambda _, desired: read_roster(desired)

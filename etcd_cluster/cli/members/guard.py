@@ -9,7 +9,12 @@ from collections.abc import Collection, Sequence
 from etcd_cluster.advice.fixes import RaiseKey, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.cli.members.machine import OnMachine, read_healthy_urls, require_all_members
-from etcd_cluster.cli.shared.declaration import CommandGroup, MemberOptions, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    MemberOptions,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.record import Record
@@ -200,6 +205,7 @@ COMMAND = Subcommand(
     group=CommandGroup.PULUMI,
     summary="wait until a member is healthy after its machine was created",
     example="m2 --stack production",
+    changes=Scope.NOTHING,
     options=MemberOptions,
     action=OnMachine(
         _guard_member,

@@ -9,7 +9,13 @@ from argparse import SUPPRESS, ArgumentParser
 from contextlib import suppress
 from dataclasses import dataclass
 
-from etcd_cluster.cli.shared.declaration import CommandGroup, MemberOptions, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    MemberOptions,
+    Scope,
+    Subcommand,
+    Unfinished,
+)
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.imports import without_garbage_collection
 from etcd_cluster.local.progress import print_progress
@@ -66,8 +72,9 @@ COMMAND = Subcommand(
     group=CommandGroup.PULUMI,
     summary="add a member to the running cluster, and wait until it is a voter",
     example="m4 --stack production",
+    changes=Scope.CLUSTER,
+    allowed_during=Unfinished.ADOPTION,  # it leaves the takeover to the rollout
     options=JoinOptions,
     action=join_if_needed,
-    changes_cluster=True,
     detaches=True,
 )

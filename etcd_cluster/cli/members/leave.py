@@ -4,7 +4,13 @@ from etcd_cluster.advice.errors import DeniedError, ScriptError
 from etcd_cluster.advice.fixes import UP, FixOption
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.cli.members.machine import OnMachine, not_stopped_text
-from etcd_cluster.cli.shared.declaration import NO_RESULT, CommandGroup, MemberOptions, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    NO_RESULT,
+    CommandGroup,
+    MemberOptions,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress
@@ -73,13 +79,12 @@ COMMAND = Subcommand(
     group=CommandGroup.PULUMI,
     summary="remove a member from the running cluster",
     example="m4 --stack production",
+    changes=Scope.CLUSTER,
     options=MemberOptions,
     action=OnMachine(
         _leave,
-        locks_stack=True,
         with_clients=True,
         runs_on_delete=True,
     ),
-    changes_cluster=True,
     detaches=True,
 )

@@ -28,7 +28,8 @@ class OnMachine(HostsAction[MemberOptions]):
 
     async def _refresh_and_run(self, options: MemberOptions, desired: Desired) -> Answer:
         roster, notes = await asyncio.to_thread(self.read, desired, options.member)
-        async with self._connect(options, roster) as (connected, hosts):
+        connection = self._connect(options, roster, is_vm_deleted=notes.vm_deleted)
+        async with connection as (connected, hosts):
             return await self.work(options, connected, hosts, notes)
 
 

@@ -9,7 +9,12 @@ from dataclasses import dataclass
 from pydantic import SecretStr, ValidationError
 
 from etcd_cluster.advice.errors import InvalidInputError, OperationError
-from etcd_cluster.cli.shared.declaration import NO_RESULT, CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    NO_RESULT,
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.record import Record
 from etcd_cluster.common.text_layout import escape_controls
@@ -97,6 +102,7 @@ COMMAND = Subcommand(
     group=CommandGroup.PULUMI,
     summary="upload or install the files of a member, if Pulumi cannot connect to its host",
     example="-- '~/'",
+    changes=Scope.UNUSED_RESOURCES,
     options=RelayOptions,
     action=relay,
     stack_option=None,

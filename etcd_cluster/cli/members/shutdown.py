@@ -11,7 +11,14 @@ from etcd_cluster.cli.members.machine import (
     read_healthy_urls,
     require_all_members,
 )
-from etcd_cluster.cli.shared.declaration import NO_RESULT, CommandGroup, MemberOptions, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    NO_RESULT,
+    CommandGroup,
+    Consent,
+    MemberOptions,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress
@@ -52,7 +59,6 @@ async def _try_to_stop(name: str, desired: Desired, hosts: Hosts, notes: MemberN
     if notes.vm_deleted:
         print_progress(f"{name}: its machine does not exist any more, so there is nothing to stop")
         return
-    await hosts.lock([name])
     observation = await observe(with_only(desired, [name]), hosts)
     is_deleted_next = desired.target(name).data_volume  # a VM is, an existing host is not
     if name in observation.why_unreachable and not is_deleted_next:
@@ -166,13 +172,13 @@ COMMAND = Subcommand(
     group=CommandGroup.PULUMI,
     summary="stop a member before its machine is deleted, unless the cluster needs the member",
     example="m2 --stack production",
+    changes=Scope.SERVICE,
+    consent=Consent.FROM_PULUMI,
     options=MemberOptions,
     action=OnMachine(
         _shut_down,
-        locks_stack=True,
         waits_for_boot=True,
         runs_on_delete=True,
     ),
-    changes_cluster=True,
     detaches=True,
 )

@@ -7,7 +7,14 @@ import asyncssh
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
 from etcd_cluster.advice.problems import problem_with_fix
-from etcd_cluster.cli.shared.declaration import CommandGroup, MemberOptions, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Consent,
+    MemberOptions,
+    Scope,
+    Subcommand,
+    Unfinished,
+)
 from etcd_cluster.cli.shared.diagnostics import inform, warn
 from etcd_cluster.cli.shared.on_hosts import OnHosts, for_member
 from etcd_cluster.common.copies import copy_with
@@ -20,8 +27,9 @@ from etcd_cluster.plan.refusals import FOREIGN
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import LOCKED, Script
+from etcd_cluster.stack.deletions import may_delete_data
 from etcd_cluster.stack.logins import read_current_spec, with_configured_host_key
-from etcd_cluster.stack.pulumi_run import DESTROY, current_run
+from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.roster import read_roster
 from etcd_cluster.state import uninstall
 from etcd_cluster.state.desired import Desired
@@ -40,6 +48,7 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
     So does a host that cannot be changed, for example because its disk is read-only. A host that
     rejects the SSH credentials or the connection still exists, so that is an error.
     """
+    desired = await _with_current_on_leave(name, desired)
     try:
         await _run_uninstall(name, desired, hosts)
     except UnreachableError as error:
@@ -57,6 +66,17 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
         if error.code == LOCKED:
             raise
         warn(_left_behind_warning(error, desired, when=uninstall.REPAIRED))
+
+
+async def _with_current_on_leave(name: str, desired: Desired) -> Desired:
+    """Return `desired`, changed to keep the data unless today's configuration also deletes it."""
+    if desired.on_leave == "keep_data" or await asyncio.to_thread(may_delete_data, desired):
+        return desired
+    warn(
+        f"{name}: the data is kept. The stack has recorded `on_leave: delete_data`, but the "
+        "configuration does not say so now, or this run cannot read it"
+    )
+    return copy_with(desired, on_leave="keep_data")
 
 
 async def _has_only_new_key(name: str, desired: Desired) -> bool:
@@ -91,7 +111,6 @@ def _login_fix(name: str, desired: Desired) -> str:
 async def _run_uninstall(name: str, desired: Desired, hosts: Hosts) -> None:
     data_action = "delete" if desired.on_leave == "delete_data" else "keep"
     print_progress(f"{name}: uninstall etcd and {data_action} its data")
-    await hosts.lock([name])
     values = {"DATA": data_action, "TOKEN_PREFIX": desired.token_prefix, "MEMBER": name}
     printed = await hosts.run(name, Script("uninstall", values))
     other = printed.strip()
@@ -111,8 +130,7 @@ def _report_what_stays(name: str, desired: Desired, printed: str) -> None:
         warn(warning)
     if archives := ", ".join(lines["kept"]):
         address = desired.target(name).address
-        run = current_run()
-        is_destroyed = bool(run.engine and run.words & DESTROY)
+        is_destroyed = current_run().is_destroy
         inform(uninstall.kept_data_note(name, address, archives, is_destroyed=is_destroyed))
 
 
@@ -144,6 +162,10 @@ COMMAND = Subcommand(
     group=CommandGroup.PULUMI,
     summary="uninstall etcd from the host of a member",
     example="m4 --stack production",
+    changes=Scope.INSTALLATION,
+    consent=Consent.FROM_PULUMI,
+    allowed_during=Unfinished.RESTORE | Unfinished.DESTROY,
+    is_destroy_step=True,
     options=MemberOptions,
     action=OnHosts(
         for_member(uninstall_etcd),
@@ -151,5 +173,4 @@ COMMAND = Subcommand(
         runs_on_delete=True,
         refresh=lambda options, desired: read_roster(desired, options.member),
     ),
-    changes_cluster=True,
 )

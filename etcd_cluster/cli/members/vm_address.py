@@ -11,7 +11,11 @@ from dataclasses import dataclass
 from ipaddress import ip_address
 
 from etcd_cluster.advice.errors import InvalidInputError
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.cli.shared.diagnostics import warn
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.text_layout import with_commands
@@ -98,6 +102,7 @@ COMMAND = Subcommand(
     group=CommandGroup.PULUMI,
     summary="reserve or free the address of a VM in the DHCP of its network",
     example="reserve",
+    changes=Scope.UNUSED_RESOURCES,
     options=VmAddressOptions,
     action=change_address,
     stack_option=None,

@@ -9,7 +9,11 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Self
 
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.common.command import Answer, CommandOptions, Spelling
 from etcd_cluster.common.imports import without_garbage_collection
 from etcd_cluster.local.progress import print_progress
@@ -72,6 +76,7 @@ COMMAND = Subcommand(
         "as JSON, or a list if there are errors"
     ),
     example="--stack production",
+    changes=Scope.NOTHING,
     options=PreflightOptions,
     action=show_findings,
 )

@@ -12,7 +12,11 @@ from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.cli.logs import add_lines_option, read_journal
 from etcd_cluster.cli.report.anonymous import Placeholders, anonymize_text
 from etcd_cluster.cli.report.configuration import LEFT_OUT, PrivateWords, harmless_configuration
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.cli.status.model import build_status, observe_for_status
 from etcd_cluster.cli.status.table import wide_table
@@ -150,6 +154,7 @@ COMMAND = Subcommand(
         "print what a bug report needs, without secrets; names, addresses and keys are replaced"
     ),
     example="--lines 500 --stack production",
+    changes=Scope.NOTHING,
     options=ReportOptions,
     action=OnHosts(_show_report, with_clients=True),
 )

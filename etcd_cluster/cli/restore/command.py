@@ -8,20 +8,30 @@ command again finishes the restore, or aborts it with --abort.
 import asyncio
 import sys
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import TypeVar
 
-from etcd_cluster.advice.errors import InvalidInputError, OperationError
+from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.advice.fixes import AGAIN, ByHand, fix_option
 from etcd_cluster.cli.restore.abort import abort_restore
-from etcd_cluster.cli.restore.consent import ask_for_consent, is_unattended, no_terminal_refusal
 from etcd_cluster.cli.restore.finish import PreparedRestore, begin_restore, finish_restore
 from etcd_cluster.cli.restore.options import RestoreOptions
 from etcd_cluster.cli.restore.patroni import check_patroni
 from etcd_cluster.cli.restore.prepare import abandon_restore, choose_file_sets, prepare_restore
-from etcd_cluster.cli.shared.declaration import CommandGroup, StackOption, Subcommand
-from etcd_cluster.cli.shared.inputs import print_place, read_input
+from etcd_cluster.cli.restore.unfinished import refuse_other_request
+from etcd_cluster.cli.shared.consent import ask_for_consent
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Consent,
+    Scope,
+    StackOption,
+    Subcommand,
+    Unfinished,
+)
+from etcd_cluster.cli.shared.gate import Gate
+from etcd_cluster.cli.shared.inputs import read_input
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.names import known_spelling
 from etcd_cluster.common.text_layout import wrap_text
@@ -36,7 +46,7 @@ from etcd_cluster.plan.restore.unfinished import begun_restore, members_still_re
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.interface import Hosts
-from etcd_cluster.stack.lock import change_under_lock, lock_name, run_signature
+from etcd_cluster.stack.lock import run_signature
 from etcd_cluster.stack.roster import read_roster
 from etcd_cluster.state.client_hosts.hosts import all_logins
 from etcd_cluster.state.desired import Desired
@@ -48,16 +58,15 @@ Result = TypeVar("Result")
 def restore_under_lock(options: RestoreOptions, stdin: str) -> Answer:
     """Run the restore while holding the stack lock, including during the confirmation prompt."""
     options, recorded = read_input(options, stdin)
-    print_place(options, recorded)
     restore = partial(restore_cluster, options, read_roster(recorded))
-    return change_under_lock(lock_name(recorded), options.command, 0, restore)
+    return Gate(options).run(recorded, restore)
 
 
 def restore_cluster(options: RestoreOptions, desired: Desired) -> Answer:
     """Prepare, confirm and run a restore, or finish or abort an interrupted one."""
     print_progress(f"checking the hosts of {desired.cluster}")
     first_part = partial(_restore_until_question, options, desired)
-    prepared = _run_connected(desired, first_part)
+    prepared = _run_connected(options, desired, first_part)
     if isinstance(prepared, Answer):
         return prepared
     try:
@@ -65,20 +74,24 @@ def restore_cluster(options: RestoreOptions, desired: Desired) -> Answer:
         # Patroni may have started while the question was open.
         clients = prepared.proposal.snapshot.clients
         check = partial(check_patroni, options, clients, prepared.observation, prepared.desired)
-        _run_connected(prepared.desired, check)
+        _run_connected(options, prepared.desired, check)
     except OperationError:
-        _run_connected(prepared.desired, partial(abandon_restore, prepared.desired))
+        with suppress(RefusalError):  # another run has the hosts, and replaces these files
+            _run_connected(options, prepared.desired, partial(abandon_restore, prepared.desired))
         raise
-    return _run_connected(prepared.desired, partial(begin_restore, options, prepared))
+    return _run_connected(options, prepared.desired, partial(begin_restore, options, prepared))
 
 
-def _run_connected(desired: Desired, work: Callable[[Hosts], Awaitable[Result]]) -> Result:
-    """Run `work` on new SSH connections and close them, so that none is open during a prompt."""
+def _run_connected(
+    options: RestoreOptions, desired: Desired, work: Callable[[Hosts], Awaitable[Result]]
+) -> Result:
+    """Run `work` on locked hosts, and disconnect, so that no host stays locked during a prompt."""
 
     async def connect_and_work() -> Result:
         signature = run_signature("restore", desired.stack)
         logins = all_logins(desired)
         async with Connections(logins, desired.limits, patience=0, run=signature) as hosts:
+            await Gate(options).lock_hosts(desired, hosts)
             return await work(hosts)
 
     return asyncio.run(connect_and_work())
@@ -88,6 +101,7 @@ async def _restore_until_question(
     options: RestoreOptions, desired: Desired, hosts: Hosts
 ) -> PreparedRestore | Answer:
     """Prepare a restore and return it for confirmation. If no prompt is needed, run to the end."""
+    await Gate(options).enter(desired, hosts)
     if desired.departed:
         observation = await observe_roster(desired, hosts)
         everyone = with_departed_hosts(observation)
@@ -104,6 +118,7 @@ async def _restore_until_question(
         raise taking_part.error()
     reinstalled = reinstalled_members(observation)
     if begun := begun_restore(observation):
+        await refuse_other_request(options, begun, taking_part, observation, hosts)
         print_progress(
             f"a restore of {desired.cluster} from {begun.source} is not finished. Continuing it"
         )
@@ -112,10 +127,14 @@ async def _restore_until_question(
             raise too_old.error()
         await check_patroni(options, begun.clients, observation, taking_part, hosts)
         return await finish_restore(
-            options, taking_part, restored, reinstalled, hosts, snapshot=begun.clients
+            options,
+            taking_part,
+            restored,
+            reinstalled,
+            hosts,
+            snapshot=begun.clients,
+            source=begun.source,
         )
-    if not options.yes and is_unattended():
-        raise no_terminal_refusal()
     still_lost = tuple(name for name in options.lost if name not in reinstalled)
     prepared = await prepare_restore(
         replace(options, lost=still_lost), taking_part, observation, hosts
@@ -153,9 +172,11 @@ COMMAND = Subcommand(
         "shows what will be lost, and asks first"
     ),
     example="--from latest --stack production",
+    changes=Scope.CLUSTER,
+    allowed_during=Unfinished.RESTORE | Unfinished.ADOPTION | Unfinished.DESTROY,
+    consent=Consent.QUESTION,
     options=RestoreOptions,
     action=restore_under_lock,
     stack_option=StackOption(is_required=True),
-    changes_cluster=True,
     detaches=True,
 )

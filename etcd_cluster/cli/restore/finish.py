@@ -73,6 +73,7 @@ async def begin_restore(options: RestoreOptions, prepared: PreparedRestore, host
         proposal.reinstalled,
         hosts,
         snapshot=proposal.snapshot.clients,
+        source=proposal.snapshot.source,
         planner=plan_steps,
     )
 
@@ -85,6 +86,7 @@ async def finish_restore(
     hosts: Hosts,
     *,
     snapshot: SnapshotClients,
+    source: str,
     planner: Planner = plan_restore,
 ) -> Answer:
     """Apply all remaining steps of a restore, which an earlier run may have started.
@@ -107,24 +109,27 @@ async def finish_restore(
     await _test_as_client(observation, desired, hosts)
     result = restore_result(observation, desired, not_as_configured(restored, desired), reinstalled)
     clients = await finish_clients(done, observation, desired, hosts, snapshot, is_restored=True)
-    result = replace(result, clients=clients, has_kubernetes=may_have_kubernetes(snapshot, desired))
+    has_kubernetes = may_have_kubernetes(snapshot, desired)
+    result = replace(result, source=source, clients=clients, has_kubernetes=has_kubernetes)
     return _result_answer(options, result, str(result))
 
 
 async def confirm_earlier_restore(
-    options: RestoreOptions, desired: Desired, observation: Observation, hosts: Hosts
+    options: RestoreOptions, source: str, desired: Desired, observation: Observation, hosts: Hosts
 ) -> Answer:
     """Test a write and a read, and report that the requested snapshot is already restored."""
     text = (
         f"{desired.cluster} was restored from this snapshot already, so nothing was changed. "
-        "To lose what was written since then, add --again"
+        f"The source is {source}. To lose what was written since then, add --again"
     )
     try:
         # The run that restored it may have been killed before this test.
         await _test_as_client(observation, desired, hosts)
     except OperationError as error:
         raise OperationError(f"{text}.\n{error.problem}", *error.fix) from None
-    return _result_answer(options, restore_result(observation, desired), text)
+    return _result_answer(
+        options, replace(restore_result(observation, desired), source=source), text
+    )
 
 
 def untried_members(observation: Observation, restored: Desired) -> tuple[str, ...]:

@@ -30,9 +30,8 @@ SWITCHES = {
 class RestoreOptions(CommandOptions):
     """The options of `restore`."""
 
-    source: str
+    typed_source: str | None
     lost: tuple[str, ...]
-    yes: bool
     again: bool
     disable_auth: bool
     no_checksum: bool
@@ -45,8 +44,7 @@ class RestoreOptions(CommandOptions):
         """Add --from, --lost and the flags in SWITCHES."""
         parser.add_argument(
             "--from",
-            dest="source",
-            default=LATEST,
+            dest="typed_source",
             metavar="SOURCE",
             help="'latest', the ID of a backup, a snapshot file on this machine "
             "(also compressed or archived), or a member that has data (default: latest)",
@@ -63,10 +61,24 @@ class RestoreOptions(CommandOptions):
             parser.add_argument(switch, action="store_true", help=text)
 
     @property
+    def source(self) -> str:
+        """The value of --from, or its default."""
+        return LATEST if self.typed_source is None else self.typed_source
+
+    @property
+    def chooses_snapshot(self) -> bool:
+        """Whether an option says which snapshot is restored, or how."""
+        return self.typed_source is not None or self.again or self.disable_auth or self.no_checksum
+
+    @property
+    def has_consent(self) -> bool:
+        """True with --yes, and with --abort, which loses no data."""
+        return self.yes or self.abort
+
+    @property
     def conflict(self) -> str:
         """The error message if the options conflict, otherwise empty."""
-        has_switch = self.again or self.disable_auth or self.as_configured or self.no_checksum
-        if self.abort and (has_switch or self.source != LATEST):
+        if self.abort and (self.chooses_snapshot or self.as_configured):
             return (
                 "--abort restores nothing: "
                 "remove --from, --again, --disable-auth, --as-configured and --no-checksum"

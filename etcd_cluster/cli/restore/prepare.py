@@ -62,7 +62,6 @@ async def prepare_restore(
     _check_request(options, observation, desired)
     servers = declared_servers(observation, desired)
     connected = await connected_clients(desired, hosts)
-    await hosts.lock(desired.names)
     source = await choose_source(
         options.source, desired, observation, hosts, no_checksum=options.no_checksum
     )
@@ -73,7 +72,7 @@ async def prepare_restore(
     )
     if is_restored(observation, source.sha256) and not options.again:
         source.close()
-        return await confirm_earlier_restore(options, desired, observation, hosts)
+        return await confirm_earlier_restore(options, source.words, desired, observation, hosts)
     async with _abandoned_on_error(source, desired, hosts):
         await deliver_snapshot(source, desired.names, hosts, RESTORED)
         contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
@@ -178,7 +177,6 @@ async def choose_file_sets(
 async def abandon_restore(desired: Desired, hosts: Hosts) -> None:
     """Delete the files of a restore that was prepared but not started."""
     with suppress(OperationError):  # an unreachable host keeps them until the next restore
-        await hosts.lock(desired.names)
         await run_on_hosts(hosts, desired.names, lambda _: Script("abandon_restore"))
 
 

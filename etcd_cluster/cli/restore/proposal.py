@@ -4,8 +4,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from etcd_cluster.cli.restore.client_hosts import OTHER_COMPONENTS, DeclaredServers
-from etcd_cluster.cli.restore.consent import Question
 from etcd_cluster.cli.restore.result import PREVIOUS_DATA, RESTART_KUBERNETES
+from etcd_cluster.cli.shared.consent import Question
 from etcd_cluster.plan.restore.patroni import PatroniSigns
 from etcd_cluster.plan.restore.planner import LEAST_BUMP
 from etcd_cluster.plan.restore.steps import Snapshot

@@ -24,6 +24,7 @@ class RestoreResult:
     members: tuple[str, ...]
     previous: str  # the path of the previous data on each host
     lost: tuple[str, ...]
+    source: str = ""  # of the snapshot, in words
     reinstalled: tuple[str, ...] = ()
     # Members with their last good file set, which is not the configured one.
     kept: tuple[str, ...] = ()
@@ -37,6 +38,7 @@ class RestoreResult:
         names = ", ".join(self.members)
         lines = [
             f"{self.cluster} is restored on {names}, at revision {self.revision}.",
+            f"The source is {self.source}.",
             (
                 f"Each host that had data keeps it in {self.previous}. "
                 "Delete it when nobody needs it any more."
@@ -92,6 +94,7 @@ class RestoreResult:
         return {
             "cluster_id": self.cluster_id,
             "revision": self.revision,
+            "source": self.source,
             "members": self.members,
             "former_data": self.previous,
             "not_as_configured": self.kept,

@@ -273,9 +273,15 @@ async def _from_member(
         raise with_fix(error, _options_after_failed_save(name, observation, desired)) from None
     print_progress(f"the snapshot of {name}, with all secrets of the cluster, is in {path}")
     saved = replace(_from_file(path, SizeLimit()), member=name)
+    live, copy = member_source_names(name)
     if host.status:
-        return replace(saved, words=f"the data of {name}", revision=host.status.revision)
-    return replace(saved, words=f"a copy of the data of {name}", rescued=True)
+        return replace(saved, words=live, revision=host.status.revision)
+    return replace(saved, words=copy, rescued=True)
+
+
+def member_source_names(name: str) -> tuple[str, str]:
+    """Return how hosts record a snapshot from this member: if it answered, and if it did not."""
+    return f"the data of {name}", f"a copy of the data of {name}"
 
 
 def _from_file(path: Path, limit: SizeLimit, *, no_checksum: bool = False) -> SnapshotSource:

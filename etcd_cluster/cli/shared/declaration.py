@@ -3,7 +3,7 @@
 from argparse import ArgumentParser
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from enum import Enum
+from enum import Enum, Flag, auto
 from typing import Generic, NamedTuple, Self, TypeVar
 
 from etcd_cluster.common.command import Answer, CommandOptions, Spelling
@@ -19,6 +19,37 @@ class CommandGroup(Enum):
     ENVIRONMENTS = "take changes from one stack to another"
     MANUAL = "read the manual"
     PULUMI = "for 'pulumi up' and 'pulumi destroy', which run these themselves"
+
+
+class Scope(Enum):
+    """What a command changes. The gate derives the locks from it."""
+
+    NOTHING = auto()
+    LOCAL_FILES = auto()  # on the operator's machine
+    BACKUPS = auto()  # the backup store or its records, under a lock that the host takes itself
+    UNUSED_RESOURCES = auto()  # files on a host, or an address, that no running member uses
+    AS_ETCDCTL = auto()  # whatever the user tells etcdctl to change
+    CLUSTER = auto()  # any member, or the data
+    SERVICE = auto()  # it stops one member
+    INSTALLATION = auto()  # it uninstalls one member
+
+
+class Unfinished(Flag):
+    """The kinds of work that can be left unfinished, and then block other changes."""
+
+    NONE = 0
+    RESTORE = auto()
+    ADOPTION = auto()
+    DESTROY = auto()
+
+
+class Consent(Enum):
+    """What a command needs in addition to being typed."""
+
+    NONE = auto()
+    QUESTION = auto()  # an answer to its question, or --yes
+    IF_QUORUM_IS_LOST = auto()  # --yes, in a cluster that cannot spare a member
+    FROM_PULUMI = auto()  # only Pulumi may run it on a member that the cluster needs
 
 
 NO_RESULT = Answer("{}")  # the answer of a command that Pulumi runs only for its effect
@@ -64,9 +95,17 @@ class Subcommand(Generic[Options]):
     # Receives the options and, if they name no stack, the standard input. See also OnHosts.
     action: Callable[[Options, str], Answer]
     stack_option: StackOption | None = StackOption()  # noqa: RUF009  a tuple
-    # If set, the command prints the stack that it defaults to, and finally the `status` verdict.
-    changes_cluster: bool = False
+    # The gate enforces these four. It lets a command pass if that leaves the cluster unchanged.
+    changes: Scope
+    allowed_during: Unfinished = Unfinished.NONE
+    consent: Consent = Consent.NONE
+    is_destroy_step: bool = False  # `pulumi destroy` runs it
     is_rollout: bool = False  # it is the last step of `pulumi up`; its result includes the verdict
     # Separates its own options from those for another tool, which become `options.arguments`.
     split_arguments: Callable[[list[str]], tuple[list[str], list[str]]] | None = None
     detaches: bool = False  # it runs detached, to finish the current step if it is killed
+
+    @property
+    def changes_cluster(self) -> bool:
+        """Whether it changes members or data, and so ends with the verdict of `status`."""
+        return self.changes in {Scope.CLUSTER, Scope.SERVICE, Scope.INSTALLATION}

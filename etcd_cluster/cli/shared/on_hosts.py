@@ -1,4 +1,4 @@
-"""The action of most commands: read the desired state, take the lock, connect, and do the work."""
+"""The action of most commands: read the desired state, pass the gate, connect, and do the work."""
 
 import asyncio
 from abc import ABC, abstractmethod
@@ -9,12 +9,13 @@ from typing import Generic
 
 from etcd_cluster.cli.shared.declaration import NO_RESULT, MemberOptions, Options
 from etcd_cluster.cli.shared.diagnostics import show_step
-from etcd_cluster.cli.shared.inputs import print_place, read_input
-from etcd_cluster.common.command import Answer, CommandOptions
+from etcd_cluster.cli.shared.gate import Gate
+from etcd_cluster.cli.shared.inputs import read_input
+from etcd_cluster.common.command import Answer
 from etcd_cluster.local.progress import STEP_DISPLAYS, print_progress
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.interface import Hosts
-from etcd_cluster.stack.lock import change_under_lock, lock_name, run_signature
+from etcd_cluster.stack.lock import run_signature
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.renamed import with_current_stack
 from etcd_cluster.stack.silent_hosts import seconds_of_silence
@@ -26,9 +27,8 @@ Work = Callable[[Options, Desired, Hosts], Awaitable[Answer]]
 
 @dataclass(frozen=True, kw_only=True)
 class HostsAction(ABC, Generic[Options]):
-    """An action that reads the desired state, takes the lock, and connects to the hosts."""
+    """An action that reads the desired state, passes the gate, and connects to the hosts."""
 
-    locks_stack: bool = False  # one change at a time. A dry run takes no lock
     waits_for_boot: bool = False  # otherwise a host that does not answer at once is unreachable
     with_clients: bool = False  # also connect to the hosts of clients
     # Pulumi runs it to delete a resource, so the stack name in its input may be outdated.
@@ -45,20 +45,20 @@ class HostsAction(ABC, Generic[Options]):
         def run() -> Answer:
             return asyncio.run(self._refresh_and_run(options, desired))
 
-        if not self.locks_stack or options.dry_run:
-            return run()
-        print_place(options, desired)
-        seconds = _seconds_to_wait(options, desired)
-        return change_under_lock(lock_name(desired), options.command, seconds, run)
+        return Gate(options).run(desired, run)
 
     @abstractmethod
     async def _refresh_and_run(self, options: Options, desired: Desired) -> Answer: ...
 
     @asynccontextmanager
     async def _connect(
-        self, options: Options, desired: Desired
+        self, options: Options, desired: Desired, *, is_vm_deleted: bool = False
     ) -> AsyncIterator[tuple[Desired, Hosts]]:
-        """Yield `desired`, with client hosts only if the command needs them, and connections."""
+        """Yield `desired`, with client hosts only if the command needs them, and connections.
+
+        Raise RefusalError if the command does not pass the gate.
+        """
+        gate = Gate(options)
         if not self.with_clients:
             desired = without_client_hosts(desired)
         connections = Connections(
@@ -66,11 +66,12 @@ class HostsAction(ABC, Generic[Options]):
             desired.limits,
             patience=None if self.waits_for_boot else 0,
             run=run_signature(options.command, desired.stack),
-            turn=_seconds_to_wait(options, desired),
+            turn=gate.seconds_to_wait(desired),
         )
         if self.runs_on_delete and isinstance(options, MemberOptions):
             _count_silence(options.member, desired, connections)
         async with connections as hosts:
+            await gate.enter(desired, hosts, is_vm_deleted=is_vm_deleted)
             yield desired, hosts
 
 
@@ -98,14 +99,6 @@ def _count_silence(name: str, desired: Desired, connections: Connections) -> Non
     if seconds := seconds_of_silence(desired, name):
         print_progress(f"{name}: trying the host again, which did not answer {seconds:.0f} s ago")
         connections.count_silence(name, seconds)
-
-
-def _seconds_to_wait(options: CommandOptions, desired: Desired) -> float:
-    """Return how many seconds to wait for a lock that another run holds."""
-    if options.stack:  # after that run, the desired state that was read may be outdated
-        return 0
-    # As long as a member may take to join, which is the longest change.
-    return desired.limits.step + desired.limits.bootstrap
 
 
 def for_member(

@@ -3,7 +3,11 @@
 This module avoids slow imports, so that Pulumi can read the stack while the rest is imported.
 """
 
-from etcd_cluster.cli.shared.declaration import CommandGroup, Subcommand
+from etcd_cluster.cli.shared.declaration import (
+    CommandGroup,
+    Scope,
+    Subcommand,
+)
 from etcd_cluster.cli.status.options import StatusOptions
 from etcd_cluster.common.command import Answer
 
@@ -19,6 +23,7 @@ COMMAND = Subcommand(
     group=CommandGroup.LOOK,
     summary="show the health of every member, and what does not match the configuration",
     example="--stack production",
+    changes=Scope.NOTHING,
     options=StatusOptions,
     action=_show_status,
 )

@@ -29,6 +29,12 @@ class StatusOptions(CommandOptions):
         views.add_argument("--html", metavar="FILE", help=html)
 
     @property
+    def conflict(self) -> str:
+        """The error message if the options conflict, otherwise empty."""
+        is_conflict = self.watch and self.strict
+        return "--watch has no exit code for a warning: omit --strict" if is_conflict else ""
+
+    @property
     def reads_stack_once(self) -> bool:
         """True except with --watch, which keeps rereading the stack."""
         return not self.watch

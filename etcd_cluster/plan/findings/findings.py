@@ -18,6 +18,7 @@ from etcd_cluster.plan.findings.next_boot import boot_findings, changed_files
 from etcd_cluster.plan.findings.unchecked import unchecked_findings
 from etcd_cluster.state.client_copies import expiry_warnings
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.destroy import destroy_problem, options_to_end_destroy
 from etcd_cluster.state.finding import ClusterFinding, Notice, Trouble
 from etcd_cluster.state.links import client_port_findings, link_findings
 from etcd_cluster.state.observed import Observation
@@ -33,6 +34,7 @@ def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding
         observation.foreign_hosts(desired.token_prefix, *own_clusters)
     )
     return (
+        *_destroy_findings(desired),
         *link_findings(observation),
         *client_port_findings(observation),
         *unchecked_findings(own),
@@ -58,6 +60,13 @@ def is_trouble(finding: ClusterFinding) -> bool:
 
 def _notices(kind: Notice, texts: Iterable[str]) -> Iterator[ClusterFinding]:
     return (ClusterFinding(kind=kind, words=text) for text in texts)
+
+
+def _destroy_findings(desired: Desired) -> Iterator[ClusterFinding]:
+    if desired.last_run and (stage := desired.last_run.destroy):
+        words = destroy_problem(desired.cluster, stage)
+        fix = options_to_end_destroy(desired.stack, stage)
+        yield ClusterFinding(kind="unfinished_destroy", words=words, fix=fix)
 
 
 def _backup_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:

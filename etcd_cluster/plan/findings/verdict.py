@@ -42,6 +42,7 @@ TROUBLES = {
     "unreadable_files": AFTER_BOOT,
     "passing_mount": AFTER_BOOT,
     "passing_rule": AFTER_BOOT,
+    "unfinished_destroy": "a destroy is not finished",
 }
 
 

@@ -13,12 +13,14 @@ from pydantic import SecretStr
 from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.cli.backups import last_backup
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.config.parse import parse
 from etcd_cluster.stack import recovery_files
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.state.backups.reports import HostBackups
 from etcd_cluster.state.observed import Observation, Unreachable
 from tests.cli.backup_hosts import NEW, connections
 from tests.cli.calls import options_of
+from tests.components.stacks import RELEASE, RESTIC, existing
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.snapshots import DAMAGES, Damage, snapshot_file
 
@@ -189,3 +191,25 @@ def test_a_cluster_that_only_reads_the_store_saves_only_on_this_machine(end, pro
     log = programs("backup", "echo started >$0.log")
     assert ".db" in [path.suffix for path in end(hosts(HostBackups(every=60, read_only=True)))]
     assert not log.exists()
+
+
+def test_the_password_is_lost_only_if_the_user_waives_it(end, etcdctl, programs, monkeypatch) -> None:
+    etcdctl.write_text("#!/bin/bash\nexit 1\n")
+    log = programs("backup", f"touch $0.log; {STORED}")
+    Path(".recovery").touch()
+    with pytest.raises(RefusalError, match=f"(?s)the password of the backup store would be lost.*{last_backup.WAIVER}"):
+        end(hosts())
+    assert not log.exists(), "a refusal leaves the store as it is"
+    monkeypatch.setenv(last_backup.WAIVER, "yes")
+    end(hosts())
+    assert log.exists()
+
+
+@pytest.mark.usefixtures("etcdctl")
+def test_a_backup_that_only_the_current_configuration_requires_stops_the_end(end, monkeypatch) -> None:
+    backup = {"store": "/srv/backups", "restic": RESTIC, "before_destroy": "required"}
+    keys = {"name": "c", "release": RELEASE, "members": existing("m1"), "backup": backup}
+    monkeypatch.setattr(last_backup, "read_current_spec", lambda _: parse(keys))
+    with pytest.raises(RefusalError, match="no member answers"):
+        end(GONE)
+    assert not list(Path().rglob("*.md"))

@@ -97,7 +97,7 @@ class Trusting(World):
 
 def checked(place: Trusting) -> dict[str, Any]:
     """The result of a rollout in the phase `check`."""
-    place.held.clear()
+    place.pass_gate()
     place.wanted = copy_with(place.wanted, renewal=Rotation(generation=2, phase="check", quiet=60))
 
     async def rollout() -> str:

@@ -40,6 +40,7 @@ def down(place: World, *names: str) -> None:
 
 
 def stop(place: World, name: str, wanted: Desired | None = None, **notes) -> None:
+    place.pass_gate()
     asyncio.run(stop_member(name, wanted or place.wanted, place, MemberNotes(**notes)))
 
 

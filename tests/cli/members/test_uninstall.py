@@ -1,7 +1,6 @@
 """`vacate` uninstalls etcd from a host, and changes nothing else."""
 
 import asyncio
-from collections.abc import Iterable
 from pathlib import Path
 
 import asyncssh
@@ -240,9 +239,6 @@ class Answer:
 
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:  # noqa: ARG002
         raise self.error
-
-    async def lock(self, names: Iterable[str]) -> bool:  # noqa: ARG002
-        return False
 
     async def sleep(self, seconds: float) -> None:  # noqa: ARG002
         raise AssertionError

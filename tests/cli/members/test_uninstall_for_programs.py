@@ -13,7 +13,7 @@ from tests.helpers.desired_states import desired
 
 
 class RefusingHosts:
-    async def lock(self, _: object) -> None:
+    async def run(self, *_: object) -> None:
         raise UnreachableError("m1", "the login was refused", refused=True)
 
 

@@ -16,6 +16,7 @@ from etcd_cluster.advice.errors import InvalidInputError, OperationError, Refusa
 from etcd_cluster.cli.restore import command, finish, patroni, prepare, sources
 from etcd_cluster.cli.restore.proposal import Proposal
 from etcd_cluster.cli.restore.sources import SnapshotSource
+from etcd_cluster.cli.shared import gate
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.restore.participants import participants
 from etcd_cluster.plan.restore.patroni import PatroniSigns
@@ -59,7 +60,7 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
 
     snapshot_has(monkeypatch, SnapshotContents())
 
-    def connected(_: object, work: Callable) -> object:
+    def connected(_options: object, _desired: object, work: Callable) -> object:
         async def use() -> object:
             async with connections() as hosts:
                 return await work(hosts)
@@ -68,7 +69,7 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
 
     monkeypatch.setattr(command, "_run_connected", connected)
     monkeypatch.setattr(prepare, "connected_clients", clients)
-    for module in (command, finish):
+    for module in (command, finish, gate):
         monkeypatch.setattr(module, "observe", observe)
     for module in (prepare, finish):
         monkeypatch.setattr(module, "follow_plan", follow)
@@ -145,9 +146,9 @@ def test_an_interrupt_while_the_hosts_read_the_backup_leaves_no_file(programs, t
 
 def test_names_of_lost_members_are_checked() -> None:
     with pytest.raises(InvalidInputError, match=r"c has no member m9\. Its members are m1\.\nCorrect --lost"):
-        answered("--lost", "M1, m9")
+        answered("--yes", "--lost", "M1, m9")
     with pytest.raises(RefusalError, match=r"the hosts of m1 answer, so they are not lost"):
-        answered("--lost", " M1 ")
+        answered("--yes", "--lost", " M1 ")
 
 
 def test_a_member_with_capital_letters_can_be_lost_and_can_be_the_source(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -155,6 +156,7 @@ def test_a_member_with_capital_letters_can_be_lost_and_can_be_the_source(monkeyp
     desired = copy_with(desired, members=(copy_with(desired.members[0], name="DB1"),))
     seen = Observation(hosts=(copy_with(seen.hosts[0], name="DB1"),))
     monkeypatch.setattr(command, "observe", lambda *_: asyncio.sleep(0, seen))
+    monkeypatch.setattr(gate.Gate, "enter", lambda *_: asyncio.sleep(0))  # the SSH server has no host DB1
     with pytest.raises(RefusalError, match="the hosts of DB1 answer, so they are not lost"):
         command.restore_cluster(options_of("restore", "--stack", "prod", "--lost", "DB1"), desired)
     monkeypatch.setattr(sources, "_from_member", lambda name, *_: asyncio.sleep(0, name))

@@ -12,12 +12,11 @@ import pytest
 from etcd_cluster.cli.shared.arguments import parse_arguments
 from etcd_cluster.cli.shared.catalog import MODULES, PACKAGE, load_command
 from etcd_cluster.cli.shared.declaration import CommandGroup
-from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.stack.cache import SharedResult, shared_result
 from etcd_cluster.stack.lock import stack_lock
 from etcd_cluster.stack.no_cluster import note_no_cluster
 from etcd_cluster.version import VERSION
-from tests.cli.calls import PROJECT, action_of, options_of, run_program
+from tests.cli.calls import PROJECT, options_of, run_program
 
 COMMANDS = [load_command(name) for name in MODULES]
 SLOW = {"asyncio", "asyncssh", "cryptography", "pulumi", "pydantic", "rich", "subprocess", "yaml"}
@@ -96,14 +95,11 @@ def test_every_command_takes_a_stack_and_can_print_json() -> None:
             assert options_of(command.name, *example, "--json").json
 
 
-def test_the_commands_that_do_steps_outlive_a_kill_and_lock_the_stack() -> None:
+def test_the_commands_that_do_steps_outlive_a_kill() -> None:
     detaching = [command for command in COMMANDS if command.detaches]
     names = {"converge", "join", "leave", "shutdown", "restore", "defrag", "free-space", "reboot"}
     assert {command.name for command in detaching} == names
     assert all(command.changes_cluster for command in detaching)
-    for command in COMMANDS:
-        if isinstance(action := action_of(command), OnHosts):
-            assert action.locks_stack == (command.detaches or command.name == "restore-keys"), command.name
 
 
 def test_members_can_be_typed_with_commas_and_twice() -> None:
@@ -118,6 +114,9 @@ def test_members_can_be_typed_with_commas_and_twice() -> None:
         (["state"], "there is no command 'state'"),
         (["status", "--yes"], "unrecognized arguments: --yes"),
         (["status", "--watch", "--html", "file"], "not allowed with argument --watch"),
+        (["status", "--watch", "--strict"], "omit --strict"),
+        (["restore", "--abort", "--from", "latest", "--stack", "s"], "--abort restores nothing"),
+        (["restore-keys", "--undo", "file", "--from", "m1", "--stack", "s"], "--undo reads only its file"),
         (["compare", "--with", "staging"], "the following arguments are required: --stack"),
     ],
 )
