@@ -25,7 +25,9 @@ class Limits(Strict):
     )
     step: Seconds = Field(
         default=300.0,
-        description="How long one step of a change may take, including its health check.",
+        description="How long one step of a change may take, including its health check. Also how "
+        "long an upload or the installation on a host may run without progress, and how long "
+        "Pulumi may take to read the stack (at least 30 s).",
     )
     whole: Seconds = Field(
         default=3600.0, description="How long a change may run before it stops starting new steps."

@@ -15,6 +15,7 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.members import backup, relayed, timers
 from etcd_cluster.components.members.credentials import Credentials, served_name
+from etcd_cluster.components.members.deadline import Deadline
 from etcd_cluster.components.members.install_warnings import InstallWarnings
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.pki.certificates import Issuers
@@ -68,7 +69,13 @@ class MemberFiles(Component):
 
         def upload(part: str, software: SoftwareSpec) -> Software:
             return Software(
-                f"{name}-{part}", host, software, shared.uploads, installed, opts=self.child()
+                f"{name}-{part}",
+                host,
+                software,
+                shared.uploads,
+                installed,
+                limits=spec.limits,
+                opts=self.child(),
             )
 
         credentials = Credentials(
@@ -110,7 +117,11 @@ class MemberFiles(Component):
                 trigger=trigger,
                 recorded_input=installed.reusable_input(trigger),
                 shown=spec.backup is not None,
-                opts=self.child(depends_on=uploads, transforms=installed.keep_if_left_out()),
+                opts=self.child(
+                    depends_on=uploads,
+                    hooks=Deadline(host, spec.limits).hooks(f"{name}-install"),
+                    transforms=installed.keep_if_left_out(),
+                ),
             )
             self.warnings.watch(install.stderr)
             return install

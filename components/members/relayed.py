@@ -70,4 +70,4 @@ def _with_hooks(host: SshTarget, opts: pulumi.ResourceOptions) -> pulumi.Resourc
     hooks = pulumi.ResourceHookBinding(
         before_create=[*host.before_write], before_update=[*host.before_write]
     )
-    return pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(hooks=hooks))
+    return pulumi.ResourceOptions.merge(pulumi.ResourceOptions(hooks=hooks), opts)

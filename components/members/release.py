@@ -18,8 +18,10 @@ from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.installed import HostInstallation
 from etcd_cluster.components.members import relayed
+from etcd_cluster.components.members.deadline import Deadline
 from etcd_cluster.components.remote import commands
 from etcd_cluster.components.remote.host import SshTarget
+from etcd_cluster.config.limits import Limits
 from etcd_cluster.config.spec import ClusterSpec, ReleaseSpec, SoftwareSpec
 from etcd_cluster.preflight.network_checks import sftp_error
 from etcd_cluster.ssh.script import Script
@@ -44,9 +46,11 @@ class Software(Component):
         files: Mapping[str, Upload],
         installed: HostInstallation,
         *,
+        limits: Limits,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         super().__init__("etcd:members:Software", name, opts)
+        self._limits = limits
         self._directory = software.directory_name
         self.uploaded = ""
         self.sha256 = software.sha256 or ""
@@ -63,9 +67,11 @@ class Software(Component):
         self.uploaded = f"~/{remote_path}"
 
         def register(is_relayed: bool) -> pulumi.Resource:
+            deadline = Deadline(host, self._limits, upload=remote_path).hooks(resource)
+            causes = upload_error_hooks(resource, host, file, remote_path)
             options = self.child(
                 depends_on=list(host.resources),
-                hooks=upload_error_hooks(resource, host, file, remote_path),
+                hooks=pulumi.ResourceHookBinding.merge(deadline, causes),
                 transforms=installed.keep_if_left_out(),
             )
             trigger = installed.upload_trigger(resource, self._directory, remote_path)

@@ -67,7 +67,7 @@ def _with_hooks(host: SshTarget, opts: pulumi.ResourceOptions) -> pulumi.Resourc
     before = [refuse] if problem else [*host.before_write]
     hooks = pulumi.ResourceHookBinding(before_create=before, before_update=before)
     own_options = pulumi.ResourceOptions(delete_before_replace=True, hooks=hooks)
-    return pulumi.ResourceOptions.merge(opts, own_options)
+    return pulumi.ResourceOptions.merge(own_options, opts)  # a refusal precedes all other hooks
 
 
 def agent_problem(path: str) -> str:

@@ -16,6 +16,7 @@ _READER = (
     "exec bash --norc -c "
     """'script=$(head -c {size} | base64 -d | gzip -d) && eval "$script"' bash "$@"\n"""
 )
+READER_MARK = '| base64 -d | gzip -d) && eval "$script"'  # identifies that shell on the host
 _READER_LINE = re.compile(r"exec bash .*head -c (\d+) \| base64 .*\n")
 
 
@@ -25,8 +26,9 @@ def shell_input(script: str, data: str, recorded: str = "") -> str:
     `recorded` is the stdin in the state, if any. Its encoding is reused if the script is unchanged.
     """
     encoded, recorded_data = _split(recorded)
-    # Better error messages are no reason to install the same files again.
-    if encoded and recorded_data == data and _decode(encoded) == without_stages(script):
+    # Better handling of errors is no reason to install the same files again.
+    previous = without_stages(_decode(encoded)) if encoded else None
+    if recorded_data == data and previous == without_stages(script):
         return recorded
     # The zlib of another machine can compress differently, which must not look like a change.
     if not encoded or _decode(encoded) != script:

@@ -18,7 +18,7 @@ ACTIVITIES = {
     "timers.sh": "setting up the timers",
     "store.sh": "storing the settings and certificates",
 }
-_STAGE_LINE = re.compile(r"^(INSTALL_MEMBER=|begin_stage ).*\n", re.MULTILINE)
+_STAGE_LINE = re.compile(r"^(INSTALL_MEMBER=|begin_stage |  resume_package ).*\n", re.MULTILINE)
 
 
 def as_stages(names: Iterable[str]) -> str:
@@ -30,8 +30,10 @@ def as_stages(names: Iterable[str]) -> str:
 
 
 def without_stages(script: str) -> str:
-    """Return the script without the lines that only report a failure.
+    """Return the script without the lines that only report a failure, or recover from one.
 
     The result matches the form in which release 0.7.0 recorded the script.
     """
-    return _STAGE_LINE.sub("", script.replace(library.script_text("stages"), ""))
+    for part in ("stages", "resume_package"):
+        script = script.replace(library.script_text(part), "")
+    return _STAGE_LINE.sub("", script)

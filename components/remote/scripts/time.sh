@@ -2,6 +2,7 @@
 # SERVERS: the time servers for chrony, in one argument. If it is empty, the servers of an earlier
 # run are removed. Runs after prepare.sh. Safe to run again.
 source "$LIBRARY/packages.sh"
+source "$LIBRARY/resume_package.sh"
 source "$LIBRARY/time_servers.sh"
 
 servers=$1
@@ -51,6 +52,7 @@ To fix this:
 }
 
 add_time_servers() { # SERVERS
+  resume_package chrony chronyd
   command -v chronyd >/dev/null || install_chrony
   # Systems other than Debian have these names.
   if [ ! -e "$configuration" ]; then configuration=/etc/chrony.conf unit=chronyd.service; fi

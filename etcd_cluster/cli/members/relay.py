@@ -39,7 +39,7 @@ class RelayRequest(Record):
 
 
 class RelayConnections(Connections):
-    """SSH connections whose operations have no timeout, as in pulumi-command, unless they break."""
+    """SSH connections for work that the Pulumi program watches (components/members/deadline.py)."""
 
     async def install(self, name: str, arguments: Sequence[str], shell_input: str) -> str:
         """Run `shell_input` in a root shell on the host, and return its standard error."""

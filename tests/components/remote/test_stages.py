@@ -55,7 +55,7 @@ def test_a_successful_installation_reports_nothing(tmp_path: Path, monkeypatch: 
 def test_an_installation_without_stages_gets_them_only_with_another_change() -> None:
     names = tuple(stages.ACTIVITIES)
     plain = library.script_text("for_install", *(stages.SCRIPTS / name for name in names))
-    recorded = shell_input(f"SUMS=1\n{plain}", "data")
+    recorded = shell_input(stages.without_stages(f"SUMS=1\n{plain}"), "data")
     script = script_text(*names, INSTALL_MEMBER="m1", SUMS="1")
     assert shell_input(script, "data", recorded) == recorded
     for text, data in ((script, "other data"), (script.replace("SUMS=1", "SUMS=2"), "data")):

@@ -7,15 +7,9 @@ import pytest
 from tests.engine.conftest import Machines, made
 from tests.engine.helpers.packages import serve
 from tests.engine.helpers.stack import Stack
+from tests.engine.helpers.time_servers import CHRONY_IN_A_CONTAINER
 
 SOURCES = "/etc/chrony/sources.d/etcd-cluster.sources"
-# Debian's unit needs the capability to set the clock, which a container does not have. With `-x`, chrony sets no clock.
-CHRONY_IN_A_CONTAINER = """\
-mkdir -p /etc/systemd/system/chrony.service.d
-printf '[Unit]\\nConditionCapability=\\n[Service]\\nEnvironmentFile=\\nEnvironment=DAEMON_OPTS=-x\\n' \
-  >/etc/systemd/system/chrony.service.d/container.conf
-systemctl daemon-reload
-"""
 
 
 @pytest.fixture
