@@ -435,7 +435,7 @@ def test_an_old_state_a_new_key_and_a_protected_volume_are_refused_before_any_vm
     assert "login-key cannot be replaced" in user.fail(f"{UP} --replace '**-login-key'")
     with user.edited() as config:
         second = config["members"].pop("m2")
-    [unprotect] = printed_blocks(user.run(UP).text, "pulumi state unprotect ")
+    [unprotect] = printed_blocks(user.run(UP).text, "pulumi state unprotect '")
     assert "-m2-data" in unprotect
     with user.edited() as config:
         config["members"]["m2"] = second
