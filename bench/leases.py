@@ -68,7 +68,7 @@ def save_snapshot(case: LeaseCase, folder: Path) -> Path:
 def measure_restore(stack: Stack, machines: Machines, what: str, snapshot: Path) -> LeaseFigures:
     """Restore the snapshot, and check that its locks are gone."""
     began = time.monotonic()
-    outage = []  # the time of each line
+    outage: list[float] = []  # the time of each line
     with stack.start_operation("restore", "--from", str(snapshot), "--yes", "--again") as process:
         for line in process.stderr or ():
             sys.stderr.write(line)
