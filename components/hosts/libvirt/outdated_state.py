@@ -6,7 +6,9 @@ not the leftover of a killed run, which `conflicts.py` may power off. It may be 
 
 from contextlib import suppress
 
-from etcd_cluster.advice.fixes import UP, Local, Pulumi, RemoveMembers, fix_option
+import pulumi
+
+from etcd_cluster.advice.fixes import UP, Command, Local, Pulumi, RemoveMembers, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.recorded_vm import recorded_prefix
@@ -35,9 +37,11 @@ async def refuse_unrecorded_vms(spec: ClusterSpec, memory: Memory) -> None:
     if names := tuple(name for name, steps in deletions.items() if steps):
         listed = ", ".join(names)
         problem = f"the VM of {listed} exists, but the state does not have it, and may be outdated"
+        # Without the probe, `pulumi up` finds nothing to do, and the member would stay a voter.
+        converge = Command(arguments=("converge",), stack=pulumi.get_stack())
         recreate = fix_option(
             RemoveMembers(members=names),
-            UP,
+            *([UP] if spec.configuration.probe else [UP, converge]),
             *(step for name in names for step in deletions[name]),
             note=f"This deletes all disks of {listed}. Then add {listed} again.",
         )

@@ -44,7 +44,7 @@ def check(*missing: str, last: str = "m3") -> None:
 
 
 def test_a_running_vm_that_the_state_does_not_have_leaves_the_cluster_before_it_is_deleted() -> None:
-    steps = r"stack import .* config rm --path etcd-cluster:members.m3 .*pulumi up.* destroy c-\w+-m3-vm.* undefine "
+    steps = r"stack import .* config rm \S+ \S+members.m3 .*pulumi up.* converge .* destroy c-\w+-m3-vm.* undefine "
     with pytest.raises(pulumi.RunError, match=f"(?s)the VM of m3 exists.*{steps}"):
         check("data", "root", "domain")
 
