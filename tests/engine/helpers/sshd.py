@@ -21,7 +21,8 @@ sed -i 's/^hosts:.*/hosts: files/' "$2/etc/nsswitch.conf"
 chroot "$1" sh -ec "$3"
 exec chroot "$1" /usr/sbin/sshd -D -e -f /run/sshd_config
 """
-PROXY = "bash -c 'echo connecting >&2; exec 3<>/dev/tcp/%h/%p || exit; cat <&0 >&3 & cat <&3; kill $!'"
+# With a socket as its input, bash would read ~/.bashrc.
+PROXY = "bash --norc -c 'echo connecting >&2; exec 3<>/dev/tcp/%h/%p || exit; cat <&0 >&3 & cat <&3; kill $!'"
 # As hardened systems have it: three wrong passwords lock the account.
 FAILLOCK = """cat >/etc/pam.d/sudo <<END
 auth requisite pam_faillock.so preauth nodelay
