@@ -9,6 +9,7 @@ import os
 from argparse import ArgumentParser
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from etcd_cluster.advice.errors import OperationError, RefusalError
@@ -117,12 +118,12 @@ async def _save_copies(
         return [], [paragraphs(["no member answers.", observation.unreachable_text])]
     saved = []
     problems = []
-    copies = [_save_here(path, names, desired, observation, hosts)]
+    copies = [partial(_save_here, path, names, desired, observation, hosts)]
     if not is_store_read_only(observation):
-        copies.append(_save_in_store(names, observation, hosts))
+        copies.append(partial(_save_in_store, names, observation, hosts))
     for copy in copies:
         try:
-            saved.append(await copy)
+            saved.append(await copy())
         except OperationError as error:
             problems.append(str(error))
     return saved, problems
