@@ -1,7 +1,7 @@
 """Recognizes an unfinished `pulumi destroy` in a stack's state. Pure."""
 
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import UP, ByHand, Fix, Pulumi, fix_option
+from etcd_cluster.advice.fixes import AGAIN, UP, UP_WITHOUT_PREVIEW, ByHand, Fix, Pulumi, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.stack_names import typed_name
 from etcd_cluster.state.desired import DestroyStage
@@ -13,6 +13,13 @@ IRREPLACEABLE = {AUTHORITY: "-key", "etcd:hosts:Machine": "-data", "etcd:hosts:E
 ADOPT = ByHand(
     task="adopt_in_new_stack",
     words=f'follow "Adopt a cluster whose state is lost" in {manual_page("adoption")}',
+)
+# Commands need the desired state. If the destroy has deleted it, a refused preview records none.
+RECORD_AGAIN = fix_option(
+    UP_WITHOUT_PREVIEW,
+    AGAIN,
+    when="that run is refused because the cluster needs a restore",
+    note="Pulumi records the members again, and then refuses to continue.",
 )
 
 
@@ -49,16 +56,16 @@ def destroy_problem(cluster: str, stage: DestroyStage) -> str:
 
 def options_to_end_destroy(stack: str, stage: DestroyStage) -> Fix:
     """Return the fix options that undo or finish an unfinished destroy."""
-    undo = fix_option(UP, when="you want to keep the cluster")
+    undo = [fix_option(UP, when="you want to keep the cluster"), RECORD_AGAIN]
     if stage == "irreversible":
-        undo = fix_option(ADOPT, when="all members still run, and you want to keep the cluster")
+        undo = [fix_option(ADOPT, when="all members still run, and you want to keep the cluster")]
     finish = fix_option(
         destroy_command(stack),
         when="you want to finish the destroy",
         note="It takes no new final backup.",
         loses_data=True,
     )
-    return undo, finish
+    return *undo, finish
 
 
 def destroy_refusal(cluster: str, stack: str, stage: DestroyStage) -> RefusalError:
