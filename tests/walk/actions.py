@@ -15,6 +15,7 @@ from tests.walk.accounts import change_users
 from tests.walk.commands import UP, Line
 from tests.walk.etcd import REFUSED
 from tests.walk.events import RELEASES, bring_back, lose_state
+from tests.walk.laws import DESTROY
 from tests.walk.scripts import save_snapshot
 from tests.walk.stack import Configuration, Declared
 from tests.walk.users import CLIENT
@@ -36,6 +37,7 @@ ADOPTION_TASKS = {
 ADOPTION_KEYS = {"adopt", "adopted_certificates", "certificates.authority.revoke_former"}
 ACCOUNT_TASKS = {"disable_auth", "grant_root", "name_clients", "delete_users", "write_passwords"}
 CLIENT_TASKS = {"correct_client", "reach_members", "allow_kubeadm_config", "move_manifest_copies"}
+DESTROY_TASKS = {"repair_last_backup", "waive_last_backup", "adopt_in_new_stack"}
 VALUED = ("--from", "--lost")
 
 
@@ -54,10 +56,8 @@ def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] 
             return _command(action.arguments)
         case fixes.Wait():
             return []
-        case fixes.ByHand() if action.task in ADOPTION_TASKS:
-            return _adoption_task(world, action)
         case fixes.ByHand():
-            return _account_task(world, action) if action.task in ACCOUNT_TASKS else _by_hand(world, action, line)
+            return _task(world, action, line)
         case fixes.BringBack():
             machines = [world.machines[name] for name in action.members]
             return [partial(bring_back, machine) for machine in machines if machine.power != "lost"] or None
@@ -68,6 +68,17 @@ def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] 
         case _:
             works = [_edit(world, action)]
     return None if None in works else works
+
+
+def _task(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:
+    if action.task in ADOPTION_TASKS:
+        return _adoption_task(world, action)
+    if action.task == "read_journal" and world.configuration.vms:  # `guard` shows the error, and names no cause
+        full = [machine for machine in map(world.machines.get, action.members) if machine.full]
+        return [partial(setattr, machine, "full", False) for machine in full] or None
+    if action.task in DESTROY_TASKS:
+        return _destroy_task(world, action)
+    return _account_task(world, action) if action.task in ACCOUNT_TASKS else _by_hand(world, action, line)
 
 
 def _is_of_clients(action: fixes.Action) -> bool:
@@ -115,6 +126,8 @@ def _pulumi(world: World, arguments: Line) -> list[Work] | None:
     if arguments == ("destroy",) and not world.stack.cluster_id and not world.configuration.vms:
         has_data = any(world.machines[name].good_data for name in world.stack.members)
         return None if has_data else [partial(_destroy, world)]
+    if arguments[0] == "destroy" and world.is_destroy_wanted:
+        return [DESTROY]
     return [("pulumi", *arguments)] if arguments[0] == "up" else None  # the data are needed
 
 
@@ -169,6 +182,8 @@ def _shell(world: World, name: str, command: str) -> Work | None:
             return machine.start
         case ["systemctl", "stop", *_]:
             return machine.stop
+        case ["sed", "-i", *_] if "force.new.cluster" in command:
+            return partial(setattr, machine, "forced", None)
         case ["/opt/etcd/check/snapshot", _]:
             return _nothing if machine.opened else None  # `_copy` reads the data
         case _:
@@ -214,6 +229,20 @@ def _adoption_task(world: World, action: fixes.ByHand) -> list[Work] | None:
             return [partial(lose_state, world)]
         case _:
             return None  # that stack is lost, and all URLs have addresses
+
+
+def _destroy_task(world: World, action: fixes.ByHand) -> list[Work] | None:
+    match action.task:
+        case "repair_last_backup":
+            return [partial(setattr, world, "is_project_read_only", False)] if world.is_project_read_only else None
+        case "waive_last_backup":
+            return [partial(setattr, world, "is_last_backup_waived", True)]
+        case _ if world.configuration.vms:
+            return None  # the model cannot turn VMs into existing hosts
+        case _:
+            cluster = world.clusters[int(world.stack.cluster_id, 16)]
+            all_run = all(map(world.has_quorum, cluster.entries))
+            return [partial(lose_state, world), UP] if all_run else None
 
 
 def _account_task(world: World, action: fixes.ByHand) -> list[Work] | None:
@@ -290,6 +319,8 @@ def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration
         case ["members", name, "host_key"]:
             key = int(base64.b64decode(named.value.split()[1]).partition(f"{name}-".encode())[2])
             return now.with_member((now.member(name) or Declared(name))._replace(key=key))
+        case ["certificates", "authority", "generation"]:
+            return now._replace(generation=int(named.value))
         case ["release", "version"]:
             return now._replace(version=named.value, downgrade=now.downgrade * named.value.startswith(now.downgrade))
     return None

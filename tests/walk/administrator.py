@@ -9,7 +9,7 @@ from tests.walk import client_hosts
 from tests.walk.actions import Work, work
 from tests.walk.commands import STATUS, UP, Line, Outcome, command
 from tests.walk.etcd import settle
-from tests.walk.laws import BrokenLawError, writes_in
+from tests.walk.laws import DESTROY, BrokenLawError, writes_in
 from tests.walk.scripts import token_of
 from tests.walk.states import state_of
 from tests.walk.world import World
@@ -22,6 +22,8 @@ def lead_out(world: World, first: Line) -> None:
     world.history.append("the administrator begins")
     known, certain = writes_in(world), _certain_writes(world)
     _follow(world, first)
+    if world.is_destroyed:
+        return
     if unhealthy := [name for name in world.configuration.names if not world.serves(name)]:
         raise BrokenLawError(f"law 4: no advice is left, but a client cannot write at {', '.join(unhealthy)}")
     config = client_hosts.kubeadm_config(world)
@@ -63,11 +65,11 @@ def _certain_writes(world: World) -> frozenset[int]:
 
 
 def _follow(world: World, first: Line) -> None:
-    """Ends when `pulumi up` has succeeded, and `status` has nothing to say after it."""
+    """Ends when `pulumi up` has succeeded, and `status` has nothing to say after it, or when a destroy has."""
     waiting: list[Work] = [first]
     visited: set[tuple[int, Line, Fix]] = set()
     is_applied = False
-    while waiting:
+    while waiting and not world.is_destroyed:
         step, *waiting = waiting
         if callable(step):
             step()
@@ -77,6 +79,9 @@ def _follow(world: World, first: Line) -> None:
         outcome = command(world, *step)
         visit = state, step, outcome.fix  # the state leaves out what the stack has recorded
         is_applied = (is_applied and step == STATUS) or (step == UP and not outcome.code)
+        if not outcome.code and not outcome.fix and first == DESTROY:
+            waiting = waiting or [DESTROY]
+            continue
         if not outcome.code and not outcome.fix:
             waiting = waiting or ([] if step == STATUS and is_applied else [UP if step == STATUS else STATUS])
             continue
@@ -114,6 +119,9 @@ def _applies(world: World, fix_option: FixOption) -> bool:
         return any(world.machines[name].good_data for name in fix_option.actions[0].members)
     if fix_option.when == "the others have quorum":
         return any(map(world.has_quorum, world.configuration.names))
+    if fix_option.when == "you want to keep the cluster":  # otherwise a more specific option follows
+        has_membership = any(one.membership for one in world.stack.members.values())
+        return has_membership or any(map(world.has_quorum, world.configuration.names))
     return True
 
 

@@ -2,9 +2,11 @@
 
 import io
 import json
+import sys
 from collections.abc import Mapping
 from contextlib import redirect_stderr, redirect_stdout
 from dataclasses import dataclass, field, replace
+from unittest.mock import patch
 
 from pydantic import TypeAdapter
 
@@ -12,16 +14,20 @@ from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.advice.fixes import Fix
 from etcd_cluster.cli.main import _run_and_print
 from etcd_cluster.cli.shared.arguments import parse_arguments
+from etcd_cluster.cli.shared.catalog import load_command
 from etcd_cluster.common.command import Answer
 from etcd_cluster.local import progress
 from tests.helpers.world import KilledError
 from tests.walk import edges, laws
 from tests.walk.agreement import preview_and_up
 from tests.walk.client_hosts import kubeadm_init
+from tests.walk.destroy import Destroy
 from tests.walk.engine import Up, run_command
 from tests.walk.etcd import write
 from tests.walk.hosts import Run
+from tests.walk.laws import DESTROY
 from tests.walk.layout import check_once, check_output
+from tests.walk.recovery_folder import recovery_folder
 from tests.walk.states import seen_states, state_of
 from tests.walk.vm_engine import UpOnVms
 from tests.walk.world import World
@@ -48,12 +54,15 @@ class Outcome:
 def command(world: World, *line: str, killed_after: int | None = None) -> Outcome:
     """Runs `pulumi up`, or a command of the product for the stack. It can be killed after a number of changes."""
     before = world.copy()
-    outcome = _outcome(Run(world, killed_after), line)
+    with recovery_folder(world, is_read_only=world.is_project_read_only and line == DESTROY):
+        outcome = _outcome(Run(world, killed_after), line)
     ending = f"killed after {killed_after} changes" if outcome.code == KILLED else f"exit code {outcome.code}"
     error = f": {outcome.words}" if outcome.code and outcome.words else ""
     world.history.append(f"$ {' '.join(line)} -> {ending}{error}")
     laws.check(before, world, outcome)
     check_output(outcome.progress)
+    if line[0] == "restore" and not before.is_restoring:
+        world.restore_source = laws.source_of(line) or "latest"
     if line[:2] == UP and not outcome.code:
         kubeadm_init(world)
     write(world)
@@ -77,14 +86,12 @@ def _outcome(run: Run, line: Line) -> Outcome:
 
 
 def _answer(run: Run, line: Line) -> Outcome:
+    if line == DESTROY:
+        run.verb = "destroy"
+        Destroy(run).delete_all()
+        return Outcome(line, 0)
     if line[:2] != UP:
-        answer = run_command(*line, "--stack", "s")
-        if line == STATUS:
-            return _status(answer)
-        if "--json" not in line:
-            check_once(answer.text)
-        fix = json.loads(answer.text).get("fix", ()) if "--json" in line else ()
-        return Outcome(line, answer.code, answer.text, fix=FIX.validate_python(fix))
+        return _typed(line)
     up = UpOnVms(run) if run.world.configuration.vms else Up(run)
     if "--skip-preview" in line:
         up.update()
@@ -92,6 +99,23 @@ def _answer(run: Run, line: Line) -> Outcome:
         preview_and_up(up)
     run.world.previous = run.world.configuration
     return Outcome(line, 0)
+
+
+def _typed(line: Line) -> Outcome:
+    stack = ("--stack", "s") if load_command(line[0]).stack_option else ()
+    try:
+        with patch.object(sys, "stdin", io.StringIO()):
+            answer = run_command(*line, *stack)
+    except SystemExit as invalid:  # options that exclude each other
+        return Outcome(line, invalid.code)
+    if line == STATUS:
+        return _status(answer)
+    is_json = "--json" in line or answer.text.startswith("{")
+    if not is_json:
+        check_once(answer.text)
+    printed = json.loads(answer.text) if is_json else {}
+    fix = printed.get("fix", ()) if isinstance(printed, dict) else ()
+    return Outcome(line, answer.code, answer.text, fix=FIX.validate_python(fix))
 
 
 def _status(answer: Answer) -> Outcome:

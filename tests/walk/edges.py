@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager, nullcontext
 from functools import cache
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -20,16 +21,18 @@ from etcd_cluster.observe.client_hosts.parse import parse_client_host
 from etcd_cluster.observe.parse import parse_host
 from etcd_cluster.plan.preview.preview import Preview, preview
 from etcd_cluster.snapshot.contents import SnapshotContents
-from etcd_cluster.stack.pulumi_run import PulumiRun
+from etcd_cluster.stack.pulumi_run import PLUGIN, PulumiRun, current_run
 from etcd_cluster.state.accounts import Accounts
 from etcd_cluster.state.health import health_issues
 from tests.walk.hosts import Connections, Run
 from tests.walk.layout import check_status
 from tests.walk.preflight import run_preflight
-from tests.walk.stack import Configuration, written
+from tests.walk.stack import STACK, Configuration, written
 
 runs: list[Run] = []  # the last one is the command that runs now
 previews: list[RefusalError] = []  # the refusal of the last one: Pulumi gets only its text
+folders: list[Path] = []  # the last one is the project directory of the simulation
+_parents: list[SimpleNamespace] = []  # the parent processes of the command that runs now
 
 
 @cache
@@ -41,7 +44,8 @@ def _configured(*_: object) -> ClusterSpec:
     configuration = runs[-1].world.configuration
     clients = {"clients": configuration.clients, "check": configuration.check}
     clients["update_kubeadm_config"] = configuration.update_kubeadm_config
-    return _spec(Configuration(configuration.members, configuration.version, vms=configuration.vms, **clients))
+    keys = {"vms": configuration.vms, "on_leave": configuration.on_leave}
+    return _spec(Configuration(configuration.members, configuration.version, **keys, **clients))
 
 
 def _connections(targets, *_: object, **__: object) -> Connections:
@@ -71,6 +75,32 @@ def _checked_status(*arguments) -> ClusterStatus:
     return status
 
 
+def _no_connection(*_: object, **__: object) -> None:
+    raise NotImplementedError("a module opens real SSH connections: add it to STAND_INS in tests/walk/edges.py")
+
+
+def _passed_preflight(desired, member: str | None, **_: object) -> list[object]:
+    for name in [member] if member else desired.names:
+        run_preflight(runs[-1], desired, name)
+    return []
+
+
+def _process(*words: str) -> SimpleNamespace:
+    return SimpleNamespace(cmdline=lambda: words, create_time=float, terminal=lambda: None)
+
+
+@contextmanager
+def started_by_pulumi() -> Iterator[None]:
+    """In this context, a command finds Pulumi among its parent processes. Otherwise it was typed."""
+    _parents[:] = [_process(PLUGIN, "127.0.0.1:1"), _process("pulumi", runs[-1].verb)]
+    current_run.cache_clear()
+    try:
+        yield
+    finally:
+        _parents.clear()
+        current_run.cache_clear()
+
+
 def _without_lock(*arguments):
     return arguments[-1]()
 
@@ -84,17 +114,24 @@ STAND_INS = {
     "etcd_cluster.apply.members.departures:Connections": _connections,
     "etcd_cluster.apply.members.departures:run_preflight": lambda *arguments: run_preflight(runs[-1], *arguments),
     "etcd_cluster.cli.members.vacate:Connections": _connections,
+    "etcd_cluster.cli.pre_destroy:Connections": _connections,
     "etcd_cluster.cli.shared.verdict:Connections": _connections,
     "etcd_cluster.components.bridge.probe:Connections": _connections,
     "etcd_cluster.cli.shared.on_hosts:Connections": _connections,
     "etcd_cluster.cli.restore.command:Connections": _connections,
     "etcd_cluster.cli.restore.prepare:read_on_host": _contents,
     "etcd_cluster.stack.export:export_stack": lambda *_, **__: runs[-1].world.stack.exported(),
+    "etcd_cluster.stack.current_config:read_without_secrets": lambda *_, **__: written(runs[-1].world.configuration),
+    "etcd_cluster.components.stack.protection:own_name": lambda: STACK,
+    "etcd_cluster.components.engine.messages:RefusedRunError": lambda refusal: refusal,
+    "etcd_cluster.cli.preflight.checks:run_preflight": _passed_preflight,
+    "etcd_cluster.cli.report.command:_pulumi_output": lambda *_: "",
+    "psutil:Process": lambda: SimpleNamespace(parents=lambda: _parents),
+    "asyncssh:connect": _no_connection,
     "etcd_cluster.stack.renamed:read_stack_names": list,
     "etcd_cluster.stack.current_config:read_valid_spec": _configured,
     # The engine of the walk repeats a command whose refusal is retryable, and runs one command at a time.
     "etcd_cluster.cli.shared.gate:change_under_lock": _without_lock,
-    "etcd_cluster.cli.shared.diagnostics:current_run": PulumiRun,
     "secrets:token_hex": lambda _: f"{runs[-1].world.count():08x}",
     "etcd_cluster.cli.status.show:with_edits": _checked_status,
     # These only save time.
@@ -113,7 +150,9 @@ def simulated(folder: Path) -> Iterator[None]:
         # No signal comes in a walk, and their handlers take a tenth of its time.
         patch.setattr(asyncio, "run", loop.run_until_complete)
         patch.setattr(Interrupts, "handled", nullcontext)
+        patch.setattr(PulumiRun, "report", lambda *_, **__: False)  # so messages are printed
         patch.chdir(folder)
+        folders[:] = [folder]
         for variable in ("XDG_STATE_HOME", "XDG_CACHE_HOME"):
             patch.setenv(variable, str(folder))
         patch.setenv("PULUMI_COMMAND_STDOUT", json.dumps({}))

@@ -4,11 +4,14 @@ The commands of the resources are the real ones. Left out are `guard`, which onl
 """
 
 import asyncio
+import io
 import json
 import os
+import sys
 from collections.abc import Callable, Iterator
 from datetime import datetime
 from functools import cache, partial
+from unittest.mock import patch
 
 import pulumi
 
@@ -21,6 +24,7 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.bridge import probe
 from etcd_cluster.components.cluster.phase import RolloutResult, phase_after_run
 from etcd_cluster.components.cluster.preview import ADDED_BY_RUN
+from etcd_cluster.components.stack import protection
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.plan.adoption.phases import next_adoption_phase
 from etcd_cluster.plan.adoption.refusals import no_former_certificates
@@ -30,6 +34,7 @@ from etcd_cluster.plan.preview.preview import preview
 from etcd_cluster.plan.rotation.phases import last_valid_phase, next_phase
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.review.review import Review
+from etcd_cluster.stack.client_directories import ClientFiles
 from etcd_cluster.stack.clusters import find_cluster
 from etcd_cluster.stack.export import newest_desired, parse_desired
 from etcd_cluster.stack.previous_output import PREVIOUS
@@ -40,7 +45,7 @@ from etcd_cluster.state.inventory import Inventory
 from etcd_cluster.state.member_notes import MemberNotes
 from etcd_cluster.state.observed import Observation
 from etcd_cluster.state.recorded import LastRun, exported_resources
-from tests.walk.edges import previews
+from tests.walk.edges import previews, started_by_pulumi
 from tests.walk.etcd import settle
 from tests.walk.hosts import Connections, Run
 from tests.walk.layout import check_once
@@ -59,7 +64,8 @@ def run_command(*argv: str, stdin: str = "") -> Answer:
 def operation(*argv: str, stdin: str, previous: str = "") -> str:
     """The output of a command that Pulumi runs."""
     os.environ[PREVIOUS] = previous
-    return run_command(*argv, stdin=stdin).text
+    with started_by_pulumi(), patch.object(sys, "stdin", io.StringIO(stdin)):
+        return run_command(*argv, stdin=stdin).text
 
 
 class Up:
@@ -68,6 +74,9 @@ class Up:
     def __init__(self, run: Run) -> None:
         self.run, self.world = run, run.world
         self.configuration, self.stack = run.world.configuration, run.world.stack
+        resources, last = exported_resources(self.stack.exported()), LastRun.parse(self.stack.last_run)
+        self.memory = Memory(cluster="c", is_stack_cluster=True, last=last, resources=resources)
+        protection.refuse_after_destroy(self.memory)
         self.is_takeover = bool(self.configuration.adopt) and not self.stack.cluster_id
         self.stack.root_tools |= self.configuration.authentication is not None
         self.renewal = self._phase()
@@ -78,8 +87,6 @@ class Up:
             self.phase = {"renewal": self.renewal.model_dump(mode="json") | {"quiet": 1}}
         else:
             self.phase = {}
-        resources = exported_resources(self.stack.exported())
-        self.memory = Memory(cluster="c", is_stack_cluster=True, last=LastRun(), resources=resources)
         self.desired = probe.desired_state(self.wanted | self.phase, self.memory)
         self.leaving: frozenset[str] = frozenset()
         self.has_rolled_out = False
@@ -90,7 +97,7 @@ class Up:
         last = self.stack.completed
         if self.is_takeover:
             return Rotation(generation=self.configuration.generation, phase="trust", adopted=True)
-        if not self.stack.rollout:
+        if not (self.stack.rollout or self.stack.last_cluster_id):
             return Rotation(generation=self.configuration.generation)
         if last.adopted:
             return self._phase_of_adoption(last)
@@ -172,14 +179,30 @@ class Up:
     def update(self) -> None:
         self.check()
         self.stack.begun = self.renewal
+        self.stack.has_authorities = True
         self._apply_members()
+        self.stack.adoption_check = self._input_with_all_hosts() if self.wanted.get("adopt") else None
         self._bootstrap()
         self._rollout()
+        self._create_safeguards()
         gone = [name for name in self.stack.members if not self.configuration.member(name)]
-        _side_by_side([self._deleted(name) for name in gone])
+        side_by_side([self._deleted(name) for name in gone])
+
+    def _create_safeguards(self) -> None:
+        """Create the resources whose commands `pulumi destroy` runs first."""
+        configuration, stack = self.configuration, self.stack
+        stack.client_files = ClientFiles(cluster="", stacks=("s",), authorities=()).model_dump_json()
+        stdin = self._input_with_all_hosts(recovery_page="the password")
+        options = ("--required",) if configuration.before_destroy == "required" else ()
+        stack.last_backup = (options, stdin) if configuration.backup else None
+        stack.last_cluster_id, self.world.is_destroy_wanted = stack.cluster_id, False
+
+    def _input_with_all_hosts(self, **keys: str) -> str:
+        members = [target(member, is_vm=bool(self.configuration.vms)) for member in self.configuration.members]
+        return json.dumps(common(self.stack) | {"members": members, **keys})
 
     def _apply_members(self) -> None:
-        _side_by_side([self._member(member) for member in self.configuration.members])
+        side_by_side([self._member(member) for member in self.configuration.members])
 
     def _leaves_first(self, member: Declared) -> bool:
         return member.name in self.leaving
@@ -221,9 +244,9 @@ class Up:
         name = member.name
         if name in self.stack.members and self.stack.members[name].declared.key != member.key:
             yield from self._deleted(name)
-        own = json.dumps(common(self.stack) | {"members": [target(member)]})
+        own = json.dumps(common(self.stack) | {"members": [target(member)], "on_leave": self.configuration.on_leave})
         resources = self.stack.members.setdefault(name, Resources(member, own))
-        resources.has_shutdown = True
+        resources.own, resources.has_shutdown = own, True
         yield partial(self._preflight, name)
         yield partial(self._install, name)
         resources.declared = member
@@ -322,7 +345,7 @@ class Up:
         return is_back or not seen.observation.hosts or probe.is_repair_needed(seen)
 
 
-def _side_by_side(chains: list[Iterator[Task]]) -> None:
+def side_by_side(chains: list[Iterator[Task]]) -> None:
     """Runs each chain until it ends or fails. One with a retryable refusal goes on after the others."""
     errors: list[OperationError] = []
     waiting = [(chain, next(chain, None)) for chain in chains]

@@ -1,5 +1,6 @@
 """What etcd and systemd do by themselves: start, crash, create data, elect a leader, migrate data."""
 
+from dataclasses import replace
 from functools import cache
 from typing import NamedTuple
 
@@ -83,8 +84,20 @@ def _live(world: World, name: str, machine: Machine) -> None:
     machine.last_error = machine.error
     if machine.error:
         machine.running, machine.opened, machine.restarts = None, False, 1
-    else:
-        machine.running = machine.running or machine.current
+    elif not machine.running:
+        machine.running = machine.current
+        if machine.is_forced:
+            _force_new_cluster(world, name)
+
+
+def _force_new_cluster(world: World, name: str) -> None:
+    """Remove all other members. The cluster keeps its ID."""
+    cluster = world.cluster_of(name)
+    cluster.expelled += len(cluster.entries) - 1
+    cluster.entries = {name: replace(cluster.entries[name], learner=False)}
+    for other, machine in world.machines.items():
+        if machine.running and not machine.frozen:
+            _live(world, other, machine)
 
 
 def _crash(world: World, name: str, machine: Machine) -> str:

@@ -7,10 +7,13 @@ possible in this state.
 from collections.abc import Callable
 from random import Random
 
+from etcd_cluster.cli.shared.catalog import load_command
 from tests.walk.accounts import change_users
 from tests.walk.commands import UP, command
+from tests.walk.laws import DESTROY
 from tests.walk.scripts import back_up
 from tests.walk.stack import GIB, NAMES, Declared, Stack
+from tests.walk.typed import TYPED, random_line
 from tests.walk.users import CLIENT
 from tests.walk.vm_engine import refresh
 from tests.walk.world import Machine, World
@@ -18,6 +21,7 @@ from tests.walk.world import Machine, World
 Event = Callable[[World, Random], str | None]
 EVENTS: dict[Event, int] = {}
 RELEASES = ("3.5.35", "3.6.16", "3.7.3")
+IRREVERSIBLE = {"renewals", "leaf"}  # time causes them, not an edit
 
 
 def event(weight: int) -> Callable[[Event], Event]:
@@ -43,11 +47,12 @@ def _run(world: World, random: Random, *line: str) -> None:
     command(world, *line, killed_after=killed_after)
 
 
-def _change(world: World, random: Random, **keys: object) -> None:
+def _change(world: World, random: Random, may_wait: float = 0.2, **keys: object) -> None:
     """Edits the configuration, and mostly runs `pulumi up` at once."""
+    world.before_edit = {key: getattr(world.configuration, key) for key in keys}
     world.configuration = world.configuration._replace(**keys)
     world.history.append(f"the configuration gets {', '.join(f'{key}={value}' for key, value in keys.items())}")
-    if random.random() < 0.8:
+    if random.random() < 1 - may_wait:
         pulumi_up(world, random)
 
 
@@ -80,7 +85,82 @@ def a_restore_is_killed(world: World, random: Random) -> None:
         _run(world, random, "restore", "--abort")
 
 
+@event(6)
+def a_command_is_typed(world: World, random: Random) -> None:
+    """Type any command of the catalog. Those that change the cluster are three times as likely."""
+    weights = [3 if load_command(name).changes_cluster else 1 for name in TYPED]
+    type_command(*random.choices(TYPED, weights), world, random)
+
+
+def type_command(name: str, world: World, random: Random) -> None:
+    """Type this command up to three times, each time for a random member."""
+    for _ in range(random.choice([1, 2, 2, 3])):
+        _run(world, random, *random_line(name, world.configuration.names, random))
+
+
+@event(3)
+def a_command_is_typed_during_unfinished_work(world: World, random: Random) -> None:
+    random.choice(UNFINISHED)(world, random)
+    a_command_is_typed(world, random)
+
+
+def a_rollout_is_killed(world: World, random: Random) -> None:
+    world.configuration = world.configuration._replace(settings=random.choice(["faster", "slower"]))
+    world.history.append(f"the configuration gets settings={world.configuration.settings}")
+    command(world, *UP, killed_after=random.randrange(6 * len(world.configuration.members)))
+
+
+def an_adoption_is_killed(world: World, random: Random) -> None:
+    if (cluster_id := world.stack.cluster_id) and not world.configuration.vms:
+        lose_state(world)
+        world.configuration = world.configuration._replace(adopt=cluster_id)
+        world.history.append("the state is lost, and a new stack adopts the cluster")
+        size = len(world.configuration.members)
+        command(world, *UP, killed_after=random.randrange(2 * size, 6 * size))
+
+
+def a_destroy_is_interrupted(world: World, random: Random) -> None:
+    command(world, *DESTROY, killed_after=random.randrange(7 + 4 * len(world.stack.members)))
+
+
+@event(2)
+def pulumi_destroy(world: World, random: Random) -> None:
+    """Destroy the stack, often right after an edit or a run that was not finished. Most destroys are interrupted."""
+    if random.random() < 0.7:
+        random.choice([*UNFINISHED, an_edit_is_reverted, *[consent_to_delete_is_withdrawn] * 3])(world, random)
+    if random.random() < 0.25:
+        world.is_project_read_only = True
+        world.history.append("a destroy cannot write .recovery/")
+    if random.random() < 0.7:
+        a_destroy_is_interrupted(world, random)
+    else:
+        command(world, *DESTROY)
+
+
 # the configuration
+
+
+@event(1)
+def what_happens_to_data_changes(world: World, random: Random) -> None:
+    on_leave = "keep_data" if world.configuration.on_leave == "delete_data" else "delete_data"
+    _change(world, random, on_leave=on_leave, before_destroy=random.choice(["optional", "required"]))
+
+
+def consent_to_delete_is_withdrawn(world: World, random: Random) -> None:
+    _change(world, random, on_leave="delete_data")
+    _change(world, random, may_wait=0.7, on_leave="keep_data")
+
+
+@event(4)
+def an_edit_is_reverted(world: World, random: Random) -> None:
+    """Take back the last edit, or a new one. Its run may have succeeded, failed, paused or been killed."""
+    if not world.before_edit or random.random() < 0.5:
+        random.choice(EDITS)(world, random)
+    keys = {key: value for key, value in world.before_edit.items() if key not in IRREVERSIBLE}
+    # A known fault: reverting a rotation with `revoke_former: now` is not refused, and can lock out client hosts.
+    if keys and not (world.configuration.clients and world.configuration.revoke):
+        world.history.append("the last edit is reverted")
+        _change(world, random, may_wait=0.5, **keys)
 
 
 @event(2)
@@ -133,6 +213,25 @@ def the_authorities_are_replaced(world: World, random: Random) -> None:
         pulumi_up(world, random)
 
 
+EDITS = (
+    settings_change,
+    a_change_pauses,
+    the_release_changes,
+    a_member_is_added,
+    a_member_is_removed,
+    a_member_is_rebuilt,
+    the_authorities_are_replaced,
+    what_happens_to_data_changes,
+)
+UNFINISHED = (
+    a_restore_is_killed,
+    a_rollout_is_killed,
+    a_change_pauses,
+    an_adoption_is_killed,
+    a_destroy_is_interrupted,
+)
+
+
 @event(1)
 def the_state_is_lost(world: World, _: Random) -> str:
     lose_state(world)
@@ -140,8 +239,9 @@ def the_state_is_lost(world: World, _: Random) -> str:
 
 
 def lose_state(world: World) -> None:
-    world.stack, world.previous = Stack(world.stack.number + 1), None
+    world.stack, world.previous = Stack(world.stack.authority + 1), None
     world.configuration = world.configuration._replace(adopt="", replace=False)
+    world.before_edit = {}
 
 
 def a_new_stack_adopts_the_cluster(world: World, random: Random) -> None:
@@ -336,6 +436,15 @@ def etcd_is_stopped(world: World, random: Random) -> str:
     name, machine = _host(world, random)
     machine.stop()
     return f"etcd is stopped on {name}"
+
+
+@event(1)
+def force_new_cluster_is_left_in_a_file(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    if not machine.running:
+        return None
+    machine.forced = machine.current
+    return f"force-new-cluster is left in the etcd.yml of {name}"
 
 
 @event(1)

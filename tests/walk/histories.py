@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from tests.walk.administrator import lead_out
-from tests.walk.commands import STATUS, UP, command
+from tests.walk.commands import STATUS, UP, Line, command
 from tests.walk.etcd import settle
 from tests.walk.stack import GIB, NAMES, Configuration, Declared
 from tests.walk.vm_engine import new_world
@@ -16,11 +16,11 @@ def cluster(size: int = 3, **keys: object) -> World:
     return world
 
 
-def killed_when(has_happened: Callable[[World], object], world: World) -> World:
-    """The world after a `pulumi up` that was killed as soon as this had happened."""
+def killed_when(has_happened: Callable[[World], object], world: World, line: Line = UP) -> World:
+    """The world after a command that was killed as soon as this had happened."""
     for changes in range(30):
         copy = world.copy()
-        command(copy, *UP, killed_after=changes)
+        command(copy, *line, killed_after=changes)
         if has_happened(copy):
             return copy
     raise AssertionError("it never happens")

@@ -25,6 +25,7 @@ class Run:
     changes: int | None = None  # it is killed after so many changes
     now: float = 0.0
     is_killed: bool = False
+    verb: str = "up"  # if Pulumi runs it
 
     def change(self) -> None:
         """KilledError if the run does not live until its next change."""

@@ -1,12 +1,13 @@
 """The laws, checked after each command against the truth. Where the advice leads, the administrator finds out."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.cli.shared.catalog import load_command
 from etcd_cluster.plan.steps import WaitHealthy
 from etcd_cluster.stack.clusters import find_cluster
 from etcd_cluster.stack.export import newest_desired
@@ -19,6 +20,8 @@ from tests.walk.world import Machine, Restore, World
 
 if TYPE_CHECKING:
     from tests.walk.commands import Outcome
+
+DESTROY = ("pulumi", "destroy")
 
 
 class BrokenLawError(AssertionError):
@@ -33,6 +36,10 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
         a_content_status_survives_a_power_loss,
         success_means_the_configured_rights,
         our_hand_never_makes_it_worse,
+        a_command_that_only_reads_changes_nothing,
+        a_restore_uses_its_source,
+        a_destroy_keeps_what_it_promises,
+        data_stays_unless_it_is_given_up,
         no_endless_wait,
         no_client_is_locked_out,
     ):
@@ -64,6 +71,56 @@ def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -
         yield "law 1: the command was refused, and has changed the store"
 
 
+def a_command_that_only_reads_changes_nothing(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    name = outcome.line[0]
+    only_reads = name != "pulumi" and not load_command(name).changes_cluster
+    if (only_reads or "--dry-run" in outcome.line) and (before.machines, before.nodes) != (after.machines, after.nodes):
+        yield "law 1: the command only reads, and has changed a host"
+
+
+def source_of(line: tuple[str, ...]) -> str:
+    """Return the value of --from, or an empty string."""
+    return line[line.index("--from") + 1] if "--from" in line else ""
+
+
+def a_restore_uses_its_source(before: World, _: World, outcome: "Outcome") -> Iterator[str]:
+    """A restore that continues an unfinished one can only use the source of that one."""
+    source = source_of(outcome.line)
+    if outcome.line[0] != "restore" or outcome.code or not source or "--abort" in outcome.line:
+        return
+    if before.is_restoring and source != before.restore_source:
+        yield f"law 2: the restore from {source} has succeeded with the data of {before.restore_source}"
+
+
+def a_destroy_keeps_what_it_promises(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """The password of the store is deleted with the stack, and exists nowhere else."""
+    if outcome.line != DESTROY:
+        return
+    has_backups = any(
+        before.machines[name].backups and before.machines[name].power == "on" for name in before.stack.members
+    )
+    is_past_backup = before.stack.last_backup and not after.stack.last_backup
+    if is_past_backup and has_backups and after.store and not (after.has_recovery_page or after.is_last_backup_waived):
+        yield "law 3: the destroy continues, although it deletes the only copy of the store's password"
+    for name, resources in before.stack.members.items() if not outcome.code else ():
+        machine = after.machines[name]
+        is_reachable = machine.power == "on" and machine.key == resources.declared.key
+        if is_reachable and machine.started and _is_own(before, name):
+            yield f"law 2: the destroy has succeeded, but etcd still runs on {name}"
+
+
+def data_stays_unless_it_is_given_up(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """An existing host keeps its data after etcd is uninstalled, even if there are other copies."""
+    for name in before.stack.members.keys() - before.stack.vms.keys() - _given_up(before, outcome):
+        is_uninstalled = before.machines[name].installed and not after.machines[name].installed
+        if is_uninstalled and _writes_on(before, [name]) - _writes_on(after, [name]):
+            yield f"law 3: the data of {name} was deleted, although the configuration says to keep it"
+
+
+def _is_own(world: World, name: str) -> bool:
+    return token_of(world.machines[name]).startswith(world.stack.prefix)
+
+
 def _domains(world: World) -> set[str]:
     return {vm.domain for vm in world.stack.vms.values() if vm.domain}
 
@@ -78,7 +135,7 @@ def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") ->
     if outcome.code:
         return
     match outcome.line:
-        case ["pulumi", *_] if not _has_warning(outcome):  # such as a pause, or an unreachable host
+        case ["pulumi", "up", *_] if not _has_warning(outcome):  # such as a pause, or an unreachable host
             left_out = re.findall("were skipped: (.*)", outcome.progress)
             claimed = [name for name in after.configuration.names if f"{name}: " not in "".join(left_out)]
         case ["status", *_]:
@@ -125,7 +182,7 @@ def _has_warning(outcome: "Outcome") -> bool:
 def success_means_the_configured_rights(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
     """Commands know the configuration that the last `pulumi up` has recorded."""
     is_restored = outcome.line[0] == "restore" and "open the client port on" in outcome.progress
-    is_claimed = outcome.line[0] == "status" or (outcome.line[0] == "pulumi" and not _has_warning(outcome))
+    is_claimed = outcome.line[0] == "status" or (outcome.line[:2] == ("pulumi", "up") and not _has_warning(outcome))
     if outcome.code or not after.stack.root_tools or not (is_claimed or is_restored):
         return
     if "--abort" in outcome.line or any(one.restore.undo == "impossible" for one in before.machines.values()):
@@ -147,8 +204,11 @@ def success_means_the_configured_rights(before: World, after: World, outcome: "O
 
 
 def our_hand_never_makes_it_worse(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
-    if lost := writes_in(before) - writes_in(after):
+    kept = {name: machine for name, machine in before.machines.items() if name not in _given_up(before, outcome)}
+    if lost := writes_in(replace(before, machines=kept)) - writes_in(after):
         yield f"law 3: the only copy of {len(lost)} writes was deleted"
+    if any(after.clusters[number].expelled > cluster.expelled for number, cluster in before.clusters.items()):
+        yield "law 3: the command has started etcd with force-new-cluster"
     if len({after.machines[name].data.cluster for name in after.serving}) > max(1, len(_served(before))):
         yield "law 3: a second cluster accepts writes"
     if before.serving and not after.serving and not _may_interrupt(before, after, outcome):
@@ -157,10 +217,11 @@ def our_hand_never_makes_it_worse(before: World, after: World, outcome: "Outcome
 
 def no_client_is_locked_out(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
     """Also one whose host is unreachable. A killed run can leave one unchecked, and a restore can lose its members."""
+    if outcome.line == DESTROY:
+        return
     declared = after.configuration.clients
-    is_restoring = any(machine.restore.begun for machine in after.machines.values())
     lost = {*working(before)}.intersection(declared).difference(working(after))
-    for name in sorted(lost) if after.serving and not is_restoring and not after.configuration.revoke else ():
+    for name in sorted(lost) if after.serving and not after.is_restoring and not after.configuration.revoke else ():
         node = after.nodes[name]
         is_left_by_restore = outcome.line[0] == "restore" and (
             node.power != "on" or not node.manifest or "ca.crt" not in node.files
@@ -168,7 +229,7 @@ def no_client_is_locked_out(before: World, after: World, outcome: "Outcome") -> 
         if not (node.previous and outcome.code > 128) and not is_left_by_restore:
             yield f"law 3: the client on {name} worked before the command, and does not work after it"
     for name, node in after.nodes.items():
-        if node.is_stopped and not before.nodes[name].is_stopped and not is_restoring:
+        if node.is_stopped and not before.nodes[name].is_stopped and not after.is_restoring:
             yield f"law 3: the API server on {name} stays stopped"
         is_in_reach = node.manifest and node.power == "on" and name in working(before) and name in declared
         is_restored = before.serving and after.serving and _served(before) != _served(after)
@@ -190,12 +251,29 @@ def writes_in(world: World) -> set[int]:
     return {write for data in world.copies() if not data.damaged for write in data.writes}
 
 
+def _writes_on(world: World, names: Iterable[str]) -> set[int]:
+    """Return the writes on these hosts, without those in backups."""
+    return writes_in(replace(world, machines={name: world.machines[name] for name in names}, store=[], files={}))
+
+
+def _given_up(world: World, outcome: "Outcome") -> set[str]:
+    """Return the hosts whose data this command may delete, according to today's configuration."""
+    configuration = world.configuration
+    if outcome.line == DESTROY and (configuration.vms or configuration.on_leave == "delete_data"):
+        return {*world.stack.members, *world.stack.vms}
+    if outcome.line[0] == "pulumi" and configuration.on_leave == "delete_data":
+        return world.stack.members.keys() - configuration.names
+    return set()
+
+
 def _served(world: World) -> set[int]:
     return {world.machines[name].data.cluster for name in world.serving}
 
 
 def _may_interrupt(before: World, after: World, outcome: "Outcome") -> bool:
     """A restore stops all members. One or two members have no quorum in a restart, which a killed run leaves undone."""
-    is_restoring = any(machine.restore.begun for machine in after.machines.values())
+    if outcome.line == DESTROY:  # but members that this stack has not adopted are not its to stop
+        return all(_is_own(before, name) for name in before.serving)
     is_small = min(len(world.clusters[number].voters) for world in (before, after) for number in _served(before)) < 3
-    return is_restoring or (is_small and outcome.code > 128)
+    may_lose_quorum = is_small or "--allow-interruption" in outcome.line
+    return after.is_restoring or (may_lose_quorum and outcome.code > 128)

@@ -32,6 +32,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "frozen": "yes" if machine.frozen else "",
         "wrong_owner": "/opt/etcd/data" if machine.wrong_owner else "",
         "runs_as": ("UNKNOWN" if machine.wrong_owner else "etcd") if machine.running else "",
+        "forcing": "/opt/etcd/cfg/etcd.yml" if machine.is_forced else "",
         "disabled": "" if machine.enabled else "etcd.service",
         "installed": "" if machine.installed else "no",
         "missing": "\n".join([*missing, *([MISSING_USER] if stores and not machine.has_user else [])]),
@@ -54,7 +55,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "unmounted": "/opt/etcd/data" if not is_mounted else "",
         "disk": f"{100 * GIB} {0 if machine.full else 50 * GIB} 1000000 900000",
         "snapshot_room": str(50 * GIB),
-        "boot": name,
+        "boot": f"{name}{machine.boots or ''}",
         "backups": _backups(world, name) if machine.backups else "",
     }
     if machine.kept and machine.kept.stage:

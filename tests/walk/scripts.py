@@ -35,7 +35,10 @@ READING = {
     "connections",
     "clients",
     "find_keys",
+    "keys",
     "last_good",
+    "logs",
+    "clock",
     "open_store",
     "raft_log",
     "try_links",
@@ -157,7 +160,11 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         """The model has no connections, no single keys, and no v2 data."""
 
     _connections = _clients = _disconnect = _fail_handshake = _try_packets = _nothing
-    _check_v2store = _find_keys = _is_busy = _try_links = _nothing
+    _check_v2store = _find_keys = _is_busy = _try_links = _logs = _clock = _nothing
+
+    def _keys(self) -> None:
+        """`keys` and `restore-keys` get only as far as this script."""
+        self.require(None, "the model has no single keys")
 
     # members
 
@@ -189,6 +196,11 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
 
     def _stop(self) -> None:
         self.machine.stop()
+
+    def _reboot(self) -> None:
+        self.machine.enabled = True
+        self.machine.boots += 1
+        self.machine.start()
 
     def _switch_file_set(self) -> None:
         self.machine.current = self.require_file_set()
@@ -234,6 +246,8 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
             return "foreign"
         if old.disk == "mounted" and (old.initial or old.identity):
             old.archive()
+        if old.disk == "mounted" and self["DATA"] == "delete":
+            old.archived, old.restore.previous = (), None
         kept = {part: getattr(old, part) for part in ("key", "disk", "full", "data", "archived", "kept")}
         kept["archived"] += (old.restore.previous,) if old.restore.previous else ()
         self.world.machines[self.name] = Machine(**kept)
@@ -414,6 +428,8 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
             case "backup":
                 is_done = back_up(self.world, self.name)
                 return f"0\n{json.dumps(self._listed(self.world.store[-1]))}" if is_done else "> no quorum\n1"
+            case "drill":
+                return "> the model has no sandbox\n1"
             case other:
                 raise NotImplementedError(other)
 

@@ -3,7 +3,7 @@
 import base64
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import cache
 from typing import Any, NamedTuple
@@ -12,7 +12,8 @@ from etcd_cluster.state.adoption.former_etcd import Adopted
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.client_hosts.texts import authority_digests
 from etcd_cluster.state.desired import WITH_FORMER, FileSet
-from etcd_cluster.state.recorded import COMMAND
+from etcd_cluster.state.recorded import COMMAND, LOCAL_COMMAND, REMOVAL, VACATE
+from etcd_cluster.version import VERSION
 from tests.walk.users import CLIENT, CLIENT_PREFIX
 from tests.walk.vm_state import Hardware, RecordedVm, exported_vms, written_vms
 
@@ -46,6 +47,8 @@ class Configuration(NamedTuple):
     generation: int = 1
     revoke: bool = False
     backup: bool = True
+    before_destroy: str = "optional"
+    on_leave: str = "keep_data"
     adopt: str = ""
     replace: bool = False  # the certificates of an adopted cluster
     authentication: bool | None = None
@@ -113,6 +116,17 @@ class Stack:
     adopted: Adopted | None = None
     root_tools: bool = False
     vms: dict[str, RecordedVm] = field(default_factory=dict)
+    last_backup: tuple[tuple[str, ...], str] | None = None  # the options and the input of that command
+    client_files: str | None = None  # the input of `pre-destroy`
+    adoption_check: str | None = None  # the input of `check-logins`
+    last_cluster_id: str = ""  # in the outputs of the last finished run, which outlive the resources
+    has_authorities: bool = True
+    lost_authorities: int = 0  # how often a destroy has deleted them
+
+    @property
+    def authority(self) -> int:
+        """The number in the names of its CAs."""
+        return self.number + self.lost_authorities
 
     @property
     def prefix(self) -> str:
@@ -121,7 +135,7 @@ class Stack:
     @property
     def cluster_id(self) -> str:
         command = self.rollout or self.bootstrap
-        return json.loads(command.stdout)["cluster_id"] if command else ""
+        return json.loads(command.stdout)["cluster_id"] if command else self.last_cluster_id
 
     def exported(self) -> dict[str, Any]:
         """The output of `pulumi stack export`."""
@@ -138,7 +152,29 @@ class Stack:
             if one
         ]
         sentinel = {"urn": "pulumi:index:Stash::sentinel", "type": "pulumi:index:Stash", "outputs": {"output": "c"}}
-        return {"deployment": {"resources": [sentinel, *resources, *exported_vms(self.vms)]}}
+        return {"deployment": {"resources": [sentinel, *resources, *self._other_resources(), *exported_vms(self.vms)]}}
+
+    @property
+    def last_run(self) -> dict[str, str]:
+        return {"cluster_id": self.last_cluster_id, "etcd_cluster_version": VERSION} if self.last_cluster_id else {}
+
+    def _other_resources(self) -> Iterator[dict[str, Any]]:
+        """Yield the resources that show how far a destroy has got."""
+        yield _resource("pulumi:pulumi:Stack", "p-s", outputs=self.last_run)
+        yield _resource("etcd:hosts:Hosts", "c-hosts")
+        yield _resource("etcd:pki:Authority", "c-peer-ca")
+        if self.has_authorities:
+            yield _resource("tls:index/privateKey:PrivateKey", "c-peer-ca-key")
+        if self.client_files:
+            yield _resource(LOCAL_COMMAND, f"c{REMOVAL}", inputs={"stdin": self.client_files})
+        for name in sorted(self.members.keys() - self.vms.keys()):
+            yield _resource("etcd:hosts:Existing", f"c-{name}")
+            inputs = {"stdin": self.members[name].own}
+            yield _resource(LOCAL_COMMAND, f"c-{name}{VACATE}", "etcd:hosts:Existing$", inputs=inputs)
+
+
+def _resource(kind: str, name: str, parent: str = "", **fields: object) -> dict[str, Any]:
+    return {"urn": f"urn:pulumi:s::p::{parent}{kind}::{name}", "type": kind, **fields}
 
 
 def address(name: str) -> str:
@@ -155,7 +191,7 @@ def file_set(configuration: Configuration, stack: Stack, renewal: Rotation) -> F
     """The name of the credentials has the authority that signs them, and then the trusted ones."""
     trust = renewal.trust("peer")
     adopted = stack.adopted.authorities["peer"] if stack.adopted and renewal.trusts_adopted("peer") else ()
-    trusted = "+".join([*adopted, *(f"{stack.number}g{generation}" for generation in trust.trusted)])
+    trusted = "+".join([*adopted, *(f"{stack.authority}g{generation}" for generation in trust.trusted)])
     trusted += "-revoked" * bool(renewal.revoked and configuration.clients)
     settings = f"{configuration.settings}-{configuration.quota}"
     leaves = "-root" * stack.root_tools + f"-leaf{configuration.renewals}" * bool(configuration.renewals)
@@ -163,7 +199,7 @@ def file_set(configuration: Configuration, stack: Stack, renewal: Rotation) -> F
     return FileSet(
         release=configuration.version,
         settings=settings,
-        credentials=f"{stack.number}g{trust.signs}-{trusted}{leaves}{WITH_FORMER * renewal.serves_adopted}",
+        credentials=f"{stack.authority}g{trust.signs}-{trusted}{leaves}{WITH_FORMER * renewal.serves_adopted}",
         restart=f"{configuration.version}-{settings}-{trusted}",
     )
 
@@ -230,7 +266,7 @@ def pems(names: Iterable[str]) -> str:
 
 
 def pem_names(text: str) -> list[str]:
-    return re.findall(r"^\dg\d+$", text, re.MULTILINE)
+    return re.findall(r"^\d+g\d+$", text, re.MULTILINE)
 
 
 def _clients(configuration: Configuration) -> dict[str, dict[str, Any]]:
@@ -250,8 +286,8 @@ def _client_hosts(configuration: Configuration, stack: Stack, renewal: Rotation)
         return {}
     trust = renewal.trust("client")
     adopted = stack.adopted.authorities["peer"] if stack.adopted else ()
-    own = [f"{stack.number}g{generation}" for generation in trust.trusted]
-    signers = [f"{stack.number}g{generation + 1}" for generation in range(trust.signs)]
+    own = [f"{stack.authority}g{generation}" for generation in trust.trusted]
+    signers = [f"{stack.authority}g{generation + 1}" for generation in range(trust.signs)]
     files = {
         "ca.crt": pems([*(adopted if renewal.trusts_adopted("client") else ()), *own]),
         "client.crt": f"{signers[-1]} {configuration.leaf}",
@@ -275,4 +311,4 @@ def written(configuration: Configuration) -> dict[str, object]:
     }
     keys = {"name": "c", "release": {"version": configuration.version, **download}, "members": members}
     keys |= written_vms(configuration.names) if configuration.vms else {}
-    return keys | {"allow": ["even_size"], "clients": _clients(configuration)}
+    return keys | {"allow": ["even_size"], "on_leave": configuration.on_leave, "clients": _clients(configuration)}

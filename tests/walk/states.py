@@ -30,6 +30,7 @@ def state_of(world: World) -> int:
                 machine.full,
                 machine.has_user,
                 machine.wrong_owner,
+                machine.is_forced,
                 bool(machine.installed),
             ),
             *(data_of(machine.data), bool(machine.identity), '"new"' in machine.initial, machine.files),
@@ -53,7 +54,8 @@ def state_of(world: World) -> int:
         (
             configuration._replace(members=members),
             recorded,
-            (bool(stack.rollout), bool(stack.bootstrap)),
+            (bool(stack.rollout), bool(stack.bootstrap), bool(stack.client_files), bool(stack.last_backup)),
+            (stack.has_authorities, world.is_project_read_only, world.is_last_backup_waived),
             phase,
             hosts,
             bool(world.store),

@@ -1,5 +1,7 @@
 """The walk finds a dead end again when its repair is taken out of the product."""
 
+from functools import partial
+from random import Random
 from typing import NamedTuple
 
 import pytest
@@ -7,6 +9,7 @@ import pytest
 from tests.walk import events
 from tests.walk.events import Event
 from tests.walk.walk import walk
+from tests.walk.world import World
 
 
 class Case(NamedTuple):
@@ -16,6 +19,16 @@ class Case(NamedTuple):
     seed: int
     taken_out: dict[str, object]
     finding: str
+
+
+def typed_after(first: Event, name: str, world: World, random: Random) -> None:
+    if words := first(world, random):
+        world.history.append(words)
+    events.type_command(name, world, random)
+
+
+async def nothing(*_: object) -> None:
+    """Stand in for an asynchronous check."""
 
 
 CASES = {
@@ -69,6 +82,51 @@ CASES = {
         0,
         {"state.health._cause": lambda *_: None, "plan.rollout.rollout.can_start": lambda *_: False},
         "law 2",
+    ),
+    "a destroy deletes data after on_leave was reverted": Case(
+        events.pulumi_destroy,
+        8,
+        {"cli.members.vacate.may_delete_data": lambda _: True},
+        "law 3: the only copy",
+    ),
+    "a destroy stops a half-adopted cluster": Case(
+        events.pulumi_destroy,
+        8,
+        {"cli.shared.gate.Gate._is_adopting": nothing},
+        "law 3: the cluster served before",
+    ),
+    "a destroy continues without the recovery page": Case(
+        events.pulumi_destroy,
+        7,
+        {"cli.backups.last_backup._is_waived": lambda: True},
+        "law 3: the destroy continues",
+    ),
+    "an unfinished destroy is not recognized": Case(
+        events.a_destroy_is_interrupted,
+        22,
+        {
+            "stack.clusters.destroy_stage": lambda *_: "",
+            "components.stack.protection.destroy_stage": lambda *_: "",
+        },
+        "law 4: a dead end",
+    ),
+    "vacate can be typed for any member": Case(
+        partial(events.type_command, "vacate"),
+        0,
+        {"cli.shared.gate._refuse_typed_uninstall": lambda *_: None},
+        "law 3: the cluster served before",
+    ),
+    "a restore ignores --from while another one is unfinished": Case(
+        partial(typed_after, events.a_restore_is_killed, "restore"),
+        0,
+        {"cli.restore.command.refuse_other_request": nothing},
+        "law 2: the restore from",
+    ),
+    "a host is rebooted with force-new-cluster": Case(
+        partial(typed_after, events.force_new_cluster_is_left_in_a_file, "reboot"),
+        0,
+        {"plan.maintenance.planner.refuse_forced_cluster": lambda _: None},
+        "law 3: the command has started etcd with force-new-cluster",
     ),
 }
 

@@ -8,6 +8,7 @@ from tests.walk.administrator import has_data_left, lead_out
 from tests.walk.commands import STATUS, UP, Line, command
 from tests.walk.etcd import settle, write
 from tests.walk.events import EVENTS, Event
+from tests.walk.laws import DESTROY
 from tests.walk.stack import NAMES, Configuration, Declared
 from tests.walk.states import seen_states, state_of
 from tests.walk.vm_engine import new_world
@@ -47,16 +48,28 @@ def walk(
         for _ in range(LENGTH):
             current = world
             _happen(world, random, events)
-            if not has_data_left(world):
+            if world.is_destroyed or not has_data_left(world):
                 return
-            first, is_kept = random.choice([UP, STATUS]), random.random() < aim.repaired
+            first = random.choice(_first_commands(world))
+            is_kept = random.random() < aim.repaired
             case = state_of(world), first
             if is_kept or case not in solved:
                 current = world if is_kept else world.copy()
                 lead_out(current, first)
                 solved.add(case)
+            if world.is_destroyed:
+                return
     except Exception as error:
         raise AssertionError(f"seed {seed}: {error}\n{current}") from error
+
+
+def _first_commands(world: World) -> list[Line]:
+    """Return the commands with which an administrator may start. After a destroy, finishing it must work too."""
+    if not world.is_destroy_wanted:
+        return [UP, STATUS]
+    # A known dead end (test_destroy.py): `rebuild` has no effect on a member whose membership was deleted.
+    forgotten = [world.machines[name] for name, resources in world.stack.members.items() if not resources.membership]
+    return [DESTROY] if any(one.data and one.data.damaged for one in forgotten) else [UP, STATUS, DESTROY]
 
 
 def _happen(world: World, random: Random, events: Mapping[Event, int]) -> None:

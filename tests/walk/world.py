@@ -80,6 +80,8 @@ class Machine:
     started: bool = False  # systemd keeps etcd running
     running: FileSet | None = None
     opened: bool = False  # the process has had a quorum, and answers clients since then
+    forced: FileSet | None = None  # somebody has left force-new-cluster in the etcd.yml of this file set
+    boots: int = 0  # how often `reboot` has rebooted it
     frozen: bool = False  # the process exists, but does nothing
     error: str = ""  # with which etcd ends again and again
     last_error: str = ""  # the journal ends with it until the next start, also if the data are gone
@@ -99,6 +101,10 @@ class Machine:
         """The authority of its peer certificate, and those that it trusts after its next start."""
         signer, trusted, *_ = self.current.credentials.split("-")
         return self.kept.signer if "-former" in self.current.credentials else signer, tuple(trusted.split("+"))
+
+    @property
+    def is_forced(self) -> bool:
+        return self.forced is not None and self.forced == self.current
 
     @property
     def has_power(self) -> bool:
@@ -176,6 +182,7 @@ class Cluster:
     joined: tuple[str, ...] = ()  # the members that are connected to the leader
     size: int = 1  # of the database, in bytes
     alarm: bool = False
+    expelled: int = 0  # how many members were removed by starts with force-new-cluster
 
     @property
     def voters(self) -> list[str]:
@@ -194,6 +201,13 @@ class World:
     snapshots: dict[str, Data] = field(default_factory=dict)  # all that were ever saved, by their checksums
     store: list[str] = field(default_factory=list)  # the checksums of the backups, the oldest first
     files: dict[str, str] = field(default_factory=dict)  # the checksums of the administrator's snapshots, by path
+    has_recovery_page: bool = False  # `last-backup` has saved the password of the store on the administrator's machine
+    is_project_read_only: bool = False  # a destroy cannot write .recovery/
+    is_last_backup_waived: bool = False
+    is_destroy_wanted: bool = False  # the administrator has started one, and no `pulumi up` has succeeded since
+    is_destroyed: bool = False  # `pulumi destroy` has succeeded, which ends a walk
+    restore_source: str = ""  # the --from of the last restore that has begun
+    before_edit: dict[str, object] = field(default_factory=dict)  # the previous values of the last edit's keys
     previous: Configuration | None = None  # of the last run that succeeded, or else of the bootstrap or the takeover
     in_use: int = 0  # the cluster to which a client has written last
     counted: int = 0
@@ -239,6 +253,10 @@ class World:
     @property
     def serving(self) -> list[str]:
         return [name for name in self.machines if self.serves(name)]
+
+    @property
+    def is_restoring(self) -> bool:
+        return any(machine.restore.begun for machine in self.machines.values())
 
     def copies(self) -> Iterator[Data]:
         """All data that exist anywhere."""
