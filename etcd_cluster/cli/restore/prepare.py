@@ -177,6 +177,7 @@ async def choose_file_sets(
 async def abandon_restore(desired: Desired, hosts: Hosts) -> None:
     """Delete the files of a restore that was prepared but not started."""
     with suppress(OperationError):  # an unreachable host keeps them until the next restore
+        await hosts.lock(desired.names)  # the error may have been a broken connection
         await run_on_hosts(hosts, desired.names, lambda _: Script("abandon_restore"))
 
 
