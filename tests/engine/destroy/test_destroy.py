@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.components.stacks import own_program
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.helpers import adoption_clusters as former
 from tests.engine.helpers.access import BACKUP
@@ -102,6 +103,23 @@ def test_data_is_deleted_only_if_the_record_and_the_configuration_agree(machines
     stack.configure({"on_leave": " Delete_Data "})
     stack.pulumi(*DESTROY)
     assert [machines.attempt(name, "test -e /opt/etcd").returncode for name in ALL] == [1, 1, 0]
+    stack.forget()
+
+
+@pytest.mark.parametrize(("options", "kept"), [((), "1\n"), (("--run-program",), "0\n")], ids=["plain", "run-program"])
+def test_the_data_of_a_program_is_deleted_only_if_the_destroy_runs_it(
+    machines: Machines, tmp_path: Path, options: tuple[str, ...], kept: str
+) -> None:
+    stack = Stack("destroy", tmp_path, {})
+    arguments = machines.config("test", on_leave="delete_data", ssh={"private_key": machines.key})
+    arguments["members"] = {"m1": arguments["members"]["m1"]}
+    own_program(tmp_path, f"Cluster('test', **{arguments!r})")
+    for shared in (".venv", ".cache"):
+        (tmp_path / shared).symlink_to(PROJECT / shared)
+    stack.program = tmp_path
+    stack.up()
+    stack.pulumi(*DESTROY, *options)
+    assert machines.run("m1", KEPT_DATA) == kept
     stack.forget()
 
 

@@ -131,13 +131,18 @@ def test_a_restore_after_a_failed_change_can_be_given_up_and_can_be_finished(sta
 
     kill_restore(stack, machines, crashes, *spread)
     assert f"etcd-cluster restore --abort --stack {stack.name}" in stack.attempt_operation("status").stdout
+    other = stack.attempt_operation("restore", "--from", "m2", "--yes")
+    assert (other.returncode, f"from backup {backup[:8]}" in one_line(other.stderr)) == (3, True), other.stderr
+    assert stack.attempt_operation("vacate", "m1").returncode == 3
     assert json.loads(restore(stack, "--abort", "--json").stdout)["healthy"]
     assert [machines.run(name, FILES) for name in MEMBERS] == before
     assert value(machines, "later") == "written"
 
     kill_restore(stack, machines, crashes, *spread)
     on_all(machines, "rm -r /opt/etcd/restore/undo")  # as the second release has left it
-    assert "The last good file set runs on m1, m2, m3" in restore(stack).stdout
+    finished = one_line(restore(stack, "--from", backup).stdout)
+    assert "The last good file set runs on m1, m2, m3" in finished
+    assert f"The source is backup {backup[:8]}" in finished
     assert value(machines, "later") == ""
 
     assert "The last good file set starts on m1, m2, m3" in one_line(restore(stack, "--again").stderr)

@@ -25,6 +25,12 @@ def test_a_mix_up_of_two_hosts_is_reported_as_such(cluster: Stack, machines: Mac
     swap_forwarded_ports(cluster, machines)
 
 
+def test_a_member_is_not_uninstalled_by_hand(cluster: Stack, machines: Machines) -> None:
+    done = cluster.attempt_operation("vacate", "m1")
+    assert (done.returncode, "m1 is still a member" in text_of(done.stderr)) == (3, True), done.stderr
+    machines.run("m1", "systemctl is-active etcd")
+
+
 def test_a_refused_address_replaces_no_certificate(cluster: Stack, machines: Machines) -> None:
     with refused_edit(cluster, machines):
         cluster.set_key("members.m2.ssh_address", machines.machines[1]["address"])

@@ -1,0 +1,29 @@
+"""`pulumi up` does not continue with new CAs after a destroy has deleted those of the running members."""
+
+from contextlib import nullcontext
+
+import pulumi
+import pytest
+
+from etcd_cluster.components.stack import protection
+from etcd_cluster.stack.pulumi_run import PulumiRun
+from tests.components.stacks import memory
+
+LAST = {"cluster_id": "c1", "etcd_cluster_version": "0.8.0"}
+WITHOUT_KEY = {"urn::c-hosts": {}, "urn::c-peer-authority-g1": {"type": "etcd:pki:Authority"}}
+
+
+@pytest.mark.parametrize(
+    ("resources", "verb", "is_refused"),
+    [
+        (WITHOUT_KEY, "up", True),
+        (WITHOUT_KEY, "destroy", False),
+        (WITHOUT_KEY | {"urn::c-peer-authority-g1-key": {}}, "up", False),
+    ],
+)
+def test_the_program_is_refused_without_the_key_of_a_ca(resources, verb: str, is_refused: bool, monkeypatch) -> None:
+    monkeypatch.setattr(protection, "current_run", lambda: PulumiRun(words=frozenset({verb})))
+    monkeypatch.setattr(protection, "own_name", lambda: "acme/p/production")
+    way_out = "pulumi destroy --stack acme/production"
+    with pytest.raises(pulumi.RunError, match=way_out) if is_refused else nullcontext():
+        protection.refuse_after_destroy(memory(LAST, resources))
