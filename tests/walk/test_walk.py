@@ -8,7 +8,7 @@ from tests.walk import engine, stack
 from tests.walk.states import seen_states
 from tests.walk.walk import walk
 
-SEEDS = walk_seeds(quick=10, full=80)
+SEEDS = walk_seeds(quick=8, full=80)
 
 
 @pytest.mark.slow
