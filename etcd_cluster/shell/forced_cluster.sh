@@ -10,20 +10,20 @@ find_forcing_files() {
   local disabled='cluster["'\'' ]*[:=]["'\'' ]*(false|no|off|0)'
   local other_file='(EnvironmentFile=-?|-config-file[= ]+|ETCD_CONFIG_FILE=)["'\'']?(/[^[:space:]"'\'']+)'
   # shellcheck disable=SC2153  # UNIT is given
-  local files=("$ROOT"/{cfg/etcd.yml,current/settings/etcd.yml,initial.yml} "$UNIT"
+  local paths=("$ROOT"/{cfg/etcd.yml,current/settings/etcd.yml,initial.yml} "$UNIT"
     {"${UNIT%/*}"{,.control},{/run,/usr/local/lib,/usr/lib}/systemd/system}/{etcd.,}service.d/*.conf)
   FORCING=""
-  for ((index = 0; index < ${#files[@]}; index++)); do
-    [[ -f "${files[index]}" ]] || continue
-    IFS= read -r -d '' text <"${files[index]}" || true
+  for ((index = 0; index < ${#paths[@]}; index++)); do
+    [[ -f "${paths[index]}" ]] || continue
+    IFS= read -r -d '' text <"${paths[index]}" || true
     if [[ "${text,,}" == *force?new?cluster* ]]; then
       while IFS= read -r line; do
-        if [[ "${line,,}" =~ $enabled && ! "${line,,}" =~ $disabled ]]; then FORCING+=${files[index]}$'\n' && break; fi
-      done <"${files[index]}"
+        if [[ "${line,,}" =~ $enabled && ! "${line,,}" =~ $disabled ]]; then FORCING+=${paths[index]}$'\n' && break; fi
+      done <"${paths[index]}"
     fi
     while [[ "$text" =~ $other_file ]]; do
       text=${text#*"${BASH_REMATCH[0]}"}
-      [[ " ${files[*]} " == *" ${BASH_REMATCH[2]} "* ]] || files+=("${BASH_REMATCH[2]}")
+      [[ " ${paths[*]} " == *" ${BASH_REMATCH[2]} "* ]] || paths+=("${BASH_REMATCH[2]}")
     done
   done
 }
