@@ -20,6 +20,7 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.environments.edits import recorded_values
 from etcd_cluster.state.recorded import MEMBERSHIP, VACATE, RecordedMember
 
 LOGIN_KEYS = ("address", "ssh_address", "host_key")
@@ -127,8 +128,11 @@ def first_rebuild(member: str, spec: ClusterSpec, memory: Memory) -> int:
     """
     triggers = memory.command(f"-{member}{MEMBERSHIP}").outputs.get("triggers")
     recorded = recorded_member(member, memory)
-    if not triggers or not recorded:
+    if not recorded:
         return spec.members[member].rebuild
+    if not triggers:  # an interrupted destroy has deleted the command, and the member has its data
+        applied = (recorded_values(memory.last) or {}).get(("members", member, "rebuild"))
+        return int(applied.text) if applied else spec.members[member].rebuild
     number = triggers[0].removeprefix(recorded.host_identity).strip()
     return int(number) if number.isdecimal() else 0
 

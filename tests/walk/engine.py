@@ -196,6 +196,7 @@ class Up:
         options = ("--required",) if configuration.before_destroy == "required" else ()
         stack.last_backup = (options, stdin) if configuration.backup else None
         stack.last_cluster_id, self.world.is_destroy_wanted = stack.cluster_id, False
+        stack.applied_rebuilds = {member.name: member.rebuild for member in self.configuration.members}
 
     def _input_with_all_hosts(self, **keys: str) -> str:
         members = [target(member, is_vm=bool(self.configuration.vms)) for member in self.configuration.members]

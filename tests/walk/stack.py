@@ -120,6 +120,7 @@ class Stack:
     client_files: str | None = None  # the input of `pre-destroy`
     adoption_check: str | None = None  # the input of `check-logins`
     last_cluster_id: str = ""  # in the outputs of the last finished run, which outlive the resources
+    applied_rebuilds: dict[str, int] = field(default_factory=dict)  # in the same outputs
     has_authorities: bool = True
     lost_authorities: int = 0  # how often a destroy has deleted them
 
@@ -257,7 +258,9 @@ def served_names(member: str, file_set: FileSet) -> tuple[str, ...]:
 
 def _rebuilds(member: Declared, stack: Stack) -> dict[str, int]:
     resources = stack.members.get(member.name)
-    first = resources.first_rebuild if resources and resources.membership else member.rebuild
+    first = stack.applied_rebuilds.get(member.name, member.rebuild) if resources else member.rebuild
+    if resources and resources.membership:
+        first = resources.first_rebuild
     return {"rebuild": member.rebuild, "first_rebuild": first}
 
 

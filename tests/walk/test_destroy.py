@@ -9,7 +9,7 @@ from tests.walk.administrator import lead_out
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.etcd import settle
 from tests.walk.histories import assert_leads_out, cluster, damage_data, delete_data, killed_when
-from tests.walk.laws import DESTROY, BrokenLawError, writes_in
+from tests.walk.laws import DESTROY, writes_in
 from tests.walk.world import World
 
 
@@ -41,6 +41,5 @@ def test_a_cluster_without_quorum_can_be_restored_after_an_interrupted_destroy()
     assert world.serving == ["m1", "m2"]
 
 
-@pytest.mark.xfail(raises=BrokenLawError, strict=True, reason="a new membership takes `rebuild` as its first value")
 def test_a_damaged_member_can_be_rebuilt_after_an_interrupted_destroy() -> None:
     lead_out(without_memberships(damage_data, 3), UP)

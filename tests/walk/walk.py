@@ -67,9 +67,7 @@ def _first_commands(world: World) -> list[Line]:
     """Return the commands with which an administrator may start. After a destroy, finishing it must work too."""
     if not world.is_destroy_wanted:
         return [UP, STATUS]
-    # A known dead end (test_destroy.py): `rebuild` has no effect on a member whose membership was deleted.
-    forgotten = [world.machines[name] for name, resources in world.stack.members.items() if not resources.membership]
-    return [DESTROY] if any(one.data and one.data.damaged for one in forgotten) else [UP, STATUS, DESTROY]
+    return [UP, STATUS, DESTROY]
 
 
 def _happen(world: World, random: Random, events: Mapping[Event, int]) -> None:

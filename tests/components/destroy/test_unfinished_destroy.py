@@ -5,9 +5,14 @@ from contextlib import nullcontext
 import pulumi
 import pytest
 
+from etcd_cluster.components.hosts.ssh import first_rebuild
 from etcd_cluster.components.stack import protection
+from etcd_cluster.config.parse import parse
+from etcd_cluster.config.values import ConfiguredValue
+from etcd_cluster.environments.edits import configuration_record
 from etcd_cluster.stack.pulumi_run import PulumiRun
-from tests.components.stacks import memory
+from etcd_cluster.state.recorded import LOCAL_COMMAND
+from tests.components.stacks import RELEASE, existing, memory
 
 LAST = {"cluster_id": "c1", "etcd_cluster_version": "0.8.0"}
 WITHOUT_KEY = {"urn::c-hosts": {}, "urn::c-peer-authority-g1": {"type": "etcd:pki:Authority"}}
@@ -27,3 +32,12 @@ def test_the_program_is_refused_without_the_key_of_a_ca(resources, verb: str, is
     way_out = "pulumi destroy --stack acme/production"
     with pytest.raises(pulumi.RunError, match=way_out) if is_refused else nullcontext():
         protection.refuse_after_destroy(memory(LAST, resources))
+
+
+def test_a_rebuild_still_counts_after_a_destroy_has_deleted_the_membership() -> None:
+    members = existing("m1")
+    spec = parse({"name": "c", "release": RELEASE, "members": {"m1": members["m1"] | {"rebuild": 3}}})
+    applied = configuration_record({("members", "m1", "rebuild"): ConfiguredValue(text="2")})
+    vacate = {"urn::c-m1-vacate": {"type": LOCAL_COMMAND, "outputs": {"stdin": '{"members": [{"name": "m1"}]}'}}}
+    assert first_rebuild("m1", spec, memory({"applied_configuration": applied}, vacate)) == 2
+    assert first_rebuild("m1", spec, memory({}, vacate)) == 3
