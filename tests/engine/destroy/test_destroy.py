@@ -55,7 +55,8 @@ def urns(stack: Stack) -> set[str]:
 def destroy_until(stack: Stack, name: str) -> None:
     """Leave the state of a destroy that was interrupted after it had deleted the resource with this name."""
     [urn] = [urn for urn in urns(stack) if urn.endswith(f"::{name}")]
-    stack.pulumi(*DESTROY, "--target", urn, "--target-dependents")
+    # With `destroy --target`, the members would leave the cluster. A whole destroy only forgets these resources.
+    stack.pulumi("state", "delete", urn, "--target-dependents", "--yes")
 
 
 def test_a_stack_of_0_8_keeps_its_backup_password_and_the_data_that_the_configuration_keeps(
