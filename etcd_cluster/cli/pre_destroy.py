@@ -34,7 +34,6 @@ from etcd_cluster.common.invocation import SUBJECT, Subject
 from etcd_cluster.common.text_layout import numbered_steps, paragraphs, with_commands
 from etcd_cluster.hypervisors.drift import leftovers
 from etcd_cluster.hypervisors.live import LiveVm, read_vms
-from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.stack import export, version
 from etcd_cluster.stack.client_directories import (
     ClientFiles,
@@ -121,6 +120,9 @@ async def _refuse_during_adoption(options: PreDestroyOptions, cluster: RecordedC
     is_readable = all(command.stdin for command in commands)  # only with the passphrase
     desired = export.newest_desired(cluster) if is_readable else None
     if desired and desired.adopt:
+        # Only after `_import_later_commands` has checked the SSH library.
+        from etcd_cluster.ssh.connections import Connections  # noqa: PLC0415
+
         async with Connections(desired.members, desired.limits, patience=0) as hosts:
             await Gate(options).enter(desired, hosts)
 

@@ -70,7 +70,8 @@ class Trusting(World):
 
 def rollout(place: Trusting, now: Rotation, cut: int | None = None) -> None:
     """The rollout of one phase. It is killed at the boundary `cut`, counted from now."""
-    trust, place.held = now.trust("peer"), set()
+    trust = now.trust("peer")
+    place.pass_gate()
     place.cut = None if cut is None else 2 * place.changes + cut
     bundle = "+".join(map(str, trust.trusted))
     wanted = copy_with(file_set(credentials=f"{trust.signs}-{bundle}"), restart=bundle)
