@@ -28,7 +28,6 @@ from etcd_cluster.cli.shared.destroy_checks import (
     warn_not_checked,
 )
 from etcd_cluster.cli.shared.diagnostics import warn
-from etcd_cluster.cli.shared.gate import Gate
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.invocation import SUBJECT, Subject
 from etcd_cluster.common.text_layout import numbered_steps, paragraphs, with_commands
@@ -121,10 +120,9 @@ async def _refuse_during_adoption(options: PreDestroyOptions, cluster: RecordedC
     desired = export.newest_desired(cluster) if is_readable else None
     if desired and desired.adopt:
         # Only after `_import_later_commands` has checked the SSH library.
-        from etcd_cluster.ssh.connections import Connections  # noqa: PLC0415
+        from etcd_cluster.cli.shared.on_hosts import pass_gate  # noqa: PLC0415
 
-        async with Connections(desired.members, desired.limits, patience=0) as hosts:
-            await Gate(options).enter(desired, hosts)
+        await pass_gate(options, desired)
 
 
 async def _warn_of_leftovers(cluster: RecordedCluster) -> None:

@@ -11,7 +11,7 @@ from etcd_cluster.cli.shared.declaration import NO_RESULT, MemberOptions, Option
 from etcd_cluster.cli.shared.diagnostics import show_step
 from etcd_cluster.cli.shared.gate import Gate
 from etcd_cluster.cli.shared.inputs import read_input
-from etcd_cluster.common.command import Answer
+from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.local.progress import STEP_DISPLAYS, print_progress
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.interface import Hosts
@@ -88,6 +88,12 @@ class OnHosts(HostsAction[Options]):
             desired = await asyncio.to_thread(self.refresh, options, desired)
         async with self._connect(options, desired) as (connected, hosts):
             return await self.work(options, connected, hosts)
+
+
+async def pass_gate(options: CommandOptions, desired: Desired) -> None:
+    """Raise RefusalError if the gate stops a command that has no work of its own on the hosts."""
+    async with Connections(desired.members, desired.limits, patience=0) as hosts:
+        await Gate(options).enter(desired, hosts)
 
 
 def _count_silence(name: str, desired: Desired, connections: Connections) -> None:
