@@ -386,6 +386,8 @@ AGAIN = Again()
 UP = Pulumi(arguments=("up",))
 REFRESH = Pulumi(arguments=("refresh",))
 REVOKE_FORMER = SetKey(key="certificates.authority.revoke_former", value="now")
+UNPROTECT = SetKey(key="machine.protect_data", value="false")
+REPLACE_ADOPTED = SetKey(key="adopted_certificates", value="replace")
 # For a state in which the preview would end the run before it installs or records anything.
 UP_WITHOUT_PREVIEW = Pulumi(arguments=("up", "--skip-preview"))
 

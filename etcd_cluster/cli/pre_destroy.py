@@ -43,6 +43,7 @@ from etcd_cluster.stack.client_directories import (
 from etcd_cluster.stack.clusters import RecordedCluster, recorded_clusters
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.stack.vms import recorded_domains
+from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.recorded import REMOVAL, rollout_output
 
 # Modules that `vacate` imports lazily.
@@ -118,6 +119,11 @@ async def _refuse_during_adoption(options: PreDestroyOptions, cluster: RecordedC
     commands = export.desired_state_commands(cluster.resources)
     is_readable = all(command.stdin for command in commands)  # only with the passphrase
     desired = export.newest_desired(cluster) if is_readable else None
+    if not is_readable and Rotation.model_validate(cluster.memory.authorities).serves_adopted:
+        warn(
+            "not checked whether members were given back to their former etcd, "
+            "because the state cannot be read without PULUMI_CONFIG_PASSPHRASE"
+        )
     if desired and desired.adopt:
         # Only after `_import_later_commands` has checked the SSH library.
         from etcd_cluster.cli.shared.on_hosts import pass_gate  # noqa: PLC0415

@@ -5,9 +5,8 @@ from etcd_cluster.advice.fixes import AGAIN, UP, UP_WITHOUT_PREVIEW, ByHand, Fix
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.stack_names import typed_name
 from etcd_cluster.state.desired import DestroyStage
-from etcd_cluster.state.recorded import REMOVAL, ROLLOUT, VACATE, LastRun, Resources
+from etcd_cluster.state.recorded import AUTHORITY, REMOVAL, ROLLOUT, VACATE, LastRun, Resources
 
-AUTHORITY = "etcd:pki:Authority"
 # For each type of component, the name suffix of the child that `pulumi up` cannot bring back.
 IRREPLACEABLE = {AUTHORITY: "-key", "etcd:hosts:Machine": "-data", "etcd:hosts:Existing": VACATE}
 ADOPT = ByHand(

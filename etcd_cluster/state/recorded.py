@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 COMPONENT = "etcd-cluster:index:Cluster"  # the type of `Cluster`
 LOCAL_COMMAND = "command:local:Command"
 STASH = "pulumi:index:Stash"
+AUTHORITY = "etcd:pki:Authority"
 HYPERVISOR = "etcd:hosts:Hypervisor"
 # Parts of URNs. They include the parent, because users may have resources of the same type.
 ROOT = "::pulumi:pulumi:Stack::"
@@ -152,6 +153,8 @@ class LastRun:
     authorities: Mapping[str, Any] = field(default_factory=dict)  # a `Rotation`
     # When each client's certificates expire, by the generation of their CA.
     client_copies: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    # The CA generation of the last certificate of each removed client, while members trust it.
+    removed_clients: Mapping[str, int] = field(default_factory=dict)
     certificates: Mapping[str, str] = field(default_factory=dict)  # only before 0.3.0
 
     @classmethod

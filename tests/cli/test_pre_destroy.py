@@ -12,7 +12,7 @@ from etcd_cluster.config.values import ConfiguredValue
 from etcd_cluster.environments.edits import configuration_record
 from etcd_cluster.stack import current_config, export
 from etcd_cluster.stack.client_directories import ClientFiles
-from etcd_cluster.state.recorded import HYPERVISOR, LOCAL_COMMAND, REMOVAL
+from etcd_cluster.state.recorded import HYPERVISOR, LOCAL_COMMAND, REMOVAL, RecordedResource
 from etcd_cluster.version import VERSION
 from tests.cli.calls import answer_of
 from tests.stack.two_clusters import component, stack, wanted
@@ -28,7 +28,7 @@ def destroy_with_a_hypervisor_that_is_down(folder: Path, monkeypatch: pytest.Mon
     return destroy(folder, monkeypatch, *types)
 
 
-def destroy(folder: Path, monkeypatch: pytest.MonkeyPatch, *types: str, **memory: str) -> int:
+def destroy(folder: Path, monkeypatch: pytest.MonkeyPatch, *types: str, **memory: object) -> int:
     monkeypatch.chdir(folder)
     resources = component(wanted("c", by_name=False), **memory)
     own = resources[0]["urn"]
@@ -84,3 +84,12 @@ def test_volumes_that_the_configuration_protects_again_are_not_deleted(
     way_out = "machine.protect_data false --stack production"
     with pytest.raises(RefusalError, match=way_out) if is_refused else nullcontext():
         destroy(tmp_path, monkeypatch, applied_configuration=record)
+
+
+@pytest.mark.parametrize("is_adopted", [True, False])
+def test_an_adoption_that_cannot_be_read_without_the_passphrase_is_not_checked(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys, is_adopted: bool
+) -> None:
+    monkeypatch.setattr(export, "desired_state_commands", lambda _: [RecordedResource()])
+    assert destroy(tmp_path, monkeypatch, authorities={"phase": "trust", "adopted": is_adopted}) == 0
+    assert ("not checked whether members were given back" in capsys.readouterr().err) == is_adopted

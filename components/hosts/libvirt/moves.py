@@ -4,7 +4,7 @@ With a new hypervisor, Pulumi would delete the VM and then fail, because the dat
 behind. With a new pool, it would delete all VMs of the hypervisor at once, with their base volume.
 """
 
-from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.fixes import UNPROTECT, UP, SetKey, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import paragraphs
@@ -19,7 +19,6 @@ HOW_TO_MOVE = (
     "Then replace the member with one that has another name, another address and "
     f"another entry of `hypervisors` ({manual_page('vms')})."
 )
-UNPROTECT = SetKey(key="machine.protect_data", value="false")
 
 
 def refuse_moved_volumes(spec: ClusterSpec, memory: Memory) -> None:

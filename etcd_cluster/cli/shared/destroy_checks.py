@@ -55,12 +55,11 @@ def _refuse_protected_again(stack: str, cluster: RecordedCluster) -> None:
     keys = read_public_keys(stack, cluster.name)
     machine = keys.get("machine")
     if keys and not (isinstance(machine, Mapping) and machine.get("protect_data") is False):
-        unprotect = fixes.SetKey(key="machine.protect_data", value="false")
         raise RefusalError(
             f"the configuration protects the data volumes of {cluster.name}.",
             fixes.fix_option(fixes.UP, when="you want to keep the cluster"),
             fixes.fix_option(
-                unprotect, fixes.AGAIN, when="you want to delete its data", loses_data=True
+                fixes.UNPROTECT, fixes.AGAIN, when="you want to delete its data", loses_data=True
             ),
         )
 
