@@ -51,7 +51,7 @@ def prepare_run(late: LateSpec, memory: Memory) -> PreparedRun:
         memory=memory,
         adoption=adoption,
         phases=phases,
-        signatures=read_signatures(late.spec, memory, phases.now),
+        signatures=read_signatures(late.spec, memory, phases),
         uploads=files_to_upload(late.spec),
         departures=Departures(late, memory),
     )

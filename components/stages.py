@@ -31,6 +31,7 @@ from etcd_cluster.components.outputs import next_steps
 from etcd_cluster.components.outputs.cluster_outputs import ClusterParts
 from etcd_cluster.components.pki.copies import record_copies
 from etcd_cluster.components.pki.pki import Pki, request_first_signatures
+from etcd_cluster.components.pki.removed_clients import record_removed_clients
 from etcd_cluster.components.prechecks import PreparedRun
 from etcd_cluster.components.stack import protection
 from etcd_cluster.stack.deletions import note_deletion_allowed
@@ -78,6 +79,7 @@ class ClusterStages:
             passwords=passwords,
             opts=self._child(),
         )
+        record_removed_clients(self._spec, self._memory, run.phases.now)
 
     def install_files_and_systemd_units(self) -> None:
         """Issue each member's certificates, and install them with its release, settings and units.

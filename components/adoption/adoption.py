@@ -73,6 +73,7 @@ class Adoption:
             replace=wants_own,
             revoked=spec.certificates.authority.revoke_former == "now",
             new_clients=wants_own and rotation.must_check_again(spec, completed, self._memory),
+            begun=rotation.begun_phase(self._memory),
         )
         self._replaces_certificates = completed.serves_adopted and now.phase != "trust"
         if now.serves_adopted:

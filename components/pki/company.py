@@ -23,11 +23,12 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.authority import authority_suffix
 from etcd_cluster.components.pki.company_chain import REENCODED, UNSIGNED, CompanyChain, has_bridge
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.components.stack.recorded_keys import AUTHORITY, REQUEST, SELF_SIGNED
+from etcd_cluster.components.stack.recorded_keys import REQUEST, SELF_SIGNED
 from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.members import LOOPBACK
-from etcd_cluster.state.authorities import PLANES, Plane, Rotation
+from etcd_cluster.state.authorities import PLANES, Plane, Rotation, RotationPhases
+from etcd_cluster.state.recorded import AUTHORITY
 
 LOCK_OUT = "clients may be locked out until they have their new files"
 KEY = "certificates.authority.company_folder"
@@ -49,12 +50,13 @@ class Signatures:
         return UNSIGNED in self.chains.values()
 
 
-def read_signatures(spec: ClusterSpec, memory: Memory, now: Rotation) -> Signatures:
+def read_signatures(spec: ClusterSpec, memory: Memory, phases: RotationPhases) -> Signatures:
     """Read the CA chains in `company_folder` and print warnings. Raise RunError if one is bad."""
+    now = phases.now
     chains = {
         (plane, generation): _chain(spec, memory, plane, generation, now)
         for plane in PLANES
-        for generation in now.generations
+        for generation in phases.generations(may_pause=bool(spec.configuration.pause_after))
     }
     trusted = [chains["client", generation] for generation in now.trust("client").trusted]
     if len(trusted) > 1 and not has_bridge(*trusted):

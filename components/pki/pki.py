@@ -157,7 +157,7 @@ class Pki(Component):
         rotations = self.rotation, other.rotation
         if warning := cross_signing.previous_keys_warning(previous, names, *rotations):
             messages.warn(warning)
-        if other.rotation.phase == "sign" or other.rotation.revoked:
+        if other.rotation.has_new_client_files:
             messages.warn(
                 f"client_for_both: {client} of {own_name} needs new files for {other_name}. "
                 f"Copy them from {cluster_folders(self._spec).clients / client}, "
@@ -165,10 +165,10 @@ class Pki(Component):
             )
 
     def _create_generations(self, plane: Plane) -> dict[int, Authority]:
-        chains = self.signatures.chains
         return {
-            number: Authority(self._spec, plane, number, chains[plane, number], self.child())
-            for number in self.rotation.generations
+            number: Authority(self._spec, plane, number, chain, self.child())
+            for (its_plane, number), chain in self.signatures.chains.items()
+            if its_plane == plane
         }
 
     def _issuer(self, plane: Plane) -> Issuer:
@@ -229,7 +229,7 @@ class Pki(Component):
     def _register_progress(self, kept: dict[str, list[str]]) -> None:
         """Record the CA rotation phase before any member changes, so the next run knows of it."""
         progress: dict[str, Any] = {}
-        if self.rotation.phase != "done":
+        if self.rotation.phase != "done" or self.rotation.revoked:
             progress["renewal"] = self.rotation.model_dump(mode="json")
         if kept:
             progress[kept_keys.OUTPUT] = kept

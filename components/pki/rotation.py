@@ -22,7 +22,6 @@ from etcd_cluster.components.pki import company, cross_signing
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import (
-    AUTHORITY,
     PKI,
     certificates_signed_by,
 )
@@ -31,7 +30,7 @@ from etcd_cluster.plan.rotation.phases import describe_phase, last_valid_phase, 
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.authorities import PLANES, Rotation, RotationPhases
 from etcd_cluster.state.client_hosts.hosts import client_host_name
-from etcd_cluster.state.recorded import LastRun, of_type
+from etcd_cluster.state.recorded import AUTHORITY, LastRun, of_type
 
 
 def rotation_phases(spec: ClusterSpec, memory: Memory) -> RotationPhases:
@@ -55,6 +54,7 @@ def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
         authority.generation,
         revoked=authority.revoke_former == "now",
         new_clients=must_check_again(spec, before, memory),
+        begun=begun_phase(memory),
     )
     if isinstance(now, Refusal):
         raise messages.RefusedRunError(now)
@@ -93,7 +93,7 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, is_signe
         messages.inform(f"{spec.name}: {description}")
     if spec.certificates.authority.revoke_former and now.phase == "done":
         warn_about_revoke_former()
-    if now.phase != "sign" and not now.revoked:
+    if not now.has_new_client_files:
         return
     files = cluster_folders(spec).clients
     # With the files of this cluster, a `client_for_both` client would lose its own cluster.
@@ -118,6 +118,11 @@ def completed_phase(last: LastRun) -> Rotation:
     return Rotation.model_validate(last.authorities)
 
 
+def begun_phase(memory: Memory) -> Rotation:
+    """Return the phase that the latest run started, or the default if that run ended a rotation."""
+    return Rotation.model_validate(memory.recorded(PKI, "-pki").outputs.get("renewal") or {})
+
+
 def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
     """Return the CA rotation's last completed phase, allowing for an interrupted run since then."""
     completed = completed_phase(memory.last)
@@ -128,9 +133,8 @@ def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
         if _has_signed(memory, completed.generation):
             return copy_with(completed, phase="sign")
         return completed
-    if (pki := memory.recorded(PKI, "-pki")).urn:
-        begun = Rotation.model_validate(pki.outputs.get("renewal") or {})
-        return last_valid_phase(completed, begun)
+    if memory.recorded(PKI, "-pki").urn:
+        return last_valid_phase(completed, begun_phase(memory))
     return completed
 
 

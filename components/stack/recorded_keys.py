@@ -11,7 +11,6 @@ KEY = "tls:index/privateKey:PrivateKey"
 CERTIFICATE = "tls:index/locallySignedCert:LocallySignedCert"
 SELF_SIGNED = "tls:index/selfSignedCert:SelfSignedCert"
 REQUEST = "tls:index/certRequest:CertRequest"
-AUTHORITY = "etcd:pki:Authority"
 PKI = "etcd:pki:Pki"
 
 

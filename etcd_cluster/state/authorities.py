@@ -34,7 +34,9 @@ class Rotation(BaseModel):
 
     generation: int = 1
     phase: Phase = "done"
-    revoked: bool = False  # clients of the previous generation are refused from the first phase on
+    # Clients of the previous generation are refused from this phase on. It is set in `done` only if
+    # the revocation starts there.
+    revoked: bool = False
     attempt: int = 0  # of `check` or `trust`: incrementing it makes Pulumi run the phase again
     quiet: float = 600  # seconds of the phase `check`
     refused: tuple[str, ...] = ()  # the clients that the phase `check` has found
@@ -66,6 +68,11 @@ class Rotation(BaseModel):
         return self.adopted and self.phase in {"trust", "check"}
 
     @property
+    def has_new_client_files(self) -> bool:
+        """Whether users must copy new files to the clients in this phase."""
+        return self.phase == "sign" or (self.revoked and self.phase != "done")
+
+    @property
     def has_passed_check(self) -> bool:
         """Whether the CA rotation is in its `check` phase, and the check has passed."""
         return self.phase == "check" and not self.refused and self.accepted is not None
@@ -87,3 +94,11 @@ class RotationPhases:
 
     completed: Rotation
     now: Rotation
+
+    def generations(self, *, may_pause: bool) -> list[int]:
+        """Return the CA generations that the state must contain after this run.
+
+        After a pause, some members still use the CAs of the completed phase.
+        """
+        kept = self.completed.generations if may_pause else ()
+        return sorted({*kept, *self.now.generations})

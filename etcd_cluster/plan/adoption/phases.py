@@ -16,13 +16,19 @@ PAGE = manual_page("adoption")
 
 
 def next_adoption_phase(
-    last: Rotation, *, replace: bool, revoked: bool, new_clients: bool = False
+    last: Rotation,
+    *,
+    replace: bool,
+    revoked: bool,
+    new_clients: bool = False,
+    begun: Rotation | None = None,
 ) -> Rotation:
     """Return the next phase in replacing an adopted cluster's certificates, after `last`.
 
-    The first phase, `trust`, is returned until `replace` or `last.revoked` is set. `revoked` skips
-    the `check` phase, which tests whether clients still need the old certificates. `new_clients`
-    repeats that phase, because clients may have connected that the last test did not accept.
+    The first phase, `trust`, is returned until `replace` is set. `revoked` skips the `check` phase,
+    which tests whether clients still need the old certificates. `new_clients` repeats that phase,
+    because clients may have connected that the last test did not accept. `begun` is the phase that
+    the latest run started. A revocation that has begun continues, whatever the configuration says.
     """
 
     def phase(name: Phase, *, revoked: bool = False, attempt: int = 0) -> Rotation:
@@ -30,8 +36,9 @@ def next_adoption_phase(
             generation=last.generation, phase=name, revoked=revoked, attempt=attempt, adopted=True
         )
 
-    revoked = revoked or last.revoked
-    if not replace and not last.revoked:
+    has_revoked = last.revoked or bool(begun and begun.revoked)
+    revoked = revoked or has_revoked
+    if not replace and not has_revoked:
         return phase("trust")
     if last.phase == "sign":
         return Rotation(generation=last.generation)

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from datetime import datetime
 
-from etcd_cluster.advice.fixes import GENERATION_KEY, UP, RaiseKey, SetKey, fix_option
+from etcd_cluster.advice.fixes import GENERATION_KEY, REPLACE_ADOPTED, UP, RaiseKey, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.state.client_copies import iso_date
 from etcd_cluster.state.desired import Desired
@@ -21,7 +21,7 @@ def due_certificates(observation: Observation, desired: Desired) -> Iterator[Clu
     are reported. It is unset during `pulumi up`, which renews certificates and warns about CAs
     itself.
     """
-    replace_former = fix_option(SetKey(key="adopted_certificates", value="replace"), UP)
+    replace_former = fix_option(REPLACE_ADOPTED, UP)
     last_run = desired.last_run
     seconds = last_run.renew_clients.total_seconds() if last_run else 0
     if ends := _ends_before(observation, LEAVES, seconds):
@@ -33,9 +33,10 @@ def due_certificates(observation: Observation, desired: Desired) -> Iterator[Clu
             fix=(replace_former if desired.adopt else fix_option(UP),),
         )
     seconds = last_run.renew_authorities.total_seconds() if last_run else 0
-    ends = _ends_before(observation, AUTHORITIES, seconds)
-    if ends and not desired.renewal:
+    if ends := _ends_before(observation, AUTHORITIES, seconds):
         rotate = fix_option(RaiseKey(key=GENERATION_KEY), UP)
+        if desired.renewal:
+            rotate = fix_option(UP, note="Repeat it until the rotation reaches the phase 'done'.")
         yield ClusterFinding(
             kind="due",
             words=f"a CA is valid only until {iso_date(min(ends.values()))}, "

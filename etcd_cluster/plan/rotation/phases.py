@@ -10,28 +10,41 @@ from etcd_cluster.state.authorities import Rotation
 
 
 def next_phase(
-    last: Rotation, generation: int, *, revoked: bool, new_clients: bool = False
+    last: Rotation,
+    generation: int,
+    *,
+    revoked: bool,
+    new_clients: bool = False,
+    begun: Rotation | None = None,
 ) -> Rotation | Refusal:
     """Return the CA rotation phase that follows `last`, or why `generation` is not allowed.
 
     `generation` is the configured CA generation. `revoked` skips the `check` phase, which tests
     whether clients still need the previous CA. `new_clients` repeats that phase, because clients
-    may have connected that the last test did not accept.
+    may have connected that the last test did not accept. `begun` is the phase that the latest run
+    started, even if that run failed or paused.
+
+    CRITICAL: a revocation that has begun must finish, or members would trust a stolen key again.
     """
+    if begun and begun.revoked:
+        if generation < begun.generation:
+            return _refuse_return_to_revoked(begun.generation, generation)
+        revoked = revoked or generation == begun.generation
     if last.phase == "done" and generation == last.generation + 1:
         return Rotation(generation=generation, phase="trust", revoked=revoked, attempt=last.attempt)
     if last.phase == "trust" and generation == last.generation - 1:
         return Rotation(generation=generation)  # the rotation is cancelled
     if generation != last.generation:
         return _refuse_generation(last, generation)
-    revoked = revoked or last.revoked  # otherwise, members trust a stolen key again
+    starts_revoking = revoked and not last.revoked and last.phase != "done"
+    revoked = revoked or last.revoked
     if last.phase == "trust":
         return Rotation(generation=generation, phase="sign", revoked=revoked, attempt=0)
     needs_check = new_clients or not last.has_passed_check
     if last.phase != "done" and needs_check and not revoked:
         attempt = last.attempt + 1
         return Rotation(generation=generation, phase="check", revoked=False, attempt=attempt)
-    return Rotation(generation=generation, phase="done", revoked=False, attempt=0)
+    return Rotation(generation=generation, phase="done", revoked=starts_revoking, attempt=0)
 
 
 def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
@@ -45,6 +58,15 @@ def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
     if begun == last or begun.phase == "sign":
         return last
     return Rotation(generation=last.generation - 1, attempt=last.attempt + 1)
+
+
+def _refuse_return_to_revoked(current: int, wanted: int) -> Refusal:
+    problem = (
+        f"{GENERATION_KEY}: {wanted} is not possible, because a run has begun to revoke the "
+        f"certificates of generation {current - 1}. Members would accept a stolen key again."
+    )
+    note = "This finishes the revocation, and updates the hosts of all clients."
+    return Refusal(problem=problem, fix=(fix_option(generation_action(current), UP, note=note),))
 
 
 def _refuse_generation(last: Rotation, wanted: int) -> Refusal:

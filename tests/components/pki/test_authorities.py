@@ -20,7 +20,9 @@ from tests.helpers.program import Program, run
 LEAF = "tls:index/locallySignedCert:LocallySignedCert"
 
 
-def program(generation: int = 2, last: dict[str, Any] | None = None, **outputs: dict[str, Any]) -> Program:
+def program(
+    generation: int = 2, last: dict[str, Any] | None = None, keys: dict | None = None, **outputs: dict[str, Any]
+) -> Program:
     """The program of a stack with a cluster, whose last completed phase is this one."""
     config = {
         "name": "c",
@@ -29,7 +31,7 @@ def program(generation: int = 2, last: dict[str, Any] | None = None, **outputs: 
         "certificates": {"authority": {"generation": generation}},
     }
     known = {"cluster_id": "c1"} | ({"authorities": last} if last else {})
-    return run(config, {"pulumi:pulumi:readStackOutputs": {"outputs": known}, **outputs})
+    return run(config | (keys or {}), {"pulumi:pulumi:readStackOutputs": {"outputs": known}, **outputs})
 
 
 def authorities(found: Program) -> set[str]:
@@ -121,6 +123,23 @@ def test_members_trust_both_authorities_again_after_an_unfinished_run_that_cance
     state = {"pulumi:pulumi:readStackResourceOutputs": {"outputs": {"urn::c-pki": pki}}}
     rotation = rollout(program(last={"generation": 2, "phase": "trust"}, **state))["renewal"]
     assert (rotation["phase"], rotation["attempt"]) == (phase, int(phase == "trust"))
+
+
+@pytest.mark.slow
+def test_a_run_that_may_pause_in_the_last_phase_keeps_the_previous_authorities() -> None:
+    paused = {"members": existing("m1", "m2", "m3"), "pause_after": 1}
+    passed = {"generation": 2, "phase": "check", "attempt": 1, "refused": [], "accepted": []}
+    assert authorities(program(last=passed, keys=paused)) == {"g1", "g2"}
+    assert authorities(program(last={"generation": 2, "phase": "done"}, keys=paused)) == {"g2"}
+
+
+@pytest.mark.slow
+def test_a_revocation_that_a_failed_run_has_begun_is_not_reverted() -> None:
+    pki = {"type": "etcd:pki:Pki", "outputs": {"renewal": {"generation": 2, "phase": "trust", "revoked": True}}}
+    state = {"pulumi:pulumi:readStackResourceOutputs": {"outputs": {"urn::c-pki": pki}}}
+    assert rollout(program(**state))["renewal"]["revoked"]
+    with pytest.raises(AssertionError, match="has begun to revoke"):
+        program(1, **state)
 
 
 @pytest.mark.parametrize("result", [{"applied": False}, {"waiting": ["m2"]}, {}])

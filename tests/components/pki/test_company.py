@@ -7,9 +7,10 @@ import pulumi
 import pytest
 
 from etcd_cluster.components.pki import company
-from etcd_cluster.components.stack.recorded_keys import AUTHORITY, REQUEST, SELF_SIGNED
+from etcd_cluster.components.stack.recorded_keys import REQUEST, SELF_SIGNED
 from etcd_cluster.config.parse import parse
-from etcd_cluster.state.authorities import PLANES, Rotation
+from etcd_cluster.state.authorities import PLANES, Rotation, RotationPhases
+from etcd_cluster.state.recorded import AUTHORITY
 from tests.components.stacks import RELEASE, existing, memory, own_program
 from tests.helpers.company_ca import CA, LAST_CA, Holder, root_ca
 from tests.helpers.program import PROJECT, Program, run
@@ -53,7 +54,8 @@ class Site:
         return {"name": "c", "release": RELEASE, "members": existing("m1"), "certificates": {"authority": authority}}
 
     def read(self, now: Rotation = FIRST, **keys: object) -> company.Signatures:
-        return company.read_signatures(parse(self.config(now.generation, **keys)), memory(self.last, self.state), now)
+        spec, phases = parse(self.config(now.generation, **keys)), RotationPhases(completed=now, now=now)
+        return company.read_signatures(spec, memory(self.last, self.state), phases)
 
     def trusted(self, now: Rotation = FIRST, **keys: object) -> set[str | None]:
         return {chain.certificate if chain else None for chain in self.read(now, **keys).chains.values()}

@@ -11,6 +11,7 @@ from etcd_cluster.observe.past import parse_past
 from etcd_cluster.plan.findings.findings import findings
 from etcd_cluster.plan.planner import plan
 from etcd_cluster.plan.steps import EnableUnits, Refusal, RepairOwner
+from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.inspection import Inspection
 from etcd_cluster.state.observed import BrokenLink, Observation
 from tests.helpers.desired_states import desired, with_last_run
@@ -151,9 +152,18 @@ def test_the_copy_of_a_disk_is_not_taken_for_a_member_that_has_moved() -> None:
     assert refusal.fix[0].actions[0].members == ("m4",)
 
 
-@pytest.mark.parametrize(("name", "action"), [("server", "pulumi"), ("peer-ca", "raise_key")])
-def test_a_certificate_is_due_within_its_time_for_renewal(name: str, action: str) -> None:
+@pytest.mark.parametrize(
+    ("name", "keys", "action"),
+    [
+        ("server", {}, "pulumi"),
+        ("peer-ca", {}, "raise_key"),
+        ("peer-ca", {"renewal": Rotation(generation=2, phase="trust")}, "pulumi"),
+        ("peer-ca", {"renewal": Rotation(phase="trust", adopted=True), "adopt": "c1"}, "set_key"),
+    ],
+)
+def test_a_certificate_is_due_within_its_time_for_renewal(name: str, keys: dict, action: str) -> None:
     wanted = with_last_run(DESIRED, renew_clients=timedelta(days=30), renew_authorities=timedelta(days=30))
+    wanted = copy_with(wanted, **keys)
 
     def found(days: int) -> list[tuple[str, str]]:
         seen = inspected(certificates={name: datetime.fromtimestamp(NOW, UTC) + timedelta(days=days)})

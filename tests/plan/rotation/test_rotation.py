@@ -54,6 +54,15 @@ def test_clients_have_time_for_their_new_files_unless_a_key_was_stolen() -> None
             assert now.trust("client") == Trust(signs=now.generation, trusted=(now.generation,))
 
 
+def test_no_edit_after_a_revoking_run_makes_members_trust_the_revoked_authority_again() -> None:
+    """That run may have failed, so that its phase is not recorded as completed."""
+    for last, begun in states():
+        for completed, generation, revoked in product((last, begun), range(1, 4), (False, True)):
+            now = next_phase(completed, generation, revoked=revoked, begun=begun)
+            if begun.revoked and isinstance(now, Rotation):
+                assert min(now.trust("client").trusted) >= begun.generation, (completed, begun, now)
+
+
 def test_the_previous_authority_is_dropped_only_after_a_search_that_found_no_client() -> None:
     for last in {last for last, _ in states() if not last.revoked}:
         now = next_phase(last, last.generation, revoked=False)
@@ -69,7 +78,7 @@ def test_the_previous_authority_is_dropped_only_after_a_search_that_found_no_cli
 
 def test_the_key_for_stolen_keys_also_ends_a_search_that_found_clients() -> None:
     found = Rotation(generation=2, phase="check", attempt=1, refused=REFUSED)
-    assert next_phase(found, 2, revoked=True) == Rotation(generation=2)
+    assert next_phase(found, 2, revoked=True) == Rotation(generation=2, revoked=True)
 
 
 @pytest.mark.parametrize("revoked", [False, True])
