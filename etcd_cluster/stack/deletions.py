@@ -4,20 +4,17 @@ Pulumi deletes with the inputs that it recorded, and the user may have changed t
 """
 
 from collections.abc import Mapping
-from contextlib import suppress
 from pathlib import Path
 
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.stack import local_notes
-from etcd_cluster.stack.pulumi_run import current_run
+from etcd_cluster.stack.run_notes import read_run_note, write_run_note
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.subject import is_in_program
 
 
 def note_deletion_allowed(stack: str, cluster: str) -> None:
     """Tell the commands of this Pulumi run that its program has `on_leave: delete_data`."""
-    with suppress(OperationError):  # without the note, the data is kept
-        local_notes.write_note(_topic(stack, cluster), str(current_run().started_at))
+    write_run_note(_topic(stack, cluster))
 
 
 def may_delete_data(desired: Desired) -> bool:
@@ -25,9 +22,7 @@ def may_delete_data(desired: Desired) -> bool:
 
     The arguments of a program are known only if this Pulumi run has run that program.
     """
-    started_at = current_run().started_at
-    noted_at = local_notes.read_note(_topic(desired.stack, desired.cluster))
-    if started_at and noted_at == str(started_at):
+    if read_run_note(_topic(desired.stack, desired.cluster)):
         return True
     if is_in_program(desired):
         return False

@@ -1,24 +1,21 @@
 """Tells the Pulumi program whether one of its commands has printed a warning in this run."""
 
-from contextlib import suppress
 from pathlib import Path
 
-from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.common.invocation import SUBJECT
-from etcd_cluster.stack import local_notes
 from etcd_cluster.stack.pulumi_run import current_run
+from etcd_cluster.stack.run_notes import read_run_note, write_run_note
 
 
 def note_warning() -> None:
     """Record that this command has printed a warning, if Pulumi started it."""
     if current_run().engine:
-        with suppress(OperationError):  # the warning itself matters more
-            local_notes.write_note(_topic(), str(current_run().started_at))
+        write_run_note(_topic())
 
 
 def has_command_warned() -> bool:
     """Return whether a command of the current Pulumi run has printed a warning."""
-    return local_notes.read_note(_topic()) == str(current_run().started_at)
+    return bool(read_run_note(_topic()))
 
 
 def _topic() -> str:

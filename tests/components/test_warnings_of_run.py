@@ -5,7 +5,7 @@ import pytest
 
 from etcd_cluster.cli.shared import diagnostics
 from etcd_cluster.components.engine import messages
-from etcd_cluster.stack import run_warnings
+from etcd_cluster.stack import run_notes, run_warnings
 from etcd_cluster.stack.pulumi_run import PulumiRun
 
 
@@ -19,6 +19,7 @@ def test_a_warning_counts_only_in_its_own_run(warn, tmp_path, monkeypatch: pytes
     for started_at in (1.0, 2.0):
         run, root = PulumiRun(engine="127.0.0.1:1", started_at=started_at), StackResource()
         monkeypatch.setattr(run_warnings, "current_run", lambda run=run: run)
+        monkeypatch.setattr(run_notes, "current_run", lambda run=run: run)
         monkeypatch.setattr(pulumi.runtime, "get_root_resource", lambda root=root: root)
         diagnostics.inform("no risk")
         assert not messages.has_warned()

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.stack import deletions
+from etcd_cluster.stack import deletions, run_notes
 from etcd_cluster.stack.pulumi_run import PulumiRun
 from tests.helpers.desired_states import desired
 
@@ -48,10 +48,10 @@ def test_the_file_must_be_readable_and_say_so(configure, keys, is_allowed: bool)
 
 def test_a_program_allows_it_only_for_the_run_in_which_it_has_said_so(configure, monkeypatch) -> None:
     configure(name="c", on_leave="delete_data")
-    monkeypatch.setattr(deletions, "current_run", lambda: PulumiRun(started_at=1))
+    monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(started_at=1))
     assert not deletions.may_delete_data(IN_PROGRAM)
     deletions.note_deletion_allowed(IN_PROGRAM.stack, "c")
     assert deletions.may_delete_data(IN_PROGRAM)
     assert not deletions.may_delete_data(copy_with(IN_PROGRAM, cluster="neighbour"))
-    monkeypatch.setattr(deletions, "current_run", lambda: PulumiRun(started_at=2))
+    monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(started_at=2))
     assert not deletions.may_delete_data(IN_PROGRAM)

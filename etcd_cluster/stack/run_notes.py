@@ -1,0 +1,20 @@
+"""Passes small results between the program and the commands of one Pulumi run."""
+
+from contextlib import suppress
+
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.stack import local_notes
+from etcd_cluster.stack.pulumi_run import current_run
+
+
+def write_run_note(topic: str, text: str = "yes") -> None:
+    """Store text for the other processes of this Pulumi run. They must work without it."""
+    with suppress(OperationError):
+        local_notes.write_note(topic, f"{current_run().started_at}\n{text}")
+
+
+def read_run_note(topic: str) -> str:
+    """Return the text that a process of this Pulumi run has stored under `topic`, or ""."""
+    started_at = current_run().started_at
+    written_in, _, text = local_notes.read_note(topic).partition("\n")
+    return text if started_at and written_in == str(started_at) else ""
