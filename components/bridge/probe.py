@@ -11,6 +11,7 @@ import pulumi
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.advice.fixes import AGAIN, ByHand, Fix, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.apply.client_hosts.watch import ClientWatch
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import command_line
 from etcd_cluster.common.text_layout import paragraphs
@@ -191,12 +192,21 @@ async def observe_now(
         return await with_inspections(observation, desired, hosts) if inspects else observation
 
 
+async def note_working_clients(result: ProbeResult) -> None:
+    """Try the clients, so that the rollout of this run knows which of them worked before it."""
+    desired = result.desired
+    async with Connections(all_logins(desired), desired.limits, patience=0) as hosts:
+        await ClientWatch(desired, hosts).note_working(result.observation)
+
+
 def is_repair_needed(result: ProbeResult) -> bool:
     """Return whether the rollout must repair a cluster whose configuration did not change."""
     if result.recreated:  # then its inputs change
         return False
     if _has_slow_host(result.observation):
         return True  # the rollout waits for limits.observe
+    if result.observation.has_failed_client:
+        return True
     steps = plan(result.observation, result.desired)
     if not isinstance(steps, Refusal):
         return bool(steps) and not isinstance(steps[0], Pause)

@@ -56,7 +56,9 @@ def files_of_all_runs(
 
 
 def _warn_of_removed_hosts(before: Sequence[str], now: Collection[str]) -> None:
-    if removed := [place for place in before if place not in now]:
+    """Warn about the client directories that no client uses now. A renamed client keeps its own."""
+    in_use = {place.partition(" on ")[2] for place in now}
+    if removed := [place for place in before if place.partition(" on ")[2] not in in_use]:
         reason = "they are not in the configuration any more, so no run renews them"
         messages.warn(files_stay_note(removed, reason))
 

@@ -53,7 +53,8 @@ async def refuse_like_preview(
 ) -> None:
     """Stop `pulumi up` early with a RunError if a preview would refuse the change.
 
-    It connects to no host if `probe` is off, the cluster is new, or nothing has changed.
+    It connects to no host if `probe` is off, the cluster is new, or nothing has changed. If the
+    change is allowed, it notes which clients work.
     """
     recorded_input = departures.membership_input
     if pulumi.runtime.is_dry_run() or not late.spec.configuration.probe or not recorded_input:
@@ -65,16 +66,17 @@ async def refuse_like_preview(
         return
     if (result := await check.result()) is None:
         return
-    from etcd_cluster.components.bridge.probe import early_refusal  # noqa: PLC0415  slow to import
+    from etcd_cluster.components.bridge import probe  # noqa: PLC0415  slow to import
 
     joining = result.joining(run.created_memberships(departures))
-    if not early_refusal(result, joining):
-        return
-    # Inspect the hosts for missing files only if the run would be refused.
-    installed = installations(late.spec, run.hosts, memory)
-    installing = [name for name, host in installed.items() if await host.missing_files()]
-    if review := early_refusal(result, joining, installing, changes):
-        show_review(review)
+    if probe.early_refusal(result, joining):
+        # Inspect the hosts for missing files only if the run would be refused.
+        installed = installations(late.spec, run.hosts, memory)
+        installing = [name for name, host in installed.items() if await host.missing_files()]
+        if review := probe.early_refusal(result, joining, installing, changes):
+            show_review(review)
+    if result.desired.declared and changes.reach_hosts:
+        await probe.note_working_clients(result)
 
 
 @dataclass(frozen=True)

@@ -119,13 +119,13 @@ class ClusterCheck:
         return with_state(output, result)
 
     def rollout_environment(
-        self, stdin: pulumi.Output[str], stamps: pulumi.Output[str]
+        self, stdin: pulumi.Output[str], stamps: pulumi.Output[str], *, tries_clients: bool
     ) -> pulumi.Output[Any]:
         """Return environment variables that change whenever the rollout must run again.
 
         Pulumi reruns a command whose environment has changed, even if its stdin has not. The
-        variable MARK changes when the cluster needs a repair. STAMPS changes when a member's `join`
-        command has run, which shows in `stamps`.
+        variable MARK changes when the cluster needs a repair, or with `tries_clients`. STAMPS
+        changes when a member's `join` command has run, which shows in `stamps`.
         """
 
         async def environment() -> pulumi.Input[dict[str, str]] | None:
@@ -134,7 +134,7 @@ class ClusterCheck:
             variables = {MARK: self._mark} if self._mark else {}
             if current_stamps and self.first_stamps not in {None, current_stamps}:
                 variables[STAMPS] = hashlib.sha256(current_stamps.encode()).hexdigest()[:16]
-            if await self._must_repair():
+            if tries_clients or await self._must_repair():
                 return unknown_in_preview(variables | {MARK: str(time.time_ns())})
             if current_stamps is None:
                 return unknown_in_preview(variables)

@@ -37,7 +37,7 @@ from etcd_cluster.components.hosts.replacements import recorded_hosts
 from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.remote.host import SshTarget
-from etcd_cluster.components.stack.applied import read_changes
+from etcd_cluster.components.stack.applied import known_changes, read_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.review.changes import Changes
 from etcd_cluster.review.result import result_lines, result_text
@@ -223,6 +223,9 @@ class BootstrapAndRollout(Component):
         # plan requires that.
         first_stamps = self._check.first_stamps
         stdin = replace(desired, stamps=stamps if first_stamps is None else first_stamps).as_stdin()
+        tries_clients = (
+            bool(desired.declared) and known_changes(self._late, self._memory).reach_hosts
+        )
         after_memberships = self.child(depends_on=self.memberships)
         self._rollout = rollout = local_command(
             f"{name}-rollout",
@@ -230,7 +233,7 @@ class BootstrapAndRollout(Component):
             create=command_line("converge"),
             update=command_line("converge"),
             remembers=True,  # the cluster that it bootstrapped: it never bootstraps another one
-            environment=self._check.rollout_environment(stdin, stamps),
+            environment=self._check.rollout_environment(stdin, stamps, tries_clients=tries_clients),
             opts=pulumi.ResourceOptions.merge(after_memberships, self._check.rollout_options(name)),
         )
         # A resource that this run skips keeps the inputs of an earlier run.

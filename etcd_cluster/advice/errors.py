@@ -99,6 +99,14 @@ class DeniedError(OperationError):
     """Authentication is enabled, and etcd denied a request from the tools on a host."""
 
 
+class ClientUpdateError(OperationError):
+    """The update of one client host failed. `name` is "CLIENT on HOST"."""
+
+    def __init__(self, name: str, problem: str, *fix: "FixOption") -> None:
+        super().__init__(problem, *fix)
+        self.name = name
+
+
 class UnreachableError(OperationError):
     """A host is unreachable, or its connection broke."""
 

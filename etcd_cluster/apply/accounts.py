@@ -12,7 +12,8 @@ from etcd_cluster.advice.errors import (
 from etcd_cluster.advice.fixes import UP, FixOption, MoveAway, fix_option
 from etcd_cluster.etcd import paths
 from etcd_cluster.local.progress import print_progress
-from etcd_cluster.observe.accounts import WRONG_LOGIN, parse_common_name
+from etcd_cluster.observe.accounts import WRONG_LOGIN
+from etcd_cluster.observe.certificates import parse_common_name
 from etcd_cluster.plan.accounts.steps import (
     AccountStep,
     ChangeUser,
@@ -24,6 +25,7 @@ from etcd_cluster.ssh.interface import Hosts, run_on_hosts
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.accounts import UNLOCK, Accounts, desired_passwords, is_denial
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.member_list import without_unreachable
 from etcd_cluster.state.observed import Observation
 
 TOOLS_FILES = tuple(str(paths.SSL / name) for name in (paths.TOOLS_CERTIFICATE, paths.TOOLS_KEY))
@@ -39,7 +41,7 @@ async def apply_account_step(
         case DisableAuthentication(), observed if observed:
             await _send(["auth disable"], observed.through, desired, hosts)
         case EnableAuthentication(), observed if observed and observed.accounts:
-            await _enable(step, observed.accounts, desired, hosts)
+            await _enable(step, observed.accounts, without_unreachable(observation, desired), hosts)
         case _:
             raise ChangedError("the users of etcd were not read")
 

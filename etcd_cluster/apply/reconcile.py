@@ -2,10 +2,12 @@
 
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from itertools import count
 
 from etcd_cluster.advice.errors import (
     ChangedError,
+    ClientUpdateError,
     NotHealthyError,
     OperationError,
     ScriptError,
@@ -19,6 +21,7 @@ from etcd_cluster.apply.client_hosts.waits import (
     wait_for_api_servers,
     wait_for_new_machines,
 )
+from etcd_cluster.apply.client_hosts.watch import ClientWatch
 from etcd_cluster.apply.client_ports import PortWatch
 from etcd_cluster.apply.edits import EditNotice
 from etcd_cluster.apply.interrupt import Interrupts
@@ -80,25 +83,28 @@ async def converge(
     planner: Planner = plan,
     *,
     is_new: bool = False,
+    is_edited: bool = False,
 ) -> RolloutOutput:
     """Bring the cluster to the desired state, or raise OperationError.
 
-    `is_new` means that no client has used the cluster yet.
+    `is_new` means that no client has used the cluster yet. `is_edited` means that Pulumi may have
+    changed something, so that the clients must be tried even if the plan is empty.
     """
     done: list[Step] = []
+    clients = ClientWatch(desired, hosts)
+    follow = partial(_follow_past_clients, planner, desired, hosts, done, clients)
     try:
-        observation = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
+        observation = await follow()
         if await wait_for_new_machines(observation, desired, hosts):
-            observation = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
+            observation = await follow()
         started = await wait_for_api_servers(started_api_servers(done), desired, hosts)
         if not all(started.values()):  # only a ready API server shows kubeadm's ConfigMap
-            observation = await follow_plan(planner, desired, hosts, done, reads_accounts=True)
+            observation = await follow()
     except NotHealthyError as error:
         await _add_fix_of_next_run(error, desired, hosts)
         raise
-    not_ready = [
-        f"{name} was started, but is not ready: {why}" for name, why in started.items() if why
-    ]
+    if done or is_edited or observation.has_failed_client:
+        observation = await clients.require_working(observation, done)
     reminders = (
         *endpoint_reminders(done, observation, desired),
         *missing_name_warnings(observation, desired),
@@ -110,7 +116,7 @@ async def converge(
     # The command already reported the rejected clients before the first restart.
     inspected = await with_inspections(linked, desired, hosts, rejected=False)
     verdict = judge_cluster(inspected, desired)
-    warnings = (*verdict.findings, *not_ready, *reminders)
+    warnings = (*verdict.findings, *reminders)
     for warning in warnings:
         warn(str(warning))
     pauses = [step for step in planner(observation, desired) if isinstance(step, Pause)]
@@ -125,6 +131,26 @@ async def converge(
         problems=verdict.problems or None,
         warnings=len(warnings),
     )
+
+
+async def _follow_past_clients(
+    planner: Planner, desired: Desired, hosts: Hosts, done: list[Step], clients: ClientWatch
+) -> Observation:
+    """Follow the plan. In a revocation, fail for a client host only after all others are updated.
+
+    Until then, they are locked out.
+    """
+    try:
+        return await follow_plan(
+            planner, desired, hosts, done, reads_accounts=True, clients=clients
+        )
+    except ClientUpdateError as error:
+        if not desired.revokes_clients:
+            raise
+        print_progress(f"{error.problem}\nThe revocation continues without {error.name}.")
+        others = copy_with(desired, skipped_hosts=(*desired.skipped_hosts, error.name))
+        await _follow_past_clients(planner, others, hosts, done, clients)
+        raise
 
 
 def rollout_result(
@@ -180,11 +206,12 @@ async def follow_plan(
     done: list[Step] | None = None,
     *,
     reads_accounts: bool = False,
+    clients: ClientWatch | None = None,
 ) -> Observation:
     """Apply steps until the plan is empty, and return the last observation.
 
     Each finished step is appended to `done`. A failed step raises OperationError. The planner sees
-    etcd's users only if `reads_accounts` is set.
+    etcd's users only if `reads_accounts` is set. `clients` learns which clients work before a step.
     """
     if done is None:
         done = []
@@ -192,7 +219,13 @@ async def follow_plan(
     with interrupts.handled():
         try:
             return await _do_steps(
-                planner, desired, hosts, interrupts, done, reads_accounts=reads_accounts
+                planner,
+                desired,
+                hosts,
+                interrupts,
+                done,
+                reads_accounts=reads_accounts,
+                clients=clients,
             )
         except OperationError as error:
             await add_inspected_causes(error, desired, hosts)
@@ -207,6 +240,7 @@ async def _do_steps(
     done: list[Step],
     *,
     reads_accounts: bool,
+    clients: ClientWatch | None,
 ) -> Observation:
     observation: Observation | None = None
     accounts: ObservedAccounts | None = None  # from an earlier turn, if still valid
@@ -249,7 +283,8 @@ async def _do_steps(
         interrupts.between_steps()
         with interrupts.idle():
             has_new_locks = await hosts.lock(observation.reached)
-        if has_new_locks:  # another run may have changed these hosts after the observation
+        # Another run may have changed these hosts after the observation, or time has passed.
+        if has_new_locks or (clients and await clients.note_working(observation)):
             observation = None
             continue
 

@@ -4,10 +4,12 @@ Each change on a host is atomic, so the next run can continue an interrupted one
 """
 
 import secrets
+from functools import partial
 
 from etcd_cluster.advice.errors import ChangedError, NotHealthyError
 from etcd_cluster.advice.fixes import AGAIN, fix_option
 from etcd_cluster.apply.accounts import apply_account_step
+from etcd_cluster.apply.firewall import update_firewalls
 from etcd_cluster.apply.leader import disarm_alarms, move_leader
 from etcd_cluster.apply.maintenance import MaintenanceStep, apply_maintenance_step
 from etcd_cluster.apply.members.identity import record_members
@@ -25,6 +27,7 @@ from etcd_cluster.plan.adoption.steps import GiveBack, TakeOver, UpdatePeerUrls
 from etcd_cluster.plan.client_hosts.steps import ClientStep
 from etcd_cluster.plan.firewall import desired_firewall
 from etcd_cluster.plan.restore.steps import FinishAbort, StartRestored
+from etcd_cluster.plan.rollout.down_members import with_only_new_certificates
 from etcd_cluster.plan.steps import (
     Bootstrap,
     CancelDowngrade,
@@ -110,7 +113,7 @@ def _is_adoption_step(step: Step, observation: Observation) -> bool:
 
 def starts_etcd(step: Step) -> bool:
     """Return whether the step starts or restarts etcd.service on its members."""
-    if isinstance(step, Roll):
+    if isinstance(step, Roll | RenewCertificates):
         return step.restarted
     return isinstance(step, Start | StartLearner | SwitchFileSet | StartRestored | FinishAbort)
 
@@ -133,15 +136,15 @@ async def _apply_converge_step(  # noqa: C901, PLR0912
         case Bootstrap():
             await _bootstrap(step, observation, desired, hosts)
         case UpdateFirewall():
-            firewall = firewall_variables(desired_firewall(observation, desired))
-            update = Script("update_firewall", firewall)
-            await run_on_hosts(hosts, step.members, lambda _: update)
+            await update_firewalls(step, observation, desired, hosts)
         case EnableUnits():
             await run_on_hosts(hosts, step.members, lambda name: _enable_script(observation[name]))
         case RepairOwner():
             await run_on_hosts(hosts, step.members, lambda _: Script("repair_owner"))
-        case SwitchFileSet() | RenewCertificates():
-            return await _switch_members(step, observation, desired, hosts)
+        case SwitchFileSet():
+            await _switch_members(step, observation, desired, hosts)
+        case RenewCertificates():
+            await _renew_certificates(step, observation, desired, hosts)
         case Start():
             await _start_members(step, observation, desired, hosts)
         case RecordMembers():
@@ -212,19 +215,25 @@ async def _check_and_record(
 
 
 async def _switch_members(
-    step: SwitchFileSet | RenewCertificates,
-    observation: Observation,
-    desired: Desired,
-    hosts: Hosts,
-) -> Observation | None:
-    restarts = isinstance(step, SwitchFileSet)
-
+    step: SwitchFileSet, observation: Observation, desired: Desired, hosts: Hosts
+) -> None:
     def script_for(name: str) -> Script:
-        return switch_script(
-            desired, name, restarted=restarts and observation[name].unit.is_started
-        )
+        return switch_script(desired, name, restarted=observation[name].unit.is_started)
 
     await run_on_hosts(hosts, step.members, script_for)
-    if restarts:
-        return None
-    return await wait_for_reachable(observation, desired, hosts, "step")
+
+
+async def _renew_certificates(
+    step: RenewCertificates, observation: Observation, desired: Desired, hosts: Hosts
+) -> None:
+    renewed = with_only_new_certificates(observation, desired, step.members)
+
+    def mark_script(name: str) -> Script:
+        return Script("mark_last_good", {"REVISION": renewed.target(name).file_set.id})
+
+    await run_on_hosts(
+        hosts, step.members, partial(switch_script, renewed, restarted=step.restarted)
+    )
+    await wait_for_reachable(observation, renewed, hosts, "step")
+    # Otherwise, a later rollback would return to the expired certificates.
+    await run_on_hosts(hosts, step.members, mark_script)

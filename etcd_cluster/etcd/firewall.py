@@ -5,10 +5,11 @@ all hosts, but no member restarts.
 """
 
 import hashlib
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
-from ipaddress import IPv4Network, IPv6Network, ip_network
+from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
 from itertools import product
 from pathlib import Path
 
@@ -103,6 +104,21 @@ def _accept_rules(sources: Sequence[str], ports: str) -> Iterator[str]:
     for family, version in (("ip", 4), ("ip6", 6)):
         if addresses := ", ".join(_widest(sources, version)):
             yield f"{family} saddr {{ {addresses} }} tcp dport {ports} accept"
+
+
+def client_sources(table: str, port: int) -> list[str]:
+    """Return the networks from which a `firewall_table` accepts this port, or [] for all."""
+    rules = re.findall(rf"(?:saddr {{ (.*?) }} )?tcp dport (?:{{ )?{port}\b.*accept", table)
+    return [] if "" in rules else [source for rule in rules for source in rule.split(", ")]
+
+
+def excludes(networks: Iterable[str], address: str) -> bool:
+    """Return whether `address` is in none of the networks. False if either is unknown or empty."""
+    try:
+        matches = [ip_address(address) in ip_network(network) for network in networks]
+    except ValueError:
+        return False
+    return bool(matches) and not any(matches)
 
 
 def _widest(sources: Iterable[str], version: int) -> list[str]:

@@ -13,7 +13,7 @@ from typing import Any
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.lines import values_by_word
-from etcd_cluster.observe.certificates import parse_certificates
+from etcd_cluster.observe.certificates import parse_common_name
 from etcd_cluster.observe.cluster import observe, request_seconds
 from etcd_cluster.observe.parse import parse_etcdctl_error
 from etcd_cluster.ssh.etcdctl import TEST_KEY
@@ -97,11 +97,6 @@ def _served_names(
     if host.former and host.former.server:
         names.add(host.former.server.common_name)
     return {escaped(name.encode()) for name in names if name}
-
-
-def parse_common_name(certificate: bytes) -> str:
-    """Return the common name of a PEM certificate, or "" if it has none or is damaged."""
-    return next((one.common_name for one in parse_certificates(certificate)), "")
 
 
 def _script(host: ObservedHost, desired: Desired) -> Script:

@@ -44,6 +44,11 @@ def parse_certificates(text: bytes) -> list[Certificate]:
         return []
 
 
+def parse_common_name(certificate: bytes) -> str:
+    """Return the common name of a PEM certificate, or "" if it has none or is damaged."""
+    return next((one.common_name for one in parse_certificates(certificate)), "")
+
+
 def _parse_der(der: bytes) -> Certificate:
     [whole] = _contents(der)
     signed, _algorithm, _signature = _contents(whole)

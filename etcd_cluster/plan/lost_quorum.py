@@ -38,11 +38,14 @@ def restore_options(observation: Observation, desired: Desired) -> Fix:
     """Return the fix options that restore a cluster after a permanent loss of quorum.
 
     Return () if the cluster has quorum or never existed, or if a majority of the members still has
-    its data, counting the volumes of unreachable VMs. A restore can lose data, so callers must list
-    these options after the option that brings a majority of the members back.
+    its data and lacks only valid certificates or running VMs. A restore can lose data, so callers
+    must list these options after the option that brings a majority of the members back.
     """
     has_existed = desired.known_cluster or observation.has_member_files
     if observation.has_quorum or not has_existed or _can_vms_bring_quorum(observation, desired):
+        return ()
+    has_expired = any(host.expired for host in observation.hosts)
+    if has_expired and can_repairs_bring_quorum(observation, desired):
         return ()
     if not observation.hosts:
         create = ByHand(

@@ -160,10 +160,16 @@ class DisarmAlarms(Step):
 class RenewCertificates(Step):
     """Switches running but unresponsive members to new certificates.
 
-    All switch at the same time, and without a restart.
+    All switch at the same time, and keep their release and settings until a later `Roll`.
     """
 
-    template = "renew the certificates of {names}"
+    restarted: bool = False  # the running processes do not trust the CA of the new certificates
+
+    @property
+    def action(self) -> str:
+        """The description of the step, without the reason."""
+        restart = ", and restart them together" if self.restarted else ""
+        return f"renew the certificates of {', '.join(self.members)}{restart}"
 
 
 class RemoveMember(Interruption):

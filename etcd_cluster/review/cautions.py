@@ -7,8 +7,10 @@ from etcd_cluster.common.quantities import parse_duration, parse_size
 from etcd_cluster.config.schema_walk import Place
 from etcd_cluster.environments.edits import Edit
 from etcd_cluster.etcd.effects import Caution, Effect
+from etcd_cluster.etcd.firewall import excludes
 from etcd_cluster.etcd.versions import Version
 from etcd_cluster.review.changes import DATA_DISK, Changes
+from etcd_cluster.state.client_hosts.hosts import client_host_name
 
 MACHINE_KEYS = ("machine_id", "former_host_key", "host_key")  # the first that is set is used
 NO_BACKUPS = "the cluster makes no more backups"
@@ -138,6 +140,7 @@ def _lockouts(edit: Edit, changes: Changes) -> Iterator[str]:
     match edit.place:
         case ("client_networks",) if _excludes_addresses(edit):
             yield f"clients outside of {changes.shown('client_networks')} are locked out"
+            yield from _excluded_hosts(edit, changes)
         case ("settings", "cipher_suites") if edit.after.text and (removed or not edit.before.text):
             yield "clients of TLS 1.2 without one of settings.cipher_suites are locked out"
         case ("certificates", "names") | ("members", _, "names" | "endpoint_name") if removed:
@@ -181,6 +184,20 @@ def _excludes_addresses(edit: Edit) -> bool:
         if not any(previous[0] in subnet and previous[-1] in subnet for subnet in allowed):
             return True
     return False
+
+
+def _excluded_hosts(edit: Edit, changes: Changes) -> Iterator[str]:
+    """Yield a caution for each client host whose SSH address `client_networks` loses."""
+    before, after = _entries(edit.before.text), _entries(edit.after.text)
+    members = {changes.text("members", name, "address") for name in changes.names("members")}
+    for place, value in changes.values.items():
+        match place:
+            case ("clients", client, "hosts", host, "address") if value.text not in members:
+                if excludes(after, value.text) and not excludes(before, value.text):
+                    yield (
+                        f"{client_host_name(str(client), str(host))} is probably locked out: "
+                        f"client_networks does not include {changes.shown(*place)}"
+                    )
 
 
 def _entries(text: str) -> set[str]:

@@ -11,6 +11,7 @@ from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.schema_walk import Place, key_path
 from etcd_cluster.config.values import UNSET, ConfiguredValue, Values
 from etcd_cluster.environments.edits import Edit, outer_edits
+from etcd_cluster.etcd.effects import Effect
 from etcd_cluster.version import VERSION
 
 UNKNOWN = "(not known yet)"
@@ -84,6 +85,11 @@ class Changes:
         """The names of all clients."""
         listed = self.text("certificates", "clients").split(", ")
         return sorted({ADMIN, *listed, *self.names("clients")} - {""})
+
+    @property
+    def reach_hosts(self) -> bool:
+        """Whether any edited key affects more than this tool, so that a client may depend on it."""
+        return any(edit.marks(Effect) != [Effect.RUNS] for edit in self.edits)
 
     def keys_below(self, *patterns: Place) -> list[str]:
         """Return the edited configuration keys at or below these paths."""

@@ -160,6 +160,8 @@ class Delivered(Record):
     expires: datetime | None
     is_behind: bool = False  # the last rollout had another certificate for it
     login: str = Field(default="", exclude_if=lambda login: not login)  # its `login_digest`
+    # The etcd user that it still had, because it missed a renaming of the client.
+    previous_user: str = Field(default="", exclude_if=lambda user: not user)
 
 
 LimitName = Literal["connect", "observe", "bootstrap", "step", "whole"]
@@ -261,6 +263,7 @@ class Desired(Record):
     # Members accept the new client files only after the rollout, and then reject the old ones.
     revokes_clients: bool = False
     delivered: Mapping[str, Delivered] = Field(default={})  # by `client_host_name`
+    skipped_hosts: tuple[str, ...] = ()  # client hosts whose update has failed in this run
     renewal: Rotation | None = None  # the rotation of the certificate authorities, if there is one
     root_tools: bool = False  # the desired tools certificates have the common name root
     authentication: bool | None = None  # None: no plan changes it, or any user

@@ -6,7 +6,16 @@ Every member must be a healthy voter of one cluster, and have the desired member
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from etcd_cluster.advice.fixes import AFTER_FAILED_CHANGE, ByHand, Repair
+from etcd_cluster.advice.fixes import (
+    AFTER_FAILED_CHANGE,
+    REPLACE_ADOPTED,
+    REVOKE_FORMER,
+    UP,
+    ByHand,
+    Fix,
+    Repair,
+    fix_option,
+)
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.state.alarms import is_alarm, lasting_errors
@@ -196,8 +205,9 @@ def _cause(
     """Return the first reason why the member is not healthy; None if it is."""
     if host.name in unrestored_hosts(observation):
         return Cause(words="its data is from before the restore of this cluster")
-    if problem := _certificate_problem(host):
-        return Cause(words=problem)
+    has_expired = bool(host.expired) and not is_down(host)
+    if problem := _certificate_problem(host) or (host.complaint if has_expired else ""):
+        return Cause(words=problem, fix=_renewal_fix(desired) if has_expired else ())
     if host.status is None:
         return _silence_cause(host, observation, desired)
     if cause := link_cause(host, observation):
@@ -214,6 +224,14 @@ def _cause(
         or _version_problem(host, host.status, target)
     )
     return Cause(words=problem, evidence=evidence(host)) if problem else None
+
+
+def _renewal_fix(desired: Desired) -> Fix:
+    """Return the fix for expired certificates. The stack cannot renew those of an adoption."""
+    if not desired.adopt:
+        return (fix_option(UP, note="It renews the certificates, and keeps the data."),)
+    note = "Clients without `hosts` then need their new files."
+    return (fix_option(REPLACE_ADOPTED, REVOKE_FORMER, UP, note=note),)
 
 
 def _silence_cause(host: ObservedHost, observation: Observation, desired: Desired) -> Cause:

@@ -153,6 +153,8 @@ class ObservedHost(Record):
     # The file set for the next start. None also if its unit or one of its links is missing.
     current: str | None
     release: str | None = None  # the release of the current file set
+    settings: str = Field(default="", exclude=True)  # its settings
+    credentials: str = Field(default="", exclude=True)  # and its certificates
     last_good: str | None = None  # the last good file set: the member was healthy with it
     last_good_release: str | None = None  # the release of the last good file set
     running: str | None  # the file set of the running process
@@ -186,6 +188,8 @@ class ObservedHost(Record):
     unstarted_voters: tuple[str, ...] = Field(default=(), exclude_if=not_)
     # Read only if its certificates are new, or etcd does not answer clients.
     served: tuple[ServedCertificate, ...] = ()
+    # Which of "server", "peer" and "CA" have expired. Read only if etcd does not answer clients.
+    expired: tuple[str, ...] = Field(default=(), exclude=True)
     # The DNS names in its current server certificate, in lower case.
     names: tuple[str, ...] = Field(default=(), exclude=True)
     # The IP addresses of the host. Read only if its etcd.yml does not have that of the member.
@@ -492,6 +496,11 @@ class Observation(Record):
         if not self.hosts:
             return 0
         return median_low(host.clock for host in self.hosts)
+
+    @property
+    def has_failed_client(self) -> bool:
+        """Whether a client's `check` failed in an earlier run. Only a rollout tries it again."""
+        return any(host.has_failed_check for host in self.client_hosts)
 
     @property
     def awaits_restore(self) -> bool:

@@ -42,11 +42,12 @@ class Authority:
         return draft.add_extension(x509.ExtendedKeyUsage(uses), critical=False).sign(self.key, hashes.SHA256())
 
 
-def stranger(common: str = "a stranger") -> Authority:
+def stranger(common: str = "a stranger", *, expired: bool = False) -> Authority:
     """A new authority that no member trusts."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = _name(common)
-    draft = _draft(name, name, key, HOUR).add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
+    draft = _draft(name, name, key, -HOUR if expired else HOUR)
+    draft = draft.add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
     return Authority(_pem(draft.sign(key, hashes.SHA256())), _key(key))
 
 

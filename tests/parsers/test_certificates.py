@@ -11,8 +11,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding
 
 from etcd_cluster.components.pki.company_answer import AnswerError, checked_chain
-from etcd_cluster.observe.accounts import parse_common_name
 from etcd_cluster.observe.adoption.certificates import parse_certificate
+from etcd_cluster.observe.certificates import parse_common_name
 from etcd_cluster.observe.client_hosts.parse import certificate_expiry
 from etcd_cluster.state.adoption.former_etcd import FormerCertificate
 from tests.helpers.company_ca import Holder, openssl, root_ca

@@ -13,8 +13,9 @@ from etcd_cluster.config.late import parse_arguments
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.schema_walk import Place, bare_type, is_model, key_path, variants
-from etcd_cluster.config.values import Values, configured_values, model_values
-from etcd_cluster.environments.edits import applied_values, configuration_record, find_edits, recorded_values
+from etcd_cluster.config.values import UNSET, Values, configured_values, model_values
+from etcd_cluster.environments.edits import Edit, applied_values, configuration_record, find_edits, recorded_values
+from etcd_cluster.etcd.effects import Effect
 from etcd_cluster.plan.preview.plan_text import PlanText
 from etcd_cluster.plan.steps import AddLearner, MoveLeader, Roll, Start, UpdateFirewall
 from etcd_cluster.review.cautions import find_cautions
@@ -25,6 +26,7 @@ from etcd_cluster.review.result import result_lines
 from etcd_cluster.review.review import Review
 from etcd_cluster.state.recorded import LastRun, RecordedInput, RecordedMember, RolloutOutput
 from tests.components.stacks import RELEASE, S3, VIRTUAL, existing, host_key, virtual
+from tests.config.edits import DECLARED
 from tests.config.fixtures import changed
 from tests.helpers.desired_states import desired
 
@@ -258,6 +260,24 @@ def app(access: object) -> dict[str, Any]:
 def test_only_a_change_that_can_hurt_has_a_caution(before: dict[str, Any], after: dict[str, Any], caution: str) -> None:
     found = find_cautions(edited(after, before))
     assert [caution in text for text in found] == ([True] if caution else []), found
+
+
+def test_a_client_host_that_client_networks_loses_is_named() -> None:
+    addresses = {"kept": "10.1.0.1", "lost": "10.2.0.1", "never": "10.3.0.1"}
+    hosts = {name: {"address": one, "host_key": host_key(20 + at)} for at, (name, one) in enumerate(addresses.items())}
+    before = {
+        "client_networks": ["10.1.0.0/16", "10.2.0.0/16"],
+        "clients": {"app": {"directory": "/a", "hosts": hosts}},
+    }
+    _, *named = find_cautions(edited({"client_networks": ["10.1.0.0/16"]}, before))
+    assert named == ["app on lost is probably locked out: client_networks does not include 10.2.0.1"]
+
+
+@pytest.mark.parametrize("key", DECLARED)
+def test_the_effect_of_a_key_decides_whether_its_edit_tries_the_clients(key: str) -> None:
+    place = tuple(key.replace("members.ssh.", "members.m1.").replace("members.libvirt.", "members.m1.").split("."))
+    edit = Edit(place=place, before=UNSET, after=UNSET)
+    assert Changes(edits=[edit]).reach_hosts == (DECLARED[key] != (Effect.RUNS,))
 
 
 def test_a_replaced_vm_and_an_outage_are_cautions() -> None:

@@ -123,10 +123,12 @@ def test_the_data_of_a_removed_member_are_archived(place: Place) -> None:
 
 
 @pytest.mark.needs("openssl")
-def test_an_expired_certificate_is_reported_if_the_member_has_no_quorum(place: Place) -> None:
-    signed_by = {"client": stranger(), "peer": stranger()}
-    for name in ("server", "peer"):
-        for file, text in forged(signed_by, "192.0.2.1", name, expired=name == "peer").items():
+@pytest.mark.parametrize("expired", ["peer", "CA"])
+def test_an_expired_certificate_is_reported_if_the_member_has_no_quorum(place: Place, expired: str) -> None:
+    signed_by = {"client": stranger(), "peer": stranger(expired=expired == "CA")}
+    for name, plane in (("server", "client"), ("peer", "peer")):
+        place.upload(f"credentials/c/{plane}-ca.crt", signed_by[plane].certificate)
+        for file, text in forged(signed_by, "192.0.2.1", name, expired=name == expired).items():
             place.upload(f"credentials/c/{file}", text)
     place.settings("s")
     place.bootstrap("one", "s")
@@ -134,8 +136,8 @@ def test_an_expired_certificate_is_reported_if_the_member_has_no_quorum(place: P
     (place.root / "proved").symlink_to("revisions/one")
     place.upload("initial.yml", render_initial([etcd("m1")], etcd("m1"), state="new", token="t"))
     said = place.run("observe", ENDPOINT="e", SECONDS_EACH="1").stdout
-    assert parse_host(etcd("m1"), said).complaint == "its peer certificate has expired"
-    assert " expired\n peer\n" in said, "and not the server certificate"
+    assert parse_host(etcd("m1"), said).complaint == f"its {expired} certificate has expired"
+    assert parse_host(etcd("m1"), said).expired == (expired,), "and not the server certificate"
 
 
 def test_variables_from_the_login_of_root_do_not_reach_etcdctl(place: Place) -> None:

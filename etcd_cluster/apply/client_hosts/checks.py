@@ -1,9 +1,11 @@
 """Reloads a client and checks that it works."""
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
+from functools import partial
 from math import ceil
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
+from etcd_cluster.common.lines import values_by_word
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.client_hosts.read import observe_client
@@ -43,6 +45,30 @@ async def try_files(target: ClientTarget, endpoints: Sequence[str], hosts: Hosts
     return "" if printed.strip() == "ok" else printed
 
 
+async def try_client_port(
+    target: ClientTarget, names: Sequence[str], desired: Desired, hosts: Hosts, seconds: int
+) -> dict[str, str]:
+    """Connect from a client's host to the client port at these DNS names or addresses.
+
+    Return for each "open" or "closed", followed by the addresses to which it resolves there.
+    """
+    values = {"PORT": str(desired.client_port), "SECONDS_EACH": str(seconds)}
+    script = client_script("names", target, NAMES=" ".join(names), **values)
+    answers = values_by_word(await hosts.run(target.name, script, 2 * seconds + SPARE))
+    return {name: "".join(answers[name]) for name in names}
+
+
+async def run_check(target: ClientTarget, seconds: float, hosts: Hosts) -> str:
+    """Run the client's `check` command once, and return its failure, or "" if it passes."""
+    failure = await _run_command(target, target.client.check, seconds, hosts)
+    return failure and f"{client_key(target.client.name)}.check {failure}"
+
+
+async def record_result(target: ClientTarget, hosts: Hosts, *, has_failed: bool) -> None:
+    """Record on the client's host whether its `check` has failed, for `status` to read."""
+    await hosts.run(target.name, client_script("result", target, FAILED="yes" * has_failed))
+
+
 async def reload_client(target: ClientTarget, hosts: Hosts) -> None:
     """Run the client's `reload` command once. Raise ClientFailedError if it fails."""
     client = target.client
@@ -50,14 +76,21 @@ async def reload_client(target: ClientTarget, hosts: Hosts) -> None:
         raise ClientFailedError(f"{client_key(client.name)}.reload {failure}")
 
 
-async def wait_for_check(target: ClientTarget, hosts: Hosts) -> None:
-    """Repeat the client's `check` until it passes twice. Raise ClientFailedError on timeout."""
+async def wait_until_working(
+    target: ClientTarget,
+    host: ObservedClientHost,
+    desired: Desired,
+    hosts: Hosts,
+    ending: Collection[str] = (),
+) -> None:
+    """Wait until the API server is ready, or the client's `check` passes if it has one.
 
-    async def run_check(seconds_left: float) -> str:
-        failure = await _run_command(target, target.client.check, seconds_left, hosts)
-        return failure and f"{client_key(target.client.name)}.check {failure}"
-
-    await _wait_until_passed(run_check, target, hosts)
+    `ending` lists API server processes that must exit first. Raise ClientFailedError on timeout.
+    """
+    if host.api_server:
+        await wait_until_ready(target, desired, hosts, ending)
+    elif target.client.check:
+        await _wait_until_passed(partial(run_check, target, hosts=hosts), target, hosts)
 
 
 async def wait_until_ready(

@@ -2,13 +2,11 @@
 
 from collections.abc import Collection, Sequence
 
-from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.advice.errors import ClientUpdateError
 from etcd_cluster.advice.fixes import UP, ByHand, RemoveKey, fix_option
-from etcd_cluster.apply.client_hosts.checks import SPARE
-from etcd_cluster.common.lines import values_by_word
+from etcd_cluster.apply.client_hosts.checks import try_client_port
 from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.members import Member
-from etcd_cluster.ssh.client_script import client_script
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.client_hosts.hosts import ClientTarget
 from etcd_cluster.state.desired import Desired
@@ -19,7 +17,7 @@ SECONDS_EACH = 12  # a resolver waits 5 s for each name server that is down
 async def require_names(
     target: ClientTarget, added: Collection[str], desired: Desired, hosts: Hosts
 ) -> None:
-    """Raise OperationError unless each DNS name in the `added` endpoints reaches its member.
+    """Raise ClientUpdateError unless each DNS name in the `added` endpoints reaches its member.
 
     The names are tested from the client's host. The client's own health check would miss a wrong
     name, because it passes as long as one endpoint works.
@@ -27,18 +25,12 @@ async def require_names(
     members = [one for one in desired.voters if one.endpoint_name and one.endpoint in added]
     if not members:
         return
-    script = client_script(
-        "names",
-        target,
-        NAMES=" ".join(member.endpoint_name for member in members),
-        PORT=str(desired.client_port),
-        SECONDS_EACH=str(SECONDS_EACH),
-    )
-    answers = values_by_word(await hosts.run(target.name, script, 2 * SECONDS_EACH + SPARE))
+    names = [member.endpoint_name for member in members]
+    answers = await try_client_port(target, names, desired, hosts, SECONDS_EACH)
     faults = {
         member: fault
         for member in members
-        if (fault := name_fault(member, "".join(answers[member.endpoint_name]), desired.voters))
+        if (fault := name_fault(member, answers[member.endpoint_name], desired.voters))
     }
     if not faults:
         return
@@ -48,7 +40,8 @@ async def require_names(
         words=f"make {target.host.name} resolve {entries}, with DNS or /etc/hosts",
         members=tuple(member.name for member in faults),
     )
-    raise OperationError(
+    raise ClientUpdateError(
+        target.name,
         f"{target.name} was not changed. On this host, {'; '.join(faults.values())}.",
         fix_option(resolve, UP),
         fix_option(*map(_remove_name, faults), UP, when="clients can use the address"),

@@ -7,7 +7,7 @@ change that was never checked. Clients need no lock: those of the members keep o
 from collections.abc import Awaitable, Callable, Collection
 from dataclasses import dataclass
 
-from etcd_cluster.advice.errors import OperationError, ScriptError, UnreachableError
+from etcd_cluster.advice.errors import ClientUpdateError, ScriptError, UnreachableError
 from etcd_cluster.advice.fixes import UP, ByHand, Fix, SetKey, fix_option
 from etcd_cluster.apply.client_hosts import checks
 from etcd_cluster.apply.client_hosts.checks import ClientFailedError
@@ -15,7 +15,11 @@ from etcd_cluster.apply.client_hosts.kubeadm_config import update_kubeadm_config
 from etcd_cluster.apply.client_hosts.names import require_names
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.local.progress import print_progress
-from etcd_cluster.plan.client_hosts.problems import remove_host_option, repair_action
+from etcd_cluster.plan.client_hosts.problems import (
+    remove_host_option,
+    repair_action,
+    repair_options,
+)
 from etcd_cluster.plan.client_hosts.steps import (
     ClientStep,
     StartApiServers,
@@ -38,12 +42,13 @@ from etcd_cluster.state.client_hosts.hosts import (
     client_targets,
     dropped_files,
     has_other_password,
+    has_other_user,
     text_digest,
     uses_other_etcd,
     with_only_endpoints,
 )
 from etcd_cluster.state.client_hosts.manifest import with_flags
-from etcd_cluster.state.client_hosts.texts import PASSWORD
+from etcd_cluster.state.client_hosts.texts import CA, PASSWORD
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
 
@@ -95,6 +100,8 @@ async def update_client(
     await _ClientChange(
         step, target, host, desired, hosts, drops_member, keeps_password, restore_password
     ).apply()
+    if host.files and has_other_user(host, target) and not (step.reload or target.is_kubeadm):
+        print_progress(f"{host.name} has no `reload`: restart it, so that it uses its new name")
     if target.client.name in desired.gateway_users and uses_other_etcd(host, desired):
         print_progress(f"{host.name} must log in again: restart it, if it ran before this switch")
 
@@ -135,13 +142,20 @@ class _ClientChange:
         except UnreachableError as error:
             # This is an error, not a warning: the change may have made the host unreachable.
             name = self.target.name
-            outcome = f"The files of {name} may have changed, and were not checked. {NO_OTHER}"
+            outcome = f"The files of {name} may have changed, and were not checked."
             bring_back = fix_option(repair_action(self.target, "host"), UP)
-            failure = OperationError(str(error), bring_back, remove_host_option(self.target))
-            raise failure.with_outcome(outcome) from None
+            fix = (bring_back, remove_host_option(self.target))
+            raise ClientUpdateError(name, str(error), *fix).with_outcome(
+                outcome + self._others
+            ) from None
+
+    @property
+    def _others(self) -> str:
+        """The sentence on the other client hosts. A revocation continues with them."""
+        return "" if self.desired.revokes_clients else f"\n{NO_OTHER}"
 
     async def _try_files(self) -> None:
-        """Raise OperationError if no member accepts the client's new TLS certificates.
+        """Raise ClientUpdateError if no member accepts the client's new TLS certificates.
 
         The API server's /readyz cannot show this: it passes over an already open connection.
         """
@@ -151,7 +165,8 @@ class _ClientChange:
                 words=f"make sure that {self.target.host.name} can reach the client port of the "
                 "members, that client_networks has its address, and that its clock is right",
             )
-            raise OperationError(
+            raise ClientUpdateError(
+                self.target.name,
                 f"{self.target.name} was not changed, because no member accepts a connection "
                 f"from there with the new files:\n{errors}",
                 fix_option(reach, UP),
@@ -167,7 +182,20 @@ class _ClientChange:
                 raise
             raise await self._roll_back(f"its files cannot be written: {error.reason}") from None
         except ClientFailedError as failure:
+            if self.desired.revokes_clients and CA in self.step.files:
+                raise await self._keep_new_files(str(failure)) from None
             raise await self._roll_back(str(failure)) from None
+        await self._finish()
+
+    async def _keep_new_files(self, reason: str) -> ClientUpdateError:
+        """End a failed update without a return to revoked files, and return the error to raise."""
+        name = self.target.name
+        await checks.record_result(self.target, self.hosts, has_failed=not self.target.is_kubeadm)
+        await self._finish()
+        outcome = f"{name} does not work. It keeps its new files, because the others are revoked."
+        return ClientUpdateError(name, f"{name}: {reason}", *self._fix()).with_outcome(outcome)
+
+    async def _finish(self) -> None:
         if kept := (await self._run(client_script("finish", self.target))).strip():
             print_progress(f"{self.target.name}: its previous files are in {kept}")
 
@@ -181,12 +209,9 @@ class _ClientChange:
             ending = host.api_server.processes
             values = {"PROCESSES": " ".join(ending), "GRACE": str(POD_GRACE)}
             await self.hosts.run(host.name, client_script("restart", self.target, **values), 60)
-        if host.api_server:
-            await checks.wait_until_ready(self.target, self.desired, self.hosts, ending)
-        elif self.target.client.check:
-            await checks.wait_for_check(self.target, self.hosts)
+        await checks.wait_until_working(self.target, host, self.desired, self.hosts, ending)
 
-    async def _roll_back(self, reason: str) -> OperationError:
+    async def _roll_back(self, reason: str) -> ClientUpdateError:
         """Restore the client's previous files on its host, and return the error to raise."""
         name = self.target.name
         print_progress(f"{name}: {reason}")
@@ -220,12 +245,12 @@ class _ClientChange:
         # Otherwise the next run must repeat `reload`, although no file changes then.
         if files or now.api_server or not now.needs_reload:
             await self._run(client_script("finish", self.target))
-        outcome = f"The update of {name} has failed. {result}\n{NO_OTHER}"
-        return OperationError(f"{name}: {reason}", *self._fix()).with_outcome(outcome)
+        outcome = f"The update of {name} has failed. {result}{self._others}"
+        return ClientUpdateError(name, f"{name}: {reason}", *self._fix()).with_outcome(outcome)
 
     def _fix(self) -> Fix:
         client = self.target.client
-        fix_options = [fix_option(repair_action(self.target, "client"), UP)]
+        fix_options = list(repair_options(self.target, self.desired))
         if not self.target.is_kubeadm:
             correct = ByHand(task="correct_client", words=f"correct {client_key(client.name)}")
             fix_options.append(

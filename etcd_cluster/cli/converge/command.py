@@ -60,7 +60,14 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
     is_new = not (
         options.stack or desired.adopt or RolloutOutput.parse(previous_output()).cluster_id
     )
-    result = await converge(options.with_consent(desired), hosts, warn, planner, is_new=is_new)
+    result = await converge(
+        options.with_consent(desired),
+        hosts,
+        warn,
+        planner,
+        is_new=is_new,
+        is_edited=not options.stack,
+    )
     if options.stack:
         return Answer(result.as_json(), code_after_change(result.problems or ()))
     # Only `pulumi up` can advance a CA rotation to its next phase.

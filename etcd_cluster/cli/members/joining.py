@@ -48,4 +48,4 @@ async def _is_cluster_unseen(observation: Observation, desired: Desired) -> bool
     return bool(await asyncio.to_thread(export.read_cluster_id, desired))
 
 
-ACTION = OnHosts(for_member(join_cluster))
+ACTION = OnHosts(for_member(join_cluster), with_clients=True)  # its firewall step tests them

@@ -9,7 +9,7 @@ from pydantic import ValidationError
 
 from etcd_cluster.common.lines import values_by_word
 from etcd_cluster.etcd import kubeadm
-from etcd_cluster.observe.certificates import parse_certificates
+from etcd_cluster.observe.certificates import parse_certificates, parse_common_name
 from etcd_cluster.state.client_hosts.hosts import (
     ApiServer,
     ClientRecord,
@@ -41,12 +41,14 @@ def parse_client_host(name: str, printed: str) -> ObservedClientHost:
         files=dict(map(_parse_file, values["file"])),
         endpoints=tuple(dict.fromkeys(endpoints.replace(",", " ").split())),
         expires=certificate_expiry(_text(values, "certificate")),
+        common_name=parse_common_name(_text(values, "certificate").encode()),
         authorities=tuple(
             sorted(authority_digests(_text(values, "authorities").replace("\r", "")))
         ),
         record=_parse_record(_text(values, "record")),
         is_unchecked=bool(values["pending"]),
         needs_reload=bool(values["reload"]),
+        has_failed_check=bool(values["failed"]),
         api_server=server,
         manifest_copies=tuple(values["copy"]),
     )

@@ -21,6 +21,7 @@ from etcd_cluster.state.desired import Desired, SshAccess
 from etcd_cluster.state.observed import Observation
 
 AT_ONCE = 4  # clients of one host. By default, its sshd allows ten sessions on a connection
+SKIPPED = "its update has failed in this run"
 READYZ_SECONDS = 5.0
 DURING_RESTORE = 0.2  # /readyz waits for etcd, whose ports are closed until the last step
 
@@ -59,9 +60,12 @@ async def _observe_all(
     targets = client_targets(desired)
     by_login: dict[SshAccess, list[ClientTarget]] = {}
     for target in targets.values():
-        by_login.setdefault(target.host.login, []).append(target)
+        if target.name not in desired.skipped_hosts:
+            by_login.setdefault(target.host.login, []).append(target)
     reads = [_observe_in_turns(shared, hosts, seconds, readyz) for shared in by_login.values()]
     observed = {host.name: host for some in await asyncio.gather(*reads) for host in some}
+    for name in desired.skipped_hosts:
+        observed[name] = ObservedClientHost(name=name, unreachable=SKIPPED, is_unreadable=True)
     return tuple(observed[name] for name in targets)
 
 

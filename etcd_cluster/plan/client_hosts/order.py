@@ -86,7 +86,7 @@ def _with_host_steps(planned: Plan, observation: Observation, desired: Desired) 
     pause = first_place(planned, lambda step: isinstance(step, Pause))
     if change < pause and (refusal := _refuse_lost_names(observation, desired)):
         return planned[:change] or refusal
-    urgent = _with_other_trust(observation, desired) | _with_dead_password(observation, desired)
+    urgent = _unable_to_reconnect(observation, desired) | _with_dead_password(observation, desired)
     first, _ = _split_steps(steps, urgent | _with_ending_names(observation, desired), desired)
     changed = {name for step in planned[:pause] for name in step.members}
     if (expected := with_next_names(observation, desired, changed)) is not observation:
@@ -149,13 +149,13 @@ def _client_steps(observation: Observation, desired: Desired, endpoints: Sequenc
     )
 
 
-def _with_other_trust(observation: Observation, desired: Desired) -> set[str]:
-    """Return the client hosts with an outdated CA bundle, which may reject restarted members."""
+def _unable_to_reconnect(observation: Observation, desired: Desired) -> set[str]:
+    """Return the client hosts whose CA bundle or expired certificate fails after a restart."""
     pairs = observed_pairs(observation, desired)
     return {
         host.name
         for target, host in pairs
-        if host.authorities and CA in changed_texts(host, target)
+        if host.has_expired or (host.authorities and CA in changed_texts(host, target))
     }
 
 

@@ -1,4 +1,4 @@
-"""Keeps each client's password in etcd in sync with the password on its hosts. Pure."""
+"""Keeps each client's user and password in etcd in sync with those on its hosts. Pure."""
 
 from collections.abc import Collection
 from itertools import takewhile
@@ -12,12 +12,14 @@ from etcd_cluster.plan.accounts.steps import (
     ChangePassword,
     DropPassword,
     EnableAuthentication,
+    TakeRights,
 )
 from etcd_cluster.plan.client_hosts.order import first_place, hosts_without_files, is_change
 from etcd_cluster.plan.client_hosts.problems import (
     ClientProblem,
     refuse_missing_password,
     refuse_password_change,
+    refuse_previous_user,
 )
 from etcd_cluster.plan.client_hosts.steps import ClientStep, UpdateClient
 from etcd_cluster.plan.client_hosts.updates import observed_pairs
@@ -25,6 +27,7 @@ from etcd_cluster.plan.steps import Plan, Refusal, Step
 from etcd_cluster.state.accounts import desired_passwords
 from etcd_cluster.state.client_hosts.hosts import (
     ClientTarget,
+    ObservedClientHost,
     client_targets,
     has_other_password,
     text_digest,
@@ -67,14 +70,25 @@ def _has_password(step: Step) -> bool:
 def _refuse_lock_out(step: Step, observation: Observation, desired: Desired) -> Refusal | None:
     if desired.revokes_clients:  # such a host is locked out anyway
         return None
-    if not isinstance(step, EnableAuthentication | ChangePassword | DropPassword):
+    if not isinstance(step, EnableAuthentication | ChangePassword | TakeRights):
         return None
-    targets = client_targets(desired)
-    refusals = (
-        _refuse_for_host(step, targets[problem.name], problem, desired)
-        for problem in hosts_without_files(observation, desired)
-    )
-    return next(filter(None, refusals), None)
+    pairs = {host.name: (target, host) for target, host in observed_pairs(observation, desired)}
+    for problem in hosts_without_files(observation, desired):
+        target, host = pairs[problem.name]
+        for user in _previous_users(target, host, desired):
+            is_deleted = isinstance(step, TakeRights) and step.user == user
+            if is_deleted or isinstance(step, EnableAuthentication):
+                return refuse_previous_user(user, problem)
+        if refusal := _refuse_for_host(step, target, problem, desired):
+            return refusal
+    return None
+
+
+def _previous_users(target: ClientTarget, host: ObservedClientHost, desired: Desired) -> list[str]:
+    """Return the etcd users that a client host may still use, but that are not configured."""
+    last = target.last_delivered(desired)
+    users = {host.common_name, last.previous_user if last else ""}
+    return sorted(users - {"", *(user.name for user in desired.users)})
 
 
 def _refuse_for_host(

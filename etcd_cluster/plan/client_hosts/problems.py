@@ -1,14 +1,16 @@
 """Builds the problems and refusals for client hosts that cannot be fully updated. Pure."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from typing import Literal
 
 from etcd_cluster.advice.fixes import (
     AGAIN,
     UP,
+    Action,
     ByHand,
     Fix,
     FixOption,
+    OnHost,
     RemoveKey,
     RepairClient,
     RevertKeys,
@@ -20,12 +22,18 @@ from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.record import Record
 from etcd_cluster.common.text_layout import with_period
 from etcd_cluster.etcd import kubeadm
+from etcd_cluster.etcd.firewall import excludes
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.client_hosts.hosts import ClientTarget, ObservedClientHost, client_key
 from etcd_cluster.state.client_hosts.texts import PASSWORD
+from etcd_cluster.state.desired import Desired
 
 EMPTY_ETCD = "Restore them first: with an empty etcd, Kubernetes stops all its pods."
+IS_DENIED = "its log shows 'permission denied'"
+NO_LONGER_NEEDED = "it no longer needs etcd"
+# Pods of other clusters can run API servers too, but not in the network of the host.
+END_API_SERVER = "pkill --exact --ns 1 --nslist net kube-apiserver"
 NEW_LOGIN = (
     "Restart the client after the switch: with a password, it must log in again. "
     f"For Patroni, first read {manual_page('patroni')}: the order of its hosts matters."
@@ -184,13 +192,46 @@ def no_kubelet(target: ClientTarget) -> ClientProblem:
     )
 
 
-def not_working(target: ClientTarget, reason: str) -> ClientProblem:
-    """Return the problem for a client that already fails for `reason`, which no update fixes."""
-    return ClientProblem(
-        name=target.name,
-        words=reason,
-        fix=(fix_option(repair_action(target, "client"), UP), remove_host_option(target)),
-    )
+def not_working(target: ClientTarget, reason: str, desired: Desired) -> ClientProblem:
+    """Return the problem for a client that fails for `reason`, although its files are current."""
+    fix = (*repair_options(target, desired), remove_host_option(target, NO_LONGER_NEEDED))
+    return ClientProblem(name=target.name, words=reason, fix=fix)
+
+
+def repair_options(target: ClientTarget, desired: Desired) -> Iterator[FixOption]:
+    """Yield the fix options for a client that cannot use etcd, the most likely cause first."""
+    if _is_outside_networks(target, desired):
+        yield allow_host_option(target, desired)
+    access = client_key(target.client.name, "access")
+    grant = ByHand(task="correct_access", words=f"correct {access}")
+    if desired.authentication:
+        yield fix_option(_restart_action(target), UP, when=IS_DENIED)
+        yield fix_option(grant, UP, when="it is still denied after a restart")
+    elif desired.authentication is None and desired.root_tools:  # the key was removed
+        yield fix_option(grant, SetKey(key="authentication", value="true"), UP, when=IS_DENIED)
+    yield fix_option(repair_action(target, "client"), UP)
+
+
+def allow_host_option(target: ClientTarget, desired: Desired) -> FixOption:
+    """Return the fix option for a client host that the members' firewalls block."""
+    words = f"allow {target.host.name} in `client_networks`, and in the members' own firewalls"
+    if _is_outside_networks(target, desired):
+        words = f"correct `client_networks`, so that it includes {target.host.login.address}"
+    return fix_option(ByHand(task="allow_client", words=words), UP)
+
+
+def _is_outside_networks(target: ClientTarget, desired: Desired) -> bool:
+    """Return whether `client_networks` lacks the host's SSH address. It may have others."""
+    address = target.host.login.address
+    is_member = address in {member.host.address for member in desired.members}
+    return not is_member and excludes(desired.client_networks, address)
+
+
+def _restart_action(target: ClientTarget) -> Action:
+    """Return the action after which the client connects with its current certificate."""
+    if target.is_kubeadm:  # the kubelet starts it again
+        return OnHost(members=(target.host.name,), command=END_API_SERVER)
+    return ByHand(task="restart_client", words=f"restart {target.name}")
 
 
 def changed_files(target: ClientTarget) -> ClientProblem:
@@ -212,7 +253,7 @@ def last_ready(
     removals = [RemoveKey(key=other.key) for other, _ in others]
     return ClientProblem(
         name=target.name,
-        words="it needs a restart for its CAs or endpoints, "
+        words="it needs a restart for its CAs, name or endpoints, "
         "but it is the last API server that is ready",
         fix=(
             fix_option(*repairs, UP),
@@ -249,6 +290,15 @@ def refuse_missing_password(problem: ClientProblem) -> Refusal:
     return refusal(
         f"authentication is not turned on: {problem.name} would be locked out without its "
         f"password and its new certificate.\n{problem.headline}",
+        *problem.fix,
+    )
+
+
+def refuse_previous_user(user: str, problem: ClientProblem) -> Refusal:
+    """Return the refusal to lock out an etcd user that a client host has not stopped using."""
+    return refusal(
+        f"{user} keeps its access: {problem.name} still uses that name, "
+        f"and would be locked out.\n{problem.headline}",
         *problem.fix,
     )
 

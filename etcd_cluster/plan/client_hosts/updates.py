@@ -17,6 +17,7 @@ from etcd_cluster.state.client_hosts.hosts import (
     changed_texts,
     client_targets,
     has_other_paths,
+    has_other_user,
     has_wrong_permissions,
     outdated_files,
     text_digest,
@@ -44,6 +45,15 @@ def observed_pairs(observation: Observation, desired: Desired) -> list[Pair]:
     return [(targets[host.name], host) for host in observation.client_hosts if host.name in targets]
 
 
+def clients_in_use(observation: Observation, desired: Desired) -> list[Pair]:
+    """Return the reachable client hosts that use this cluster, except stopped API servers."""
+    return [
+        (target, host)
+        for target, host in observed_pairs(observation, desired)
+        if uses_this_cluster(host, desired) and not (host.api_server and host.api_server.is_stopped)
+    ]
+
+
 def configured_urls(desired: Desired) -> list[str]:
     """Return the client URLs of all configured members.
 
@@ -62,7 +72,7 @@ def plan_updates(observation: Observation, desired: Desired, urls: Sequence[str]
             urls, host.endpoints, observation, desired, adds_names=bool(target.texts)
         )
         planned = _why_left_alone(target, host, observation, desired) or _update(
-            target, host, endpoints
+            target, host, endpoints, desired
         )
         if isinstance(planned, UpdateClient) and planned.reload == "restart":
             obstacle = _restart_obstacle(planned, target, host, pairs, updates.steps)
@@ -91,7 +101,7 @@ def renewal_step(
         return None
     if server and (has_other_paths(server) or kubeadm.OVERRIDES in server.flags or server.problem):
         return None
-    if server and not server.is_ready:
+    if server and (not server.is_ready or has_other_user(host, target)):
         return None
     if not target.is_kubeadm and not host.endpoints:
         return None  # it has lost that file, and would not work after a reload
@@ -135,7 +145,7 @@ def _why_left_alone(
 
 
 def _update(
-    target: ClientTarget, host: ObservedClientHost, endpoints: Sequence[str]
+    target: ClientTarget, host: ObservedClientHost, endpoints: Sequence[str], desired: Desired
 ) -> UpdateClient | ClientProblem | None:
     files = (*outdated_files(host, target), *_endpoint_files(target, host, endpoints))
     is_checked = not host.is_unchecked and (not target.texts or _has_record(target, host))
@@ -143,8 +153,9 @@ def _update(
         return None
     if not target.texts and _has_changed_files(host):
         return problems.changed_files(target)
-    if reason := _why_check_is_hopeless(target, host, files):
-        return problems.not_working(target, reason)
+    can_repair = target.texts and (files or host.is_unchecked)
+    if not can_repair and (reason := why_not_working(host)):
+        return problems.not_working(target, reason, desired)
     return UpdateClient(
         members=(target.name,),
         files=files,
@@ -181,29 +192,26 @@ def _endpoint_files(
     return (MANIFEST,) if differs or (target.texts and has_other_paths(server)) else ()
 
 
-def _why_check_is_hopeless(
-    target: ClientTarget, host: ObservedClientHost, files: Collection[str]
-) -> str:
-    """Return why the client's health check would fail even after writing `files`, or ""."""
-    if target.texts and (files or host.is_unchecked):
-        return ""
+def why_not_working(host: ObservedClientHost) -> str:
+    """Return what shows that the client cannot use etcd, without running its `check`, or ""."""
     if host.api_server and not host.api_server.is_ready:
         return f"the API server is not ready: {host.api_server.answer}"
-    if host.expires and host.expires.timestamp() < host.clock:
-        return "its certificate has expired"
-    return ""
+    return "its certificate has expired" if host.has_expired else ""
 
 
 def _reload(target: ClientTarget, host: ObservedClientHost, files: Collection[str]) -> Reload:
     """Return whether the client needs a reload, a restart or neither for these files.
 
-    An API server reads its certificate and key for each connection, but ca.crt only once.
+    An API server reads its certificate and key for each connection, but ca.crt only once. etcd
+    takes the user from the TLS handshake, so an open connection keeps the previous name.
     """
     if not target.is_kubeadm:
         return "reload" if target.client.reload and (files or host.needs_reload) else ""
     if host.api_server is None:
         return ""
-    has_other_input = MANIFEST in files or CA in changed_texts(host, target)
+    has_other_input = (
+        MANIFEST in files or CA in changed_texts(host, target) or has_other_user(host, target)
+    )
     # One that is not ready would wait for minutes before it connects again.
     must_restart = has_other_input or host.needs_reload or not host.api_server.is_ready
     return "restart" if must_restart else ""

@@ -1,11 +1,24 @@
 """Collects the client problems that no step fixes and that the user must handle. Pure."""
 
+from collections.abc import Iterator
+
+from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.client_hosts.kubeadm_config import config_problems
 from etcd_cluster.plan.client_hosts.order import client_problems
-from etcd_cluster.plan.client_hosts.problems import ClientProblem, manifest_copies
-from etcd_cluster.plan.client_hosts.updates import observed_pairs
+from etcd_cluster.plan.client_hosts.problems import ClientProblem, manifest_copies, not_working
+from etcd_cluster.plan.client_hosts.updates import (
+    clients_in_use,
+    configured_urls,
+    observed_pairs,
+    plan_updates,
+    why_not_working,
+)
+from etcd_cluster.plan.questions import restoring_members
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
+
+CHECK_FAILED = "its check failed when a run last tried it"
 
 
 def client_warnings(observation: Observation, desired: Desired) -> list[ClientProblem]:
@@ -20,4 +33,24 @@ def client_warnings(observation: Observation, desired: Desired) -> list[ClientPr
         for target, host in observed_pairs(observation, desired)
         if host.manifest_copies and host.name not in named
     ]
-    return [*problems, *copies, *config_problems(observation, desired)]
+    named |= {problem.name for problem in copies}
+    failing = [one for one in _failing_clients(observation, desired) if one.name not in named]
+    return [*problems, *copies, *failing, *config_problems(observation, desired)]
+
+
+def _failing_clients(observation: Observation, desired: Desired) -> Iterator[ClientProblem]:
+    """Yield a problem for each client that is known not to work, and that no step updates.
+
+    Without quorum, or during a restore, the fix for the cluster comes first.
+    """
+    if not observation.has_quorum or restoring_members(observation):
+        return
+    steps = plan_updates(observation, desired, configured_urls(desired)).steps
+    updated = {step.members[0] for step in steps}
+    for target, host in clients_in_use(observation, desired):
+        reason = why_not_working(host) or (CHECK_FAILED if host.has_failed_check else "")
+        if host.name in updated or not reason:
+            continue
+        problem = not_working(target, reason, desired)
+        renew = fix_option(UP, note="It renews the certificate.")
+        yield copy_with(problem, fix=(renew,)) if host.has_expired else problem

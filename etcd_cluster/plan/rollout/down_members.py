@@ -2,6 +2,7 @@
 
 from collections.abc import Collection
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.questions import (
     can_repairs_bring_quorum,
     has_healthy_majority,
@@ -9,9 +10,16 @@ from etcd_cluster.plan.questions import (
     outdated_members,
     reached_members,
 )
-from etcd_cluster.plan.steps import Plan, RepairOwner, RestartFrozen, Start, SwitchFileSet
+from etcd_cluster.plan.steps import (
+    Plan,
+    RenewCertificates,
+    RepairOwner,
+    RestartFrozen,
+    Start,
+    SwitchFileSet,
+)
 from etcd_cluster.state.desired import Desired, DesiredMember
-from etcd_cluster.state.health import is_outdated
+from etcd_cluster.state.health import is_outdated, is_restart_needed
 from etcd_cluster.state.member_list import listed_entry, matches_entry
 from etcd_cluster.state.observed import Observation, ObservedHost
 from etcd_cluster.state.rebuilds import is_repaired_by_rebuild
@@ -95,11 +103,45 @@ def plan_owner_repair(observation: Observation, desired: Desired) -> Plan:
     return (RepairOwner(members=silent),) if silent else ()
 
 
-def members_to_renew(observation: Observation, desired: Desired) -> tuple[str, ...]:
+def plan_renewal(observation: Observation, desired: Desired) -> Plan:
+    """Plan to give new certificates to the members that do not answer clients without them.
+
+    etcd reads its CAs only at startup. If they have expired or are revoked, no restarted member
+    could connect to one that still runs with them, or pass its health check. So all restart.
+    """
+    names = _members_to_renew(observation, desired)
+    is_revoked = desired.renewal is not None and desired.renewal.revoked
+    restarted = any(
+        is_restart_needed(host, desired.target(host.name)) and (is_revoked or "CA" in host.expired)
+        for host in observation.hosts
+        if host.name in names
+    )
+    reason = "clients reject the current ones"
+    return (RenewCertificates(members=names, restarted=restarted, reason=reason),) if names else ()
+
+
+def with_only_new_certificates(
+    observation: Observation, desired: Desired, names: Collection[str]
+) -> Desired:
+    """Return a desired state in which these members keep their current release and settings."""
+
+    def kept(target: DesiredMember) -> DesiredMember:
+        host, wanted = observation[target.name], target.file_set
+        file_set = copy_with(wanted, release=host.release or wanted.release, settings=host.settings)
+        if host.restart == wanted.restart or file_set == wanted:
+            return target
+        # The real digest is unknown. With this one, any other file set needs a restart.
+        return copy_with(target, file_set=copy_with(file_set, restart=file_set.id))
+
+    members = [kept(target) if target.name in names else target for target in desired.members]
+    return copy_with(desired, members=tuple(members))
+
+
+def _members_to_renew(observation: Observation, desired: Desired) -> tuple[str, ...]:
     """Return the running members that do not answer clients and need only new certificates.
 
-    Members with expired certificates still vote over open connections, so they must not restart.
-    They are renewed together, because none would pass its health check if renewed alone.
+    Members with expired certificates still vote over open connections. They are renewed together,
+    because none would pass its health check if renewed alone.
 
     Without quorum, it is unknown whose certificates have expired, so all running members with
     outdated certificates are returned. The result is empty if too few members are left for a
@@ -133,9 +175,11 @@ def _has_untested_file_set(host: ObservedHost) -> bool:
 
 
 def _can_renew(host: ObservedHost, target: DesiredMember) -> bool:
-    """Return whether the member runs and can switch to its desired files without a restart."""
-    return host.unit.is_started and host.restart == target.file_set.restart
+    """Return whether the member runs, and needs no restart or must replace expired certificates."""
+    replaces_expired = bool(host.expired) and host.credentials != target.file_set.credentials
+    return host.unit.is_started and (host.restart == target.file_set.restart or replaces_expired)
 
 
 def _is_rejected_by_clients(host: ObservedHost) -> bool:
-    return host.status is None and any(certificate.is_wrong for certificate in host.served)
+    is_wrong = any(certificate.is_wrong for certificate in host.served)
+    return host.status is None and (is_wrong or bool(host.expired))

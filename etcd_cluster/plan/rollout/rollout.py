@@ -27,9 +27,9 @@ from etcd_cluster.plan.rollout import downgrade
 from etcd_cluster.plan.rollout.down_members import (
     can_start,
     down_and_outdated,
-    members_to_renew,
     plan_frozen_restart,
     plan_owner_repair,
+    plan_renewal,
     plan_start_outdated,
 )
 from etcd_cluster.plan.rollout.pausing import paused_members
@@ -40,7 +40,6 @@ from etcd_cluster.plan.steps import (
     Plan,
     RecordMembers,
     Refusal,
-    RenewCertificates,
     Roll,
     Start,
     Step,
@@ -99,9 +98,8 @@ def _plan_changes(observation: Observation, desired: Desired, rule: JoinRule) ->
 
     down = down_and_outdated(observation, desired)
     start_down = plan_start_outdated(observation, down)
-    expired = members_to_renew(observation, desired)
-    if expired and not start_down:
-        return (RenewCertificates(members=expired, reason="clients reject the current ones"),)
+    if not start_down and (renewal := plan_renewal(observation, desired)):
+        return renewal
 
     membership = plan_membership(observation, desired, rule)
     if isinstance(membership, Refusal):

@@ -89,10 +89,24 @@ class ClientTarget:
         """A digest of the client's password, salted with its private key. KeyError without one."""
         return login_digest(text_digest(self.texts[KEY]), text_digest(self.texts[PASSWORD]))
 
+    @property
+    def common_name(self) -> str:
+        """The common name of the client's certificate. A gateway client has none."""
+        return "" if PASSWORD in self.texts else self.client.name
+
     def last_delivered(self, desired: Desired) -> Delivered | None:
         """Return the host's state at the last rollout; None if unknown or on another machine."""
-        last = desired.delivered.get(self.name)
+        last = desired.delivered.get(self.name) or self._delivered_before_rename(desired)
         return last if last and last.machine == self.machine else None
+
+    def _delivered_before_rename(self, desired: Desired) -> Delivered | None:
+        """Return the last state of a client on this host that is no longer configured."""
+        configured = {client.name for client in desired.declared}
+        for name, last in desired.delivered.items():
+            client = name.removesuffix(client_host_name("", self.host.name))
+            if client != name and client not in configured:
+                return copy_with(last, previous_user=last.previous_user or client)
+        return None
 
     @property
     def records(self) -> str:
@@ -207,12 +221,19 @@ class ObservedClientHost(Record):
     files: Mapping[str, ObservedFile] = Field(default={})
     endpoints: tuple[str, ...] = ()
     expires: datetime | None = None  # of its certificate
+    common_name: str = Field(default="", exclude=True)  # of its certificate
     authorities: tuple[str, ...] = ()  # the digests of the CAs that it trusts
     record: ClientRecord = Field(default=ClientRecord(), exclude=True)
     is_unchecked: bool = False  # a run has changed files, and ended before its check
     needs_reload: bool = False  # that change needs a reload or a restart
+    has_failed_check: bool = Field(default=False, exclude=True)  # when a run last tried it
     api_server: ApiServer | None = None  # None also on a node without a manifest
     manifest_copies: tuple[str, ...] = ()  # other files from which the kubelet starts that pod
+
+    @property
+    def has_expired(self) -> bool:
+        """Whether the client's certificate has expired."""
+        return self.expires is not None and self.expires.timestamp() < self.clock
 
     def digest(self, name: str) -> str:
         """Return the digest of this file; empty if it does not exist."""
@@ -245,6 +266,11 @@ def dropped_files(host: ObservedClientHost, target: ClientTarget) -> tuple[str, 
 def has_other_password(host: ObservedClientHost, target: ClientTarget) -> bool:
     """Return whether the host has a password that differs from the desired one."""
     return PASSWORD in host.files and PASSWORD in changed_texts(host, target)
+
+
+def has_other_user(host: ObservedClientHost, target: ClientTarget) -> bool:
+    """Return whether the desired certificate names another etcd user than the one on the host."""
+    return CERTIFICATE in changed_texts(host, target) and host.common_name != target.common_name
 
 
 def has_wrong_permissions(host: ObservedClientHost, target: ClientTarget, name: str) -> bool:
@@ -302,6 +328,7 @@ def delivered_hosts(hosts: Iterable[ObservedClientHost], desired: Desired) -> di
 
 def _delivered(host: ObservedClientHost, target: ClientTarget) -> Delivered:
     return Delivered(
+        previous_user=host.common_name if has_other_user(host, target) else "",
         machine=target.machine,
         endpoints=host.endpoints,
         certificate=host.digest(CERTIFICATE),

@@ -2,8 +2,9 @@ import pytest
 
 from etcd_cluster.advice.errors import NotHealthyError
 from etcd_cluster.plan.planner import plan
+from etcd_cluster.plan.rollout.down_members import with_only_new_certificates
 from etcd_cluster.plan.steps import RenewCertificates
-from etcd_cluster.state.observed import ServedCertificate
+from etcd_cluster.state.observed import Observation, ServedCertificate
 from tests.helpers.desired_states import desired, file_set
 from tests.helpers.generated_observations import UNITS, confirmed
 from tests.helpers.observations import changed, words
@@ -68,3 +69,27 @@ def test_without_quorum_only_certificates_of_running_members_are_changed() -> No
     assert "only 0 of 3 members are healthy, which is less than a quorum" in words(
         seen, desired(3, file_set("faster", credentials="renewed"))
     )
+
+
+def with_expired(*expired: str) -> Observation:
+    seen, _ = confirmed()
+    for name in ("m1", "m2", "m3"):
+        current = {"settings": file_set().settings, "credentials": file_set().credentials}
+        silent = {"status": None, "entries": None, "complaint": f"its {expired[-1]} certificate has expired"}
+        seen = changed(seen, name, expired=expired, release=file_set().release, **current, **silent)
+    return seen
+
+
+@pytest.mark.parametrize(("expired", "restarted"), [("peer", False), ("CA", True)])
+def test_expired_certificates_are_renewed_before_a_pending_restart(expired: str, restarted: bool) -> None:
+    seen, wanted = with_expired(expired), desired(3, file_set("faster", credentials="renewed"))
+    [step] = plan(seen, wanted)
+    assert (type(step), step.members, step.restarted) == (RenewCertificates, ("m1", "m2", "m3"), restarted)
+    renewed = with_only_new_certificates(seen, wanted, step.members)
+    assert {member.file_set.id for member in renewed.members} == {file_set(credentials="renewed").id}
+
+
+def test_expired_certificates_that_the_desired_state_has_too_lead_to_a_renewal_and_to_no_restore() -> None:
+    refusal = words(with_expired("CA"), desired(3, file_set("faster")))
+    assert "It renews the certificates" in refusal
+    assert "restore" not in refusal

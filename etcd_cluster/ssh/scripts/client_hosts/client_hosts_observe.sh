@@ -56,6 +56,7 @@ done <<<"$FILES"
 print_text record "$RECORDS/record.json"
 [[ ! -d "$PENDING" ]] || echo "pending yes"
 [[ ! -e "$PENDING/reload" ]] || echo "reload yes"
+[[ ! -e "$RECORDS/failed" ]] || echo "failed yes"
 print_text certificate "$CERTIFICATE"
 print_text endpoints "$ENDPOINTS"
 [[ -z "$MANIFEST" ]] || manifest_copies "$MANIFEST" | sed 's/^/copy /'

@@ -55,6 +55,7 @@ ask_member() {
   # If etcdctl gets no connection, it reports only a timeout. So look for the reason here.
   if [[ ! -s "$scratch/status" ]]; then
     [[ -e "$scratch/served" ]] || served_certificates >"$scratch/served"
+    report_expired
     read_file settings "$ROOT/revisions/$running/cfg/etcd.yml"
     [[ -z "$settings" || "$settings" == *"$ENDPOINT"* ]] || report other_port yes
   fi
@@ -98,11 +99,13 @@ firewall_state() {
 # If a member finds no quorum when it starts, only its own host can show that its certificates have
 # expired.
 report_expired() {
-  local name names=""
+  local name names="" ssl=$ROOT/current/ssl errors
   type -P openssl >/dev/null || return 0
   for name in server peer; do
-    openssl x509 -checkend 0 -noout -in "$ROOT/current/ssl/$name.crt" &>/dev/null ||
-      names+=" $name"
+    errors=$(openssl verify -partial_chain -CAfile "$ssl/${name/server/client}-ca.crt" "$ssl/$name.crt" 2>&1) || true
+    # Error 10 is X509_V_ERR_CERT_HAS_EXPIRED.
+    [[ "$errors" != *"error 10 at 0 depth"* ]] || names+=" $name"
+    [[ "$errors" != *"error 10 at 1 depth"* ]] || names+=" CA"
   done
   report expired "$names"
 }
@@ -205,16 +208,17 @@ if [[ "$unit" == *SubState=auto-restart* ]] && ! is_adapted; then
   unit=${unit/ActiveState=activating/ActiveState=failed}
 fi
 process=0 running="" runs_as="" stage="" wrong_owner="" missing=""
-current="" release="" certificates=""
+current="" release="" settings_link="" certificates=""
 last_good="" last_good_release="" previous=""
 if [[ "$unit" =~ MainPID=([0-9]+) ]]; then process=${BASH_REMATCH[1]}; fi
-links=("$ROOT"/{current,proved}{,/bin,/ssl})
+links=("$ROOT"/{current,proved}{,/bin,/ssl} "$ROOT/current/settings")
 owned=("$ROOT"/{data,data/member{,/snap,/wal},current/ssl}/. "$ROOT"/data/member/{snap/db,wal/*.wal})
 while read -r place owner target; do
   case $place in
     */. | "$ROOT"/data/*) [[ "$owner" == etcd ]] || wrong_owner=${wrong_owner:-${place%/.}} ;;
     "$ROOT/current") current=$target ;;
     "$ROOT/current/bin") release=$target ;;
+    "$ROOT/current/settings") settings_link=$target ;;
     "$ROOT/current/ssl") certificates=$target ;;
     "$ROOT/proved") last_good=$target ;;
     "$ROOT/proved/bin") last_good_release=$target ;;
@@ -246,6 +250,8 @@ if [[ "$unit" != *SubState=running* && "$unit" != *LoadState=not-found* ]]; then
   done
 fi
 report current "$current"$'\n'"$release"
+report settings "${settings_link##*/}"
+report credentials "${certificates##*/}"
 report last_good "$last_good"$'\n'"$last_good_release"
 report running "$running"
 report wrong_owner "$wrong_owner"
