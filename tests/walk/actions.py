@@ -12,12 +12,14 @@ from pathlib import Path
 
 from etcd_cluster.advice import fixes
 from tests.walk.accounts import change_users
+from tests.walk.client_hosts import start
 from tests.walk.commands import UP, Line
+from tests.walk.connections import user_of
 from tests.walk.etcd import REFUSED
-from tests.walk.events import RELEASES, bring_back, lose_state
+from tests.walk.events import NETWORKS, RELEASES, WRONG_NETWORKS, bring_back, lose_state
 from tests.walk.laws import DESTROY
 from tests.walk.scripts import save_snapshot
-from tests.walk.stack import Configuration, Declared
+from tests.walk.stack import CLIENT_HOSTS, DB_PREFIX, Configuration, Declared
 from tests.walk.users import CLIENT
 from tests.walk.vm_engine import new_world, refresh
 from tests.walk.world import Machine, Restore, World
@@ -36,7 +38,15 @@ ADOPTION_TASKS = {
 }
 ADOPTION_KEYS = {"adopt", "adopted_certificates", "certificates.authority.revoke_former"}
 ACCOUNT_TASKS = {"disable_auth", "grant_root", "name_clients", "delete_users", "write_passwords"}
-CLIENT_TASKS = {"correct_client", "reach_members", "allow_kubeadm_config", "move_manifest_copies"}
+CLIENT_TASKS = {
+    "allow_client",
+    "correct_access",
+    "restart_client",
+    "correct_client",
+    "reach_members",
+    "allow_kubeadm_config",
+    "move_manifest_copies",
+}
 DESTROY_TASKS = {"repair_last_backup", "waive_last_backup", "adopt_in_new_stack"}
 VALUED = ("--from", "--lost")
 
@@ -83,7 +93,35 @@ def _task(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:
 
 def _is_of_clients(action: fixes.Action) -> bool:
     is_key = getattr(action, "key", "").startswith("clients.")
-    return is_key or isinstance(action, fixes.RepairClient) or getattr(action, "task", "") in CLIENT_TASKS
+    is_on_client_host = isinstance(action, fixes.OnHost) and action.members[0] in CLIENT_HOSTS
+    return (
+        is_key
+        or is_on_client_host
+        or isinstance(action, fixes.RepairClient)
+        or getattr(action, "task", "") in CLIENT_TASKS
+    )
+
+
+def _is_denied(world: World) -> bool:
+    """Return whether the log of the plain client shows that its user lacks the permission."""
+    user = f"db{world.configuration.suffix}"
+    answering = [machine.data.users for machine in world.machines.values() if machine.opened]
+    return any(not users.allows(user, f"readwrite {DB_PREFIX}") for users in answering)
+
+
+def _access_work(world: World, action: fixes.Action) -> list[Work] | None:
+    """Return the work for a client that the firewall or etcd denies. The administrator has read its log."""
+    match action:
+        case fixes.ByHand(task="allow_client" | "reach_members") if world.configuration.networks == WRONG_NETWORKS:
+            return [partial(_set, world, networks=NETWORKS)]
+        case fixes.ByHand(task="correct_access") if _is_denied(world):
+            return [partial(_set, world, prefix=DB_PREFIX)]
+        case fixes.ByHand(task="restart_client") | fixes.OnHost():
+            node = world.nodes[action.members[0] if action.members else action.words.split()[-1]]
+            has_old_user = any(one.user != user_of(node) for one in node.connections.values())
+            return [partial(start, world, node)] if has_old_user else None
+        case _:
+            return None
 
 
 def _client_work(world: World, action: fixes.Action) -> list[Work] | None:
@@ -103,7 +141,7 @@ def _client_work(world: World, action: fixes.Action) -> list[Work] | None:
         case fixes.RemoveKey():
             return [partial(_remove_client_host, world, action.key.rpartition(".")[2])]
         case _:
-            return None
+            return _access_work(world, action)
 
 
 def _remove_client_host(world: World, name: str) -> None:

@@ -33,7 +33,7 @@ def lead_out(world: World, first: Line) -> None:
     for name in world.configuration.clients:
         node = world.nodes[name]
         node.is_broken = False  # with the right files, that is no matter of etcd
-        if not client_hosts.works(world, node) or list(node.loaded[1]) != world.configuration.names:
+        if not client_hosts.works(world, name) or list(node.loaded[1]) != world.configuration.names:
             raise BrokenLawError(f"law 4: no advice is left, but the client on {name} does not use all members")
     writes = world.machines[world.serving[0]].data.writes
     if not certain <= writes:

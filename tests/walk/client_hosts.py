@@ -9,8 +9,10 @@ from dataclasses import dataclass
 from etcd_cluster.advice.errors import ScriptError
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.ssh.script import CHANGED, Script
+from tests.walk.connections import can_connect, is_allowed, reconnect, user_of, works
 from tests.walk.observed import CLOCK
-from tests.walk.stack import address, pem_names, served_names
+from tests.walk.scripts import certificate_of
+from tests.walk.stack import address
 from tests.walk.world import Cluster, Node, World
 
 READING = {"client_hosts_observe", "client_hosts_try", "client_hosts_names", "client_hosts_log"}
@@ -64,7 +66,8 @@ def start(world: World, node: Node) -> None:
     """A new process reads the authorities and the endpoints. It reads its certificate for each connection."""
     node.loaded = node.files.get("ca.crt", ""), endpoints(world, node)
     node.names = tuple(re.findall(r"//(m\d\.\w+)", node.manifest or node.files.get("endpoints", "")))
-    node.process += 1
+    node.process, node.connections = node.process + 1, {}
+    reconnect(world)
 
 
 def kubeadm_init(world: World) -> None:
@@ -86,37 +89,8 @@ def write_kubeadm_config(world: World, text: str, member: str = "") -> None:
         world.machines[name].data = world.machines[name].data._replace(kubeadm_config=text)
 
 
-def accepts(world: World, member: str, authorities: str, certificate: str) -> bool:
-    """Whether a client with these files can read at the member."""
-    machine, cluster = world.machines[member], world.cluster_of(member)
-    if not world.has_quorum(member) or member not in cluster.voters or machine.closed:
-        return False
-    signer, trusted = machine.certificates
-    if "-revoked" in machine.current.credentials or "-new" in machine.current.credentials:
-        signer, trusted = trusted[-1], trusted[-1:]
-    chain = [one for one in trusted if one[0] == signer[0] and one <= signer]
-    return bool({*chain} & {*pem_names(authorities)}) and certificate.partition(" ")[0] in trusted
-
-
-def _finds(world: World, node: Node, member: str) -> bool:
-    current = world.machines[member].current
-    served = served_names(member, current) if current and node.has_dns else ()
-    return all(name in served for name in node.names if name.startswith(member))
-
-
-def works(world: World, node: Node) -> bool:
-    if node.loaded is None or node.is_broken or node.power == "lost":
-        return False
-    mounts = tuple(re.findall(r"mountPath: (.*)", node.manifest))
-    if not all(path.startswith(mounts) for path in re.findall(r"file=(.*)", node.manifest)):
-        return False
-    authorities, members = node.loaded
-    members = [member for member in members if _finds(world, node, member)]
-    return any(accepts(world, member, authorities, node.files.get("client.crt", "")) for member in members)
-
-
 def working(world: World) -> list[str]:
-    return [name for name, node in world.nodes.items() if works(world, node)]
+    return [name for name, node in world.nodes.items() if works(world, name)]
 
 
 def _digest(text: str) -> str:
@@ -136,14 +110,21 @@ class ClientShell:
     script: Script
 
     @property
+    def host(self) -> str:
+        return host_of(self.name)
+
+    @property
     def node(self) -> Node:
-        return self.world.nodes[host_of(self.name)]
+        return self.world.nodes[self.host]
 
     def __getitem__(self, variable: str) -> str:
         return self.script.values[variable]
 
     def run(self) -> str:
-        return getattr(self, self.script.name.removeprefix("client_hosts"))() or ""
+        try:
+            return getattr(self, self.script.name.removeprefix("client_hosts"))() or ""
+        finally:
+            reconnect(self.world)
 
     def _observe(self) -> str:
         node = self.node
@@ -152,9 +133,12 @@ class ClientShell:
             lines.append(f"file {name} {_digest(text)} {'600' if name in {'client.key', 'password'} else '644'} 0 root")
         for word, name in {"authorities": "ca.crt", "endpoints": "endpoints"}.items():
             lines.append(f"{word} {_encoded(node.files.get(name, ''))}")
+        if user := user_of(node):
+            lines.append(f"certificate {_encoded(certificate_of(user).decode())}")
+        lines += ["failed yes"] * node.has_failed_check
         lines += ["pending yes"] * (node.previous is not None) + ["reload yes"] * node.needs_reload
         if node.manifest:
-            answer = "ok" if works(self.world, node) else "[-]etcd failed"
+            answer = "ok" if works(self.world, self.host) else "[-]etcd failed"
             if answer == "ok" and node.slow_answers:
                 node.slow_answers -= 1
                 answer = "[-]informer-sync failed"
@@ -189,10 +173,20 @@ class ClientShell:
 
     def _try(self) -> str:
         members = members_in(self.world, self["URLS"])
-        return "ok" if any(accepts(self.world, one, self["CA"], self["CERTIFICATE"]) for one in members) else "refused"
+        is_ok = any(can_connect(self.world, self.host, one, self["CA"], self["CERTIFICATE"]) for one in members)
+        return "ok" if is_ok else "refused"
 
     def _names(self) -> str:
-        return "\n".join(f"{name} {'open' if self.node.has_dns else 'closed'} " for name in self["NAMES"].split())
+        return "\n".join(f"{name} {'open' if self._is_open(name) else 'closed'} " for name in self["NAMES"].split())
+
+    def _is_open(self, name: str) -> bool:
+        member = next((one for one in self.world.machines if address(one) == name), None)
+        if member is None:
+            return self.node.has_dns
+        return bool(self.world.machines[member].running) and is_allowed(self.world, self.host, member)
+
+    def _result(self) -> None:
+        self.node.has_failed_check = bool(self["FAILED"])
 
     def _write(self) -> None:
         node, known = self.node, endpoints(self.world, self.node)
@@ -238,7 +232,7 @@ class ClientShell:
         if self["COMMAND"] == "reload":
             start(self.world, self.node)
             return "0\n"
-        return "0\n" if self["COMMAND"] == "check" and works(self.world, self.node) else "1\nit does not work"
+        return "0\n" if self["COMMAND"] == "check" and works(self.world, self.host) else "1\nit does not work"
 
     def _undo(self) -> str:
         node = self.node
@@ -259,7 +253,7 @@ class ClientShell:
 
     def _stop(self) -> None:
         assert not self.node.has_copy, f"{self.name} starts again from the copy of its manifest"
-        self.node.is_stopped, self.node.loaded = True, None
+        self.node.is_stopped, self.node.loaded, self.node.connections = True, None, {}
 
     def _start(self) -> None:
         self.node.is_stopped, self.node.manifest = False, self["NEW_MANIFEST"] or self.node.manifest

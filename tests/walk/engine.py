@@ -103,14 +103,16 @@ class Up:
             return self._phase_of_adoption(last)
         if last.phase == "trust":
             last = last_valid_phase(last, self.stack.begun)
-        now = next_phase(last, self.configuration.generation, revoked=self.configuration.revoke)
+        now = next_phase(last, self.configuration.generation, revoked=self.configuration.revoke, begun=self.stack.begun)
         if isinstance(now, Refusal):
             raise now.error()
         return now
 
     def _phase_of_adoption(self, last: Rotation) -> Rotation:
         configuration, taken = self.configuration, self.stack.adopted.members
-        now = next_adoption_phase(last, replace=configuration.replace, revoked=configuration.revoke)
+        now = next_adoption_phase(
+            last, replace=configuration.replace, revoked=configuration.revoke, begun=self.stack.begun
+        )
         new = tuple(one.name for one in configuration.members if taken.get(one.name) != str(one.key))
         if now.serves_adopted and new:
             raise no_former_certificates(new).error()

@@ -8,6 +8,7 @@ import yaml
 
 from etcd_cluster.state.adoption.former_etcd import ADOPTED
 from etcd_cluster.state.desired import FileSet
+from tests.walk.connections import reconnect
 from tests.walk.stack import GIB, address
 from tests.walk.world import Cluster, Data, Entry, Machine, World
 
@@ -57,6 +58,7 @@ def settle(world: World) -> None:
             _live(world, name, machine)
     for cluster in world.clusters.values():
         _elect(world, cluster)
+    reconnect(world)
 
 
 def write(world: World) -> None:

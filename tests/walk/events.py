@@ -21,6 +21,8 @@ from tests.walk.world import Machine, World
 Event = Callable[[World, Random], str | None]
 EVENTS: dict[Event, int] = {}
 RELEASES = ("3.5.35", "3.6.16", "3.7.3")
+NETWORKS = ("198.51.100.0/24",)
+WRONG_NETWORKS = ("198.51.100.2", "198.51.101.0/24")  # only cp2 is allowed
 IRREVERSIBLE = {"renewals", "leaf"}  # time causes them, not an edit
 
 
@@ -157,8 +159,7 @@ def an_edit_is_reverted(world: World, random: Random) -> None:
     if not world.before_edit or random.random() < 0.5:
         random.choice(EDITS)(world, random)
     keys = {key: value for key, value in world.before_edit.items() if key not in IRREVERSIBLE}
-    # A known fault: reverting a rotation with `revoke_former: now` is not refused, and can lock out client hosts.
-    if keys and not (world.configuration.clients and world.configuration.revoke):
+    if keys:
         world.history.append("the last edit is reverted")
         _change(world, random, may_wait=0.5, **keys)
 
@@ -359,6 +360,38 @@ def a_file_of_a_client_is_deleted(world: World, random: Random) -> str:
     return f"{file} is deleted on {name}"
 
 
+def the_clients_are_renamed(world: World, random: Random) -> None:
+    authentication = world.configuration.authentication or random.random() < 0.7
+    suffix = random.choice(sorted({"", "-b", "-c"} - {world.configuration.suffix}))
+    _change(world, random, suffix=suffix, authentication=authentication)
+
+
+def the_networks_change(world: World, random: Random) -> None:
+    _change(world, random, networks=random.choice([(), NETWORKS, WRONG_NETWORKS, WRONG_NETWORKS]))
+
+
+def a_permission_has_a_typo(world: World, random: Random) -> None:
+    _change(world, random, authentication=True, prefix="/bd/")
+
+
+def the_cas_are_revoked(world: World, random: Random) -> None:
+    """Revoke in a new rotation, or in the phase that a rotation has reached."""
+    completed = world.stack.completed
+    if world.stack.rollout and not completed.adopted:
+        _change(world, random, generation=completed.generation + (completed.phase == "done"), revoke=True)
+
+
+def a_rotation_pauses(world: World, random: Random) -> None:
+    """Pause in any phase of a rotation. Half of the pauses are followed by a revert."""
+    the_authorities_are_replaced(world, random)
+    if len(world.configuration.members) > 2:
+        edit = world.before_edit
+        _change(world, random, may_wait=0, pause_after=1)
+        world.before_edit |= edit
+        if random.random() < 0.5:
+            an_edit_is_reverted(world, random)
+
+
 # For walks whose configuration has `clients`.
 CLIENT_EVENTS: dict[Event, int] = {
     certificates_are_renewed: 3,
@@ -370,6 +403,11 @@ CLIENT_EVENTS: dict[Event, int] = {
     a_member_is_removed: 5,
     a_member_is_rebuilt: 3,
     the_authorities_are_replaced: 6,
+    the_clients_are_renamed: 8,
+    the_networks_change: 6,
+    a_permission_has_a_typo: 2,
+    the_cas_are_revoked: 4,
+    a_rotation_pauses: 5,
 }
 
 

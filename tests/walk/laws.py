@@ -14,8 +14,10 @@ from etcd_cluster.stack.export import newest_desired
 from etcd_cluster.state.accounts import OPEN_WATCHES
 from etcd_cluster.state.recorded import exported_resources
 from tests.walk.client_hosts import working
+from tests.walk.connections import reachable_anew
 from tests.walk.etcd import settle
 from tests.walk.scripts import token_of
+from tests.walk.stack import DB_PREFIX
 from tests.walk.world import Machine, Restore, World
 
 if TYPE_CHECKING:
@@ -42,6 +44,8 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
         data_stays_unless_it_is_given_up,
         no_endless_wait,
         no_client_is_locked_out,
+        a_content_status_means_ready_api_servers,
+        a_revoked_ca_stays_revoked,
     ):
         for words in law(before, after, outcome):
             raise BrokenLawError(f"{words}\n{outcome.progress}")
@@ -215,18 +219,36 @@ def our_hand_never_makes_it_worse(before: World, after: World, outcome: "Outcome
         yield "law 3: the cluster served before the command, and does not serve after it"
 
 
+def a_content_status_means_ready_api_servers(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    servers = {name for name in after.configuration.clients if after.nodes[name].manifest}
+    if outcome.line[0] == "status" and not outcome.code and after.previous == after.configuration:
+        for name in sorted(servers.difference(working(after))):
+            yield f"law 2: status has succeeded, but the API server on {name} does not work"
+
+
+def _may_lose_etcd(name: str, before: World, after: World, outcome: "Outcome") -> bool:
+    """Return whether a command may leave this client without etcd. If its host answers, the command must fail."""
+    node = after.nodes[name]
+    if outcome.line[0] == "restore" and (node.power != "on" or not node.manifest or "ca.crt" not in node.files):
+        return True  # a restore can lose its members
+    if node.previous and outcome.code > 128:
+        return True  # a killed run has left it unchecked
+    is_revoked = after.stack.begun.revoked or after.stack.completed.revoked
+    is_denied = after.configuration.prefix != DB_PREFIX and not node.manifest
+    is_alone = len(node.loaded[1] if node.loaded else ()) == 1 or len(before.serving) == 1
+    has_last_connections = not reachable_anew(before, name) or (outcome.code > 128 and is_alone)
+    can_only_be_reported = bool(outcome.code) or node.power != "on" or outcome.line[:2] != ("pulumi", "up")
+    return (is_revoked or is_denied or has_last_connections) and can_only_be_reported
+
+
 def no_client_is_locked_out(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
-    """Also one whose host is unreachable. A killed run can leave one unchecked, and a restore can lose its members."""
+    """Also one whose host is unreachable."""
     if outcome.line == DESTROY:
         return
     declared = after.configuration.clients
     lost = {*working(before)}.intersection(declared).difference(working(after))
-    for name in sorted(lost) if after.serving and not after.is_restoring and not after.configuration.revoke else ():
-        node = after.nodes[name]
-        is_left_by_restore = outcome.line[0] == "restore" and (
-            node.power != "on" or not node.manifest or "ca.crt" not in node.files
-        )
-        if not (node.previous and outcome.code > 128) and not is_left_by_restore:
+    for name in sorted(lost) if after.serving and not after.is_restoring else ():
+        if not _may_lose_etcd(name, before, after, outcome):
             yield f"law 3: the client on {name} worked before the command, and does not work after it"
     for name, node in after.nodes.items():
         if node.is_stopped and not before.nodes[name].is_stopped and not after.is_restoring:
@@ -235,6 +257,19 @@ def no_client_is_locked_out(before: World, after: World, outcome: "Outcome") -> 
         is_restored = before.serving and after.serving and _served(before) != _served(after)
         if is_in_reach and is_restored and node.process == before.nodes[name].process:
             yield f"law 3: the API server on {name} has run through a restore"
+
+
+def a_revoked_ca_stays_revoked(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """No successful `pulumi up` makes a member trust a revoked client CA again."""
+    if outcome.line[:2] != ("pulumi", "up") or outcome.code or not after.configuration.clients:
+        return
+    if after.stack.completed.adopted:
+        return  # the model adopts one bundle for peers and clients
+    for name in after.configuration.names:
+        old, new = before.machines[name].current, after.machines[name].current
+        has_ended = old and new and "-revoked" in old.credentials and "-revoked" not in new.credentials
+        if has_ended and before.machines[name].certificates[1][0] in after.machines[name].certificates[1]:
+            yield f"law 3: {name} trusts a revoked CA again"
 
 
 def no_endless_wait(_: World, __: World, outcome: "Outcome") -> Iterator[str]:

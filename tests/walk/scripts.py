@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import json
+import re
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from functools import cache
@@ -57,7 +58,7 @@ def save_snapshot(world: World, data: Data) -> bytes:
 
 
 @cache
-def _certificate(common_name: str) -> bytes:
+def certificate_of(common_name: str) -> bytes:
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, common_name)])
     key, now = ed25519.Ed25519PrivateKey.generate(), datetime.fromtimestamp(CLOCK, UTC)
     made = x509.CertificateBuilder(name, name, key.public_key(), 1, now, now + timedelta(days=365)).sign(key, None)
@@ -139,7 +140,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         if self.machine.last_good is None:
             return ""
         member = etcd(self.name)
-        tools = _certificate("root" if "-root" in self.machine.last_good.credentials else f"{self.name}-tools")
+        tools = certificate_of("root" if "-root" in self.machine.last_good.credentials else f"{self.name}-tools")
         quota = int(self.machine.last_good.settings.rpartition("-")[2]) << 30
         configuration = f"{member.peer_url} {member.client_url}\nquota-backend-bytes: {quota}\n"
         files = {"configuration": configuration.encode(), "certificates": tools}
@@ -176,8 +177,10 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         self.machine.current = self.require_file_set()
         self.world.previous = self.world.configuration
 
-    def _update_firewall(self) -> None:
+    def _update_firewall(self) -> str:
+        previous = re.search(r"^# Put here.*?^}$", self.machine.files, re.MULTILINE | re.DOTALL)
         self.write_firewall()
+        return f"{previous[0]}\n" if previous else ""
 
     def _enable_units(self) -> None:
         self.machine.enabled = True

@@ -19,6 +19,7 @@ from tests.walk.vm_state import Hardware, RecordedVm, exported_vms, written_vms
 
 NAMES = ("m1", "m2", "m3", "m4", "m5")
 CLIENT_HOSTS = ("cp1", "cp2", "db1")
+DB_PREFIX = "/db/"  # the keys of the plain client
 GIB = 1024**3
 STACK = "organization/p/s"
 LIMITS = {"connect": 1, "observe": 1, "bootstrap": 3, "step": 3, "whole": 10_000}  # simulated seconds
@@ -56,6 +57,9 @@ class Configuration(NamedTuple):
     clients: tuple[str, ...] = ()  # their hosts. Those of API servers begin with "cp"
     leaf: int = 1  # another number renews the certificates of clients
     check: str = "check"  # of the plain client. Any other command fails
+    suffix: str = ""  # of the names of the clients that have hosts
+    prefix: str = DB_PREFIX  # the only keys that the plain client may use with authentication
+    networks: tuple[str, ...] = ()  # `client_networks`
     switch_to: str = ""
     update_kubeadm_config: bool = True
     domain: str = ""  # each member has the endpoint_name MEMBER.DOMAIN
@@ -182,6 +186,10 @@ def address(name: str) -> str:
     return f"192.0.2.{name[1:]}"
 
 
+def client_address(host: str) -> str:
+    return f"198.51.100.{CLIENT_HOSTS.index(host) + 1}"
+
+
 @cache
 def host_key(name: str, number: int) -> str:
     blob = b"\0\0\0\x0bssh-ed25519\0\0\0\x20" + f"{name}-{number}".encode().ljust(32)
@@ -193,7 +201,7 @@ def file_set(configuration: Configuration, stack: Stack, renewal: Rotation) -> F
     trust = renewal.trust("peer")
     adopted = stack.adopted.authorities["peer"] if stack.adopted and renewal.trusts_adopted("peer") else ()
     trusted = "+".join([*adopted, *(f"{stack.authority}g{generation}" for generation in trust.trusted)])
-    trusted += "-revoked" * bool(renewal.revoked and configuration.clients)
+    trusted += "-revoked" * bool(renewal.revoked and renewal.phase != "done" and configuration.clients)
     settings = f"{configuration.settings}-{configuration.quota}"
     leaves = "-root" * stack.root_tools + f"-leaf{configuration.renewals}" * bool(configuration.renewals)
     leaves += "".join(f"-in.{domain}" for domain in configuration.domains)
@@ -221,6 +229,8 @@ def _accounts(configuration: Configuration, stack: Stack) -> dict[str, Any]:
     users = [{"name": "admin", "has_all": True}, {"name": CLIENT, "write": [CLIENT_PREFIX]}]
     if configuration.other_client:
         users.append({"name": "other", configuration.other_client: ["/other/"], "gateway": True, "password": "secret"})
+    for name, client in _clients(configuration).items():
+        users.append({"name": name} | ({"has_all": True} if "kind" in client else {"write": [configuration.prefix]}))
     keys = {"authentication": configuration.authentication, "users": users if configuration.authentication else []}
     keys |= {"unused_password": "unused"} if configuration.authentication else {}
     return keys | {"root_tools": True} if stack.root_tools else {}
@@ -233,6 +243,7 @@ def wanted(configuration: Configuration, stack: Stack, renewal: Rotation) -> dic
         **({"adopt": configuration.adopt or stack.adopted.cluster_id} if renewal.serves_adopted else {}),
         **_accounts(configuration, stack),
         **_client_hosts(configuration, stack, renewal),
+        "client_networks": list(configuration.networks),
         "downgrade": configuration.downgrade,
         "pause_after": configuration.pause_after,
         "preflight": {"quota": configuration.quota * GIB, "existing": [] if configuration.vms else configuration.names},
@@ -279,9 +290,9 @@ def _clients(configuration: Configuration) -> dict[str, dict[str, Any]]:
         "db": {"directory": "/etc/db", "reload": "reload", "check": configuration.check, "hosts": {}},
     }
     for name in configuration.clients:
-        login = {"address": f"198.51.100.{CLIENT_HOSTS.index(name) + 1}", "host_key": host_key(name, 1)}
+        login = {"address": client_address(name), "host_key": host_key(name, 1)}
         clients["apiserver" if name.startswith("cp") else "db"]["hosts"][name] = login
-    return {name: client | {"timeout": "2s"} for name, client in clients.items() if client["hosts"]}
+    return {name + configuration.suffix: one | {"timeout": "2s"} for name, one in clients.items() if one["hosts"]}
 
 
 def _client_hosts(configuration: Configuration, stack: Stack, renewal: Rotation) -> dict[str, Any]:
@@ -293,13 +304,13 @@ def _client_hosts(configuration: Configuration, stack: Stack, renewal: Rotation)
     signers = [f"{stack.authority}g{generation + 1}" for generation in range(trust.signs)]
     files = {
         "ca.crt": pems([*(adopted if renewal.trusts_adopted("client") else ()), *own]),
-        "client.crt": f"{signers[-1]} {configuration.leaf}",
         "client.key": f"key of {signers[-1]}",
     }
     declared = []
     for name, client in _clients(configuration).items():
         hosts = [{"name": host, "login": login | {"user": "root"}} for host, login in client["hosts"].items()]
-        values = {"name": name, "hosts": hosts, "files": files, "timeout": 2, "switch_to": configuration.switch_to}
+        own = files | {"client.crt": f"{signers[-1]} {configuration.leaf} {name}"}
+        values = {"name": name, "hosts": hosts, "files": own, "timeout": 2, "switch_to": configuration.switch_to}
         declared.append({"kind": "plain", "directory": "/etc/kubernetes/pki"} | client | values)
     authorities = sorted(authority_digests(pems([*signers, *adopted])))
     return {"declared": declared, "client_authorities": authorities, "revokes_clients": renewal.revoked}

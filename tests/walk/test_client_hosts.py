@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from tests.helpers.bounds import KILL_STEP, walk_seeds
-from tests.helpers.wrapping import one_line
+from tests.walk.client_histories import ALL, processes, status_of, steps, up, with_clients
 from tests.walk.client_hosts import MANIFEST, endpoints, kubeadm_config, members_in, url, working, write_kubeadm_config
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.events import CLIENT_EVENTS, EVENTS, lose_state
@@ -26,32 +26,8 @@ from tests.walk.stack import CLIENT_HOSTS, Configuration, Declared, pem_names, p
 from tests.walk.walk import walk
 from tests.walk.world import Machine, World
 
-ALL = list(CLIENT_HOSTS)
 SEEDS = walk_seeds(quick=3, full=24)
 RESTORE = ("restore", "--yes", "--from", "m1")
-
-
-def with_clients(size: int = 3) -> World:
-    world = cluster(size, clients=CLIENT_HOSTS)
-    assert working(world) == ALL
-    return world
-
-
-def up(world: World) -> str:
-    """The progress of a run that succeeds."""
-    done = command(world, *UP)
-    assert done.code == 0, done.words
-    return done.progress
-
-
-def steps(progress: str) -> list[str]:
-    texts = [line.partition("s  ")[2] for line in progress.splitlines()]
-    verbs = ("update api", "update db", "check ", "remove ", "promote ", "restart ", "stop ", "start api", "open ")
-    return [text for text in texts if text.startswith((*verbs, "close ", "replace "))]
-
-
-def processes(world: World) -> list[int]:
-    return [node.process for node in world.nodes.values()]
 
 
 def known_members(world: World) -> set[tuple[str, ...]]:
@@ -145,8 +121,8 @@ def test_the_last_ready_api_server_gets_a_renewal_but_no_restart() -> None:
     add_m4(world)
     configure(world, leaf=2)
     progress = up(world)
-    assert "apiserver on cp1: it needs a restart for its CAs or endpoints, but it is the last" in progress
-    assert (world.nodes["cp1"].process, world.nodes["cp1"].files["client.crt"]) == (1, "1g1 2")
+    assert "apiserver on cp1: it needs a restart for its CAs, name or endpoints, but it is the last" in progress
+    assert (world.nodes["cp1"].process, world.nodes["cp1"].files["client.crt"]) == (1, "1g1 2 apiserver")
     assert_leads_out(world)
 
 
@@ -216,7 +192,7 @@ def test_clients_get_a_renewal_while_the_host_of_a_member_is_away() -> None:
     lose_host(world, "m3")
     configure(world, leaf=2)
     assert command(world, *UP).code == 0
-    assert {node.files["client.crt"] for node in world.nodes.values()} == {"1g1 2"}
+    assert {node.files["client.crt"] for node in world.nodes.values()} == {"1g1 2 apiserver", "1g1 2 db"}
 
 
 def test_an_api_server_of_another_etcd_is_switched_only_to_the_cluster_that_is_named() -> None:
@@ -368,11 +344,6 @@ def test_a_member_stays_until_the_new_endpoints_of_a_killed_run_have_passed_thei
     assert "m1" in world.serving
 
 
-def status_of(world: World) -> tuple[int, str]:
-    done = command(world, "status")
-    return done.code, one_line(done.words)
-
-
 def with_snapshot_before_m4() -> World:
     world = with_clients()
     old = kubeadm_config(world)
@@ -506,5 +477,5 @@ def test_a_node_with_a_copy_of_its_manifest_gets_a_renewal_but_no_other_flags() 
     add_m4(world)
     configure(world, leaf=2)
     assert "kube-apiserver.yaml.bak" in up(world)
-    assert (world.nodes["cp1"].process, world.nodes["cp1"].files["client.crt"]) == (1, "1g1 2")
+    assert (world.nodes["cp1"].process, world.nodes["cp1"].files["client.crt"]) == (1, "1g1 2 apiserver")
     assert_leads_out(world)

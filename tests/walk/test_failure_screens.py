@@ -27,6 +27,7 @@ KINDS = {
     errors.RefusalError: lambda: errors.RefusalError("the cause", FIX, OTHER),
     errors.InvalidInputError: lambda: errors.InvalidInputError("the cause", FIX, OTHER),
     errors.DeniedError: lambda: errors.DeniedError("the cause", FIX, OTHER),
+    errors.ClientUpdateError: lambda: errors.ClientUpdateError("app on a", "the cause", FIX, OTHER),
     errors.StoppedError: lambda: errors.StoppedError("the cause", FIX, OTHER),
     errors.NotHealthyError: lambda: not_healthy_error("m2 is down", (ISSUE,)),
     errors.ChangedError: lambda: errors.ChangedError("the cause"),

@@ -90,13 +90,15 @@ WITHOUT_CASE = {
     "the model cannot produce it; an engine test runs it with --skip-preview": (
         "mixed_up_hosts moved_members renamed_members"
     ),
-    "the program raises it while it declares the CAs, in the preview and in `up`": "_refuse_generation",
+    "the program raises it while it declares the CAs, in the preview and in `up`": (
+        "_refuse_generation _refuse_return_to_revoked"
+    ),
     "it needs a fact that the model lacks or that takes a long history; `preview` returns it like those above": (
         "refuse_taken_port unless_disk_blocks _refusal refuse_small_quota refuse_gateway refuse_unread other_cluster "
         "two_clusters other_bootstrap data_from_before_restore refuse_replacing_only_voter refuse_lock_out "
         "refuse_running_copies refuse_missing_password refuse_password_change bootstrap_interrupted "
         "data_lost_during_bootstrap members_changed_during_bootstrap release_changed_during_bootstrap foreign_etcd "
-        "foreign_data _refuse_blind_bootstrap refuse_expelled refuse_forced_cluster"
+        "foreign_data _refuse_blind_bootstrap refuse_expelled refuse_forced_cluster refuse_previous_user"
     ),
     "the preview only warns, because a host is unreachable or lacks files, or it is an error of another command": (
         "nothing_to_plan_from unreachable_before_bootstrap unreachable_host unreachable_newcomer refuse_missing_files "

@@ -8,6 +8,7 @@ import pytest
 
 from tests.walk import events
 from tests.walk.events import Event
+from tests.walk.stack import CLIENT_HOSTS
 from tests.walk.walk import walk
 from tests.walk.world import World
 
@@ -19,6 +20,7 @@ class Case(NamedTuple):
     seed: int
     taken_out: dict[str, object]
     finding: str
+    clients: tuple[str, ...] = ()
 
 
 def typed_after(first: Event, name: str, world: World, random: Random) -> None:
@@ -128,13 +130,34 @@ CASES = {
         {"plan.maintenance.planner.refuse_forced_cluster": lambda _: None},
         "law 3: the command has started etcd with force-new-cluster",
     ),
+    "a renamed API server keeps its connections": Case(
+        events.the_clients_are_renamed,
+        0,
+        {"plan.client_hosts.updates.has_other_user": lambda *_: False},
+        "law 3: the client on cp",
+        CLIENT_HOSTS,
+    ),
+    "a firewall rule that locks out a client stays": Case(
+        events.the_networks_change,
+        0,
+        {"apply.firewall.clients_in_use": lambda *_: []},
+        "law 3: the client on",
+        CLIENT_HOSTS,
+    ),
+    "no client is tried after a change": Case(
+        events.a_permission_has_a_typo,
+        0,
+        {"apply.client_hosts.watch.clients_in_use": lambda *_: []},
+        "law 3: the client on db1",
+        CLIENT_HOSTS,
+    ),
 }
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_the_walk_passes_with_the_repair_and_fails_without_it(case: Case, monkeypatch: pytest.MonkeyPatch) -> None:
-    walk(case.seed, set(), {case.event: 1})
+    walk(case.seed, set(), {case.event: 1}, clients=case.clients)
     for name, stand_in in case.taken_out.items():
         monkeypatch.setattr(f"etcd_cluster.{name}", stand_in)
     with pytest.raises(AssertionError, match=f"^seed {case.seed}: {case.finding}.*\\n(.*\\n)*history:"):
-        walk(case.seed, set(), {case.event: 1})
+        walk(case.seed, set(), {case.event: 1}, clients=case.clients)

@@ -88,6 +88,7 @@ class Machine:
     restarts: int = 0  # the unit keeps the number after a stop, until a start or `systemctl reset-failed`
     restore: Restore = field(default_factory=Restore)
     kept: Kept | None = None
+    stops: int = field(default=0, compare=False)  # each ends all connections
 
     def __str__(self) -> str:
         data = self.data and f"data of cluster {self.data.cluster:x}{', damaged' if self.data.damaged else ''}"
@@ -117,7 +118,7 @@ class Machine:
 
     def stop(self) -> None:
         self.started, self.running, self.opened, self.error = False, None, False, ""
-        self.frozen = False
+        self.frozen, self.stops = False, self.stops + 1
 
     def freeze(self) -> None:
         self.frozen, self.opened = self.frozen or self.opened, False
@@ -132,6 +133,13 @@ class Machine:
 
     def copy(self) -> "Machine":
         return replace(self, restore=Restore())
+
+
+class Connection(NamedTuple):
+    """The TLS connection of a client to a member. Certificates count only during the handshake."""
+
+    user: str
+    stops: int  # of the member at that time
 
 
 @dataclass
@@ -153,9 +161,12 @@ class Node:
     names: tuple[str, ...] = ()  # the DNS names in the endpoints that the process has read
     has_dns: bool = True
     is_broken: bool = False  # for a reason of its own
+    has_failed_check: bool = False  # the record of that
+    connections: dict[str, Connection] = field(default_factory=dict, compare=False)  # by member
 
     def __str__(self) -> str:
         facts = {"stopped": self.is_stopped, "unchecked": self.previous, "broken": self.is_broken}
+        facts |= {"failed": self.has_failed_check, **{f"as {one.user}": True for one in self.connections.values()}}
         loaded = self.loaded and f"trusts {pem_names(self.loaded[0])}, uses {self.loaded[1]}"
         return ", ".join(filter(None, [self.power, self.files.get("client.crt"), loaded, *filter(facts.get, facts)]))
 

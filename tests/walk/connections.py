@@ -1,0 +1,84 @@
+"""The connections of simulated clients to the members.
+
+A connection keeps the user and the CA of its handshake until one of the two processes ends. The firewall applies to
+every packet.
+"""
+
+import re
+from ipaddress import ip_address, ip_network
+
+from tests.walk.stack import DB_PREFIX, client_address, pem_names, served_names
+from tests.walk.world import Connection, Node, World
+
+
+def user_of(node: Node) -> str:
+    """Return the common name of the client's certificate file, or an empty string."""
+    return node.files.get("client.crt", "").rpartition(" ")[2]
+
+
+def is_allowed(world: World, host: str, member: str) -> bool:
+    """Return whether the member's firewall accepts packets from this client host."""
+    machine = world.machines[member]
+    rule = re.search(r"saddr { (.*) } tcp dport 2379 accept", machine.files)
+    networks = rule[1].split(", ") if rule else ["0.0.0.0/0"]
+    return not machine.closed and any(ip_address(client_address(host)) in ip_network(one) for one in networks)
+
+
+def can_connect(world: World, host: str, member: str, authorities: str, certificate: str) -> bool:
+    """Return whether a new handshake with these files succeeds."""
+    machine = world.machines[member]
+    if not machine.opened or not is_allowed(world, host, member):
+        return False
+    signer, trusted = machine.certificates
+    if "-revoked" in machine.current.credentials or "-new" in machine.current.credentials:
+        signer, trusted = trusted[-1], trusted[-1:]
+    chain = [one for one in trusted if one[0] == signer[0] and one <= signer]
+    return bool({*chain} & {*pem_names(authorities)}) and certificate.partition(" ")[0] in trusted
+
+
+def _finds(world: World, node: Node, member: str) -> bool:
+    current = world.machines[member].current
+    served = served_names(member, current) if current and node.has_dns else ()
+    return all(name in served for name in node.names if name.startswith(member))
+
+
+def reachable_anew(world: World, host: str) -> list[str]:
+    """Return the members to which the client's process could open a connection now."""
+    node = world.nodes[host]
+    authorities, members = node.loaded or ("", ())
+    certificate = node.files.get("client.crt", "")
+    return [
+        member
+        for member in members
+        if _finds(world, node, member) and can_connect(world, host, member, authorities, certificate)
+    ]
+
+
+def reconnect(world: World) -> None:
+    """End the connections of members that have stopped, and open those that are missing."""
+    for host, node in world.nodes.items():
+        node.connections = {
+            member: connection
+            for member, connection in node.connections.items()
+            if world.machines[member].running and world.machines[member].stops == connection.stops
+        }
+        if node.loaded and len(node.connections) < len(node.loaded[1]):
+            for member in reachable_anew(world, host):
+                node.connections.setdefault(member, Connection(user_of(node), world.machines[member].stops))
+
+
+def works(world: World, host: str) -> bool:
+    """Return whether the client's requests succeed. It spreads them over all connections that are alive."""
+    node = world.nodes[host]
+    if node.loaded is None or node.is_broken or node.power == "lost":
+        return False
+    mounts = tuple(re.findall(r"mountPath: (.*)", node.manifest))
+    if not all(path.startswith(mounts) for path in re.findall(r"file=(.*)", node.manifest)):
+        return False
+    right = "root" if node.manifest else f"readwrite {DB_PREFIX}"
+    answers = [
+        world.machines[member].data.users.allows(connection.user, right)
+        for member, connection in node.connections.items()
+        if world.has_quorum(member) and member in world.cluster_of(member).voters and is_allowed(world, host, member)
+    ]
+    return bool(answers) and all(answers)

@@ -1,0 +1,239 @@
+"""A run succeeds only if its clients still work. Each command also passes the laws of the walk."""
+
+import pytest
+
+from etcd_cluster.advice.fixes import RevertKeys
+from tests.helpers.bounds import KILL_STEP
+from tests.walk.client_histories import ALL, status_of, steps, up, with_clients
+from tests.walk.client_hosts import working
+from tests.walk.commands import KILLED, STATUS, UP, command
+from tests.walk.events import NETWORKS, WRONG_NETWORKS
+from tests.walk.histories import assert_leads_out, cluster, configure, delete_data, killed_when, lose_host
+from tests.walk.hosts import Connections
+from tests.walk.stack import CLIENT_HOSTS
+from tests.walk.world import Connection, World
+
+
+def with_users() -> World:
+    world = cluster(clients=CLIENT_HOSTS, authentication=True)
+    assert working(world) == ALL
+    return world
+
+
+def users(world: World) -> set[str]:
+    return {name for name in world.machines["m1"].data.users.roles_of if name.startswith(("apiserver", "db"))}
+
+
+def firewalls(world: World) -> list[str]:
+    return [machine.files for machine in world.machines.values()]
+
+
+def signers(world: World) -> list[str]:
+    return [node.files["client.crt"].split()[0] for node in world.nodes.values()]
+
+
+@pytest.fixture
+def scripts(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, str]]:
+    """The host and the name of each script that runs."""
+    ran, run = [], Connections.run
+
+    async def note(self, name, script, seconds=None):
+        ran.append((name, script.values.get("REQUESTS") or script.name))
+        return await run(self, name, script, seconds)
+
+    monkeypatch.setattr(Connections, "run", note)
+    return ran
+
+
+@pytest.mark.parametrize("line", [UP, STATUS, ("converge",)])
+def test_without_changes_no_command_of_a_client_runs(line: tuple[str, ...], scripts: list) -> None:
+    world = with_clients()
+    scripts.clear()
+    assert command(world, *line).code == 0
+    assert {script for host, script in scripts if " on " in host} == {"client_hosts_observe"}
+
+
+def test_a_renamed_client_connects_again_before_its_old_user_is_deleted() -> None:
+    world = with_users()
+    configure(world, suffix="-b")
+    progress = up(world)
+    assert steps(progress) == [
+        "update apiserver-b on cp1 with a restart (client.crt)",
+        "update apiserver-b on cp2 with a restart (client.crt)",
+        "update db-b on db1 with a reload (client.crt)",
+    ]
+    assert (working(world), users(world)) == (ALL, {"apiserver-b", "db-b"})
+
+
+def test_a_client_that_is_renamed_before_authentication_is_enabled_keeps_working() -> None:
+    world = with_clients()
+    configure(world, suffix="-b")
+    up(world)
+    configure(world, authentication=True)
+    up(world)
+    assert working(world) == ALL
+
+
+@pytest.mark.parametrize("host", ["cp2", "db1"])
+def test_the_old_user_stays_while_a_host_cannot_get_the_new_name(host: str) -> None:
+    world = with_users()
+    world.nodes[host].power = "silent"
+    configure(world, suffix="-b")
+    for _ in range(2):
+        refused = command(world, *UP)
+        assert (refused.code, working(world)) == (3, ALL)
+        assert "still uses that name, and would be locked out" in refused.words
+    assert_leads_out(world)
+
+
+def test_authentication_waits_for_a_host_that_has_missed_a_renaming() -> None:
+    world = with_clients()
+    world.nodes["db1"].power = "silent"
+    configure(world, suffix="-b")
+    up(world)
+    configure(world, authentication=True)
+    assert "db keeps its access: db-b on db1 still uses that name" in command(world, *UP).words
+    assert_leads_out(world)
+
+
+def test_status_reports_an_api_server_that_an_earlier_release_has_left_with_a_deleted_user() -> None:
+    world = with_users()
+    node = world.nodes["cp1"]
+    node.connections = {member: Connection("deleted", one.stops) for member, one in node.connections.items()}
+    code, words = status_of(world)
+    assert code == 4
+    assert "apiserver on cp1: the API server is not ready" in words
+    assert "pkill --exact --ns 1 --nslist net kube-apiserver" in words
+    assert_leads_out(world)
+
+
+def test_a_firewall_rule_that_locks_out_a_client_is_undone() -> None:
+    world = with_clients()
+    before = world.copy()
+    configure(world, networks=WRONG_NETWORKS)
+    failed = command(world, *UP)
+    assert "these clients cannot connect to m1: apiserver on cp1, db on db1" in failed.words
+    assert "`client_networks`, so that it includes 198.51.100.1" in failed.words
+    assert (failed.code, firewalls(world), working(world)) == (1, firewalls(before), ALL)
+    assert_leads_out(world)
+
+
+def test_a_run_that_is_killed_before_it_undoes_a_rule_has_blocked_only_one_member() -> None:
+    world = with_clients()
+    before = firewalls(world)
+    configure(world, networks=WRONG_NETWORKS)
+    world = killed_when(lambda later: firewalls(later) != before, world)
+    assert (firewalls(world)[1:], working(world)) == (before[1:], ALL)
+    assert command(world, *UP).code == 1
+    assert_leads_out(world)
+
+
+def test_a_rule_that_probably_locks_out_an_unreachable_host_is_undone() -> None:
+    world = cluster(clients=("cp2", "db1"))
+    world.nodes["db1"].power = "silent"
+    configure(world, networks=WRONG_NETWORKS)
+    assert "probably lock out these unreachable clients: db on db1" in command(world, *UP).words
+    configure(world, networks=NETWORKS)
+    up(world)
+    assert working(world) == ["cp2", "db1"]
+
+
+def test_a_host_that_is_removed_from_the_configuration_can_be_locked_out() -> None:
+    world = with_clients()
+    configure(world, networks=WRONG_NETWORKS, clients=("cp2",))
+    up(world)
+    assert working(world) == ["cp2"]
+
+
+def test_a_revoked_permission_fails_the_run_once_and_is_not_given_back() -> None:
+    world = with_users()
+    configure(world, prefix="/bd/")
+    failed = command(world, *UP)
+    assert "these clients stopped working: db on db1" in failed.words
+    assert failed.fix[0].actions[0] == RevertKeys()
+    assert "also to anyone who has stolen the key" in failed.words
+    assert (failed.code, working(world)) == (1, ["cp1", "cp2"])
+    assert "c needs attention" in up(world)
+    code, words = status_of(world)
+    assert (code, words.count("db on db1: its check failed when a run last tried it")) == (4, 1)
+    assert_leads_out(world)
+
+
+@pytest.mark.parametrize("host", ["cp1", "db1"])
+def test_a_client_that_was_broken_before_blocks_neither_a_repair_nor_a_change(host: str) -> None:
+    world = with_clients()
+    world.nodes[host].is_broken = True
+    delete_data(world)
+    configure(world, settings="faster")
+    assert "c needs attention: the host of a client has a problem" in up(world)
+    assert status_of(world)[0] == 4
+    world.nodes[host].is_broken = False
+    up(world)
+    assert status_of(world)[0] == 0
+
+
+@pytest.mark.parametrize("host", ["cp1", "db1"])
+def test_a_revocation_reaches_the_other_hosts_before_it_fails_for_a_broken_one(host: str) -> None:
+    world = with_clients()
+    world.nodes[host].is_broken = True
+    configure(world, generation=2, revoke=True)
+    failed = command(world, *UP)
+    assert f"on {host} does not work. It keeps its new files" in failed.words
+    assert (failed.code, signers(world)) == (1, ["1g2"] * 3)
+    assert working(world) == [name for name in ALL if name != host]
+    assert status_of(world)[0] == 4
+    for phase in ("trust", "sign", "done"):
+        up(world)
+        assert world.stack.completed.phase == phase
+
+
+def test_a_revocation_in_the_last_phase_of_a_rotation_does_not_wait_for_a_broken_client() -> None:
+    world = with_clients()
+    configure(world, generation=2)
+    up(world)
+    up(world)
+    world.nodes["cp1"].is_broken = True
+    configure(world, revoke=True)
+    assert command(world, *UP).code == 1
+    configure(world, revoke=False)
+    up(world)
+    assert {world.machines[name].certificates[1] for name in world.serving} == {("1g2",)}
+    assert world.stack.completed.phase == "done"
+
+
+@pytest.mark.parametrize("ending", ["killed", "paused", "finished"])
+def test_a_revocation_that_has_begun_cannot_be_reverted(ending: str) -> None:
+    world = with_clients()
+    configure(world, generation=2, revoke=True, pause_after=int(ending == "paused"))
+    if ending == "killed":
+        world = killed_when(lambda later: not working(later), world)
+    else:
+        up(world)
+    configure(world, generation=1, revoke=False, pause_after=0)
+    refused = command(world, *UP)
+    assert (refused.code, refused.words.count("would accept a stolen key again")) == (3, 1)
+    assert_leads_out(world)
+    configure(world, generation=2)
+    up(world)
+    assert (world.stack.completed.revoked, working(world)) == (True, ALL)
+
+
+def test_authentication_is_enabled_once_while_a_host_is_down(scripts: list) -> None:
+    world = cluster()
+    lose_host(world, "m1")
+    configure(world, authentication=True)
+    up(world)
+    assert [script for _, script in scripts if script.startswith("auth ")] == ["auth enable"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("keys", [{"suffix": "-b"}, {"networks": WRONG_NETWORKS}, {"generation": 2, "revoke": True}])
+def test_a_change_for_clients_that_is_killed_anywhere_is_finished(keys: dict) -> None:
+    first = with_users()
+    configure(first, **keys)
+    for changes in range(0, 99, KILL_STEP):
+        world = first.copy()
+        if command(world, *UP, killed_after=changes).code != KILLED:
+            break
+        assert_leads_out(world)
+    assert changes > 6
