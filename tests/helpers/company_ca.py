@@ -3,7 +3,11 @@
 import shlex
 import subprocess
 from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
+
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
 
 from tests.helpers.needs import require_programs
 
@@ -51,6 +55,16 @@ class Holder:
         (self.folder / "extensions").write_text(extensions)
         command = f"x509 -req -CA {self.name}.crt -CAkey {self.name}.key -CAcreateserial -extfile extensions {options}"
         return openssl(self.folder, command, request).decode()
+
+    def with_lifetime(self, certificate: str, lifetime: timedelta) -> str:
+        """Sign a certificate again, valid from now for this time. openssl counts only whole days."""
+        old, now = x509.load_pem_x509_certificate(certificate.encode()), datetime.now(UTC)
+        key = serialization.load_pem_private_key(self.file.with_suffix(".key").read_bytes(), None)
+        validity = (now - timedelta(minutes=1), now + lifetime)
+        new = x509.CertificateBuilder(
+            old.issuer, old.subject, old.public_key(), old.serial_number + 1, *validity, list(old.extensions)
+        )
+        return new.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
 
     def issue(self, name: str, extensions: str = CA, options: str = "-days 3650") -> "Holder":
         holder = Holder(self.folder, name, self.chain, new_request(self.folder, name))

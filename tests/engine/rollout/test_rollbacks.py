@@ -89,23 +89,33 @@ def test_an_expired_certificate_is_rolled_back_at_the_first_member(
     assert f"the certificate on the {name} port is not valid: certificate has expired" in output
 
 
-def test_expired_certificates_are_renewed_without_a_restart(cluster: Breakable, wanted: DesiredState) -> None:
+@pytest.mark.parametrize("is_edited", [False, True])
+def test_expired_certificates_are_renewed_without_a_restart(
+    cluster: Breakable, wanted: DesiredState, is_edited: bool
+) -> None:
+    """With an edit that etcd refuses, one member is then rolled back to the new certificates."""
     own, before = authorities(cluster.exported()), cluster.starts()
 
     def expired(address: str) -> dict[str, str]:
         return forged(own, address, "server", expired=True) | forged(own, address, "peer", expired=True)
 
     renewed = cluster.with_changed_copy(wanted, "credentials", "renewed", "true")
+    if is_edited:
+        renewed = cluster.with_changed_copy(
+            renewed, "settings", "wrong", "echo 'log-level: x' >>etcd.yml", restarts=True
+        )
     for machine in cluster.machines.machines:
         cluster.machines.run(machine["name"], f"cd /opt/etcd/current/ssl/ && {overwrite(expired(machine['address']))}")
     code, output = cluster.converge(renewed)
-    assert code == 0, output
+    assert code == is_edited, output
     assert "0 of 3 members healthy" in output
+    assert ("was rolled back, and is healthy again" in output) == is_edited, output
     assert "renew the certificates of m1, m2, m3 (" in output, output
-    assert cluster.starts() == before
+    assert sum(start != before[name] for name, start in cluster.starts().items()) == is_edited
     for member in wanted["members"]:
         store = f"/opt/etcd/credentials/{member['revision']['credentials']}"
         cluster.machines.run(member["name"], f"cp -a /opt/etcd/credentials/renewed/. {store}")
+    assert cluster.converge(wanted)[0] == 0
 
 
 def test_a_member_that_trusts_another_authority_is_rolled_back(cluster: Breakable, wanted: DesiredState) -> None:

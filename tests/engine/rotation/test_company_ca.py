@@ -4,12 +4,13 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
 
 from tests.engine.conftest import VERSION, Machines, made
-from tests.engine.helpers.members import processes
+from tests.engine.helpers.members import etcdctl, processes, wait_until
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
 from tests.helpers.company_ca import CA, LAST_CA, as_pkcs7, root_ca
 from tests.helpers.released import FIFTH, checkout
@@ -65,6 +66,11 @@ class Site:
             request = self.requests / f"{plane}-g{generation}.csr"
             text = f"{self.issuing.chain}Yours:\n{self.issuing.sign(request.read_text(), extensions)}"
             request.with_suffix(".crt").write_bytes(text.encode() if plane == "peer" else as_pkcs7(self.folder, text))
+
+    def sign_for(self, lifetime: timedelta) -> None:
+        for request in self.requests.glob("*-g1.csr"):
+            signed = self.issuing.with_lifetime(self.issuing.sign(request.read_text(), LAST_CA), lifetime)
+            request.with_suffix(".crt").write_text(signed + self.issuing.chain)
 
     def errors(self, certificate: Path, ca: Path) -> dict[str, str]:
         """By the name of each client that cannot use every member."""
@@ -154,6 +160,34 @@ def test_clients_work_in_every_phase_of_a_rotation_with_pathlen_0(site: Site) ->
     site.assert_clients_work()
     assert_strangers_are_refused(site)
     site.stack.operation("status")
+
+
+@pytest.mark.soak
+def test_expired_cas_that_are_signed_again_keep_the_data_and_are_reported_until_they_are_out_of_use(site: Site) -> None:
+    site.stack.failed_up()
+    site.sign_for(timedelta(minutes=3))
+    site.stack.up()
+    etcdctl(site.machines, "m1", "put kept yes")
+    is_valid = (
+        "cd /opt/etcd/ssl && openssl x509 -checkend 0 -in peer-ca.crt || openssl x509 -checkend 0 -in client-ca.crt"
+    )
+    wait_until("the CAs have expired", lambda: site.machines.attempt("m1", is_valid).returncode != 0, 240)
+    wait_until("no member answers", lambda: "0 of 3" in site.stack.attempt_operation("status").stdout)
+    assert "restore" not in site.stack.attempt_operation("status").stdout
+
+    site.sign_for(timedelta(days=100))
+    site.stack.configure({"settings": {"log_level": "warn"}})
+    repaired = site.stack.pulumi("up", "--yes")
+    assert "renew the certificates of m1, m2, m3, and restart them together" in one_line(repaired)
+    assert etcdctl(site.machines, "m2", "get kept")["count"] == 1
+    site.assert_clients_work()
+
+    site.configure(2)
+    site.stack.up()
+    site.sign(2)
+    assert "phase 'trust'" in site.stack.up()
+    strict = site.stack.attempt_operation("status", "--strict")
+    assert (strict.returncode != 0, "a CA is valid only until" in one_line(strict.stdout)) == (True, True)
 
 
 @pytest.mark.soak
