@@ -7,6 +7,8 @@ from contextlib import contextmanager
 import pulumi
 from pulumi.runtime import stack
 
+from etcd_cluster.components.engine.sdk import ALREADY_REPORTED
+
 ERROR_WAS_SHOWN = 32  # sdk/python/cmd/pulumi-language-python-exec
 # The SDK raises this after a resource has failed, whose error Pulumi shows.
 ENGINE_HAS_STOPPED = "Resource monitor has terminated, shutting down"
@@ -39,7 +41,8 @@ def _error_as_exit() -> Iterator[None]:
         yield
     except Exception as error:
         # The SDK can also raise it as the cause of another cancelled request.
-        if ENGINE_HAS_STOPPED not in {str(error), str(error.__cause__)}:
+        has_stopped = ENGINE_HAS_STOPPED in {str(error), str(error.__cause__)}
+        if not has_stopped and not isinstance(error, ALREADY_REPORTED):
             if not isinstance(error, pulumi.RunError):
                 raise
             pulumi.log.error(str(error))

@@ -11,6 +11,11 @@ from pulumi.runtime.settings import SETTINGS
 from pulumi.runtime.sync_await import _sync_await
 
 THREADS = 1024  # more than the resources of a cluster. They are started on demand
+# The SDK's exception for an error that Pulumi has already shown. From 3.279 on, the launcher of the
+# CLI names it in an `except` clause. Without it, each error would end in an AttributeError.
+ALREADY_REPORTED: type[Exception] = vars(pulumi.runtime.settings).setdefault(
+    "_ErrorAlreadyReported", type("_ErrorAlreadyReported", (pulumi.RunError,), {})
+)
 
 
 def is_inside_apply() -> bool:
