@@ -2,10 +2,11 @@
 
 import pytest
 
+from etcd_cluster.advice.errors import ScriptError
 from etcd_cluster.advice.fixes import RevertKeys
 from tests.helpers.bounds import KILL_STEP
 from tests.walk.client_histories import ALL, status_of, steps, up, with_clients
-from tests.walk.client_hosts import working
+from tests.walk.client_hosts import ClientShell, working
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.events import NETWORKS, WRONG_NETWORKS
 from tests.walk.histories import assert_leads_out, cluster, configure, delete_data, killed_when, lose_host
@@ -170,6 +171,18 @@ def test_a_client_that_was_broken_before_blocks_neither_a_repair_nor_a_change(ho
     world.nodes[host].is_broken = False
     up(world)
     assert status_of(world)[0] == 0
+
+
+def test_a_client_whose_check_cannot_run_does_not_count_as_healthy(monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(shell: ClientShell) -> None:
+        raise ScriptError(shell.name, shell.script.name, 1, "no space left on device")
+
+    world = with_clients()
+    monkeypatch.setattr(ClientShell, "_command", fail)
+    configure(world, settings="faster")
+    progress = up(world)
+    assert "db on db1 was not checked: no space left on device" in progress
+    assert "c needs attention" in progress
 
 
 @pytest.mark.parametrize("host", ["cp1", "db1"])

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from etcd_cluster.advice.errors import OperationError, ScriptError, UnreachableError
 from etcd_cluster.advice.fixes import UP, FixOption, RevertKeys, SetKey, fix_option
 from etcd_cluster.apply.client_hosts import checks
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.client_hosts.read import with_client_hosts
 from etcd_cluster.plan.accounts.steps import EnableAuthentication, TakeRights
@@ -67,7 +68,8 @@ class ClientWatch:
         failures = await self._try_all(pairs, expected)
         if lost := {name: why for name, why in failures.items() if why and name in expected}:
             raise _locked_out_error(lost, done, self._desired)
-        return await with_client_hosts(observation, self._desired, self._hosts)
+        observation = await with_client_hosts(observation, self._desired, self._hosts)
+        return _with_untried(observation, {host.name for _, host in pairs} - failures.keys())
 
     def _pairs(self, observation: Observation) -> list[Pair]:
         return [
@@ -103,6 +105,18 @@ class ClientWatch:
         except checks.ClientFailedError as failure:
             return str(failure)
         return ""
+
+
+def _with_untried(observation: Observation, names: Collection[str]) -> Observation:
+    """Mark these client hosts as not checked, so that they do not count as healthy."""
+    reason = "its client could not be tried"
+    hosts = [
+        ObservedClientHost(name=host.name, unreachable=reason, is_unreadable=True)
+        if host.name in names and not host.unreachable
+        else host
+        for host in observation.client_hosts
+    ]
+    return copy_with(observation, client_hosts=tuple(hosts))
 
 
 def _locked_out_error(
