@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.apply.reconcile import converge
+from etcd_cluster.apply.converge import converge
 from tests.cli.calls import answer_on
 from tests.helpers import released
 from tests.helpers.sources import parse_file

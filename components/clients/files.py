@@ -16,6 +16,7 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.stack import client_directories, recovery_files
 from etcd_cluster.stack.client_directories import ClientFiles, files_stay_note, own_places
 from etcd_cluster.stack.folders import Folders
+from etcd_cluster.state.client_hosts.hosts import client_and_host
 from etcd_cluster.state.client_hosts.texts import CA, KEY, PASSWORD, authority_digests
 from etcd_cluster.state.recorded import REMOVAL, ROLLOUT
 from etcd_cluster.version import VERSION
@@ -57,8 +58,8 @@ def files_of_all_runs(
 
 def _warn_of_removed_hosts(before: Sequence[str], now: Collection[str]) -> None:
     """Warn about the client directories that no client uses now. A renamed client keeps its own."""
-    in_use = {place.partition(" on ")[2] for place in now}
-    if removed := [place for place in before if place.partition(" on ")[2] not in in_use]:
+    in_use = {client_and_host(place)[1] for place in now}
+    if removed := [place for place in before if client_and_host(place)[1] not in in_use]:
         reason = "they are not in the configuration any more, so no run renews them"
         messages.warn(files_stay_note(removed, reason))
 

@@ -10,6 +10,7 @@ from etcd_cluster.components.engine.placeholders import UNKNOWN
 from etcd_cluster.components.pki.authority import authority_suffix
 from etcd_cluster.components.pki.certificates import HOURS_PER_DAY, CertificateHolder, bundle
 from etcd_cluster.components.pki.company import Signatures
+from etcd_cluster.components.pki.rotation import begun_phase
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import Certificates
@@ -64,8 +65,7 @@ class ExpectedPki:
 
     @property
     def _keeps_trust(self) -> bool:
-        begun = self.memory.recorded(recorded_keys.PKI, "-pki").outputs.get("renewal")
-        before = Rotation.model_validate(begun or {"generation": self.rotation.generation})
+        before = begun_phase(self.memory, Rotation(generation=self.rotation.generation))
         return all(
             before.trust(plane) == self.rotation.trust(plane)
             and before.trusts_adopted(plane) == self.rotation.trusts_adopted(plane)

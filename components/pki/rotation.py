@@ -118,9 +118,10 @@ def completed_phase(last: LastRun) -> Rotation:
     return Rotation.model_validate(last.authorities)
 
 
-def begun_phase(memory: Memory) -> Rotation:
+def begun_phase(memory: Memory, default: Rotation | None = None) -> Rotation:
     """Return the phase that the latest run started, or the default if that run ended a rotation."""
-    return Rotation.model_validate(memory.recorded(PKI, "-pki").outputs.get("renewal") or {})
+    begun = memory.recorded(PKI, "-pki").outputs.get("renewal")
+    return Rotation.model_validate(begun) if begun else default or Rotation()
 
 
 def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:

@@ -2,13 +2,13 @@
 
 import asyncio
 from collections.abc import Iterable
-from contextlib import suppress
 
 from etcd_cluster.advice.errors import OperationError, ScriptError, UnreachableError
 from etcd_cluster.advice.fixes import UP, RevertKeys, fix_option
 from etcd_cluster.apply.client_hosts.checks import try_client_port
 from etcd_cluster.apply.scripts import firewall_variables
 from etcd_cluster.etcd.firewall import client_sources, excludes
+from etcd_cluster.local.progress import print_progress
 from etcd_cluster.plan.client_hosts.problems import (
     NO_LONGER_NEEDED,
     allow_host_option,
@@ -75,8 +75,11 @@ async def _try_connections(
     blocked: list[ClientTarget] = []
 
     async def connect(target: ClientTarget) -> None:
-        with suppress(ScriptError, UnreachableError):
+        try:
             answers = await try_client_port(target, [address], desired, hosts, CONNECT_SECONDS)
+        except (ScriptError, UnreachableError) as error:
+            print_progress(f"{target.name} was not checked: {error.reason}")
+        else:
             (connecting if answers[address].startswith("open") else blocked).append(target)
 
     await asyncio.gather(*map(connect, targets))

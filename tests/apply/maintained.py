@@ -4,7 +4,7 @@ import asyncio
 from dataclasses import dataclass, field
 
 from etcd_cluster.advice.errors import UnreachableError
-from etcd_cluster.apply.reconcile import converge
+from etcd_cluster.apply.converge import converge
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.state.desired import DesiredLimits, DesiredPreflight
 from tests.cli.calls import answer_on

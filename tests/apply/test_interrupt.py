@@ -10,7 +10,7 @@ import textwrap
 import pytest
 
 from etcd_cluster.advice.errors import NotHealthyError, StoppedError
-from etcd_cluster.apply.reconcile import converge
+from etcd_cluster.apply.converge import converge
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.ssh.script import Script
 from tests.helpers.desired_states import desired, file_set

@@ -7,7 +7,7 @@ from contextlib import suppress
 import pytest
 
 from etcd_cluster.advice.errors import NotHealthyError, RefusalError
-from etcd_cluster.apply.reconcile import converge
+from etcd_cluster.apply.converge import converge
 from tests.apply.maintained import MIB, QUOTA, Maintained, maintained
 from tests.helpers.world import KilledError
 

@@ -9,7 +9,8 @@ from contextlib import suppress
 import pytest
 
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.apply.reconcile import converge, follow_plan
+from etcd_cluster.apply.converge import converge
+from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.restore.abort import plan_abort
 from etcd_cluster.plan.restore.planner import plan_restore

@@ -10,7 +10,7 @@ from itertools import count
 import pytest
 
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.apply.reconcile import converge
+from etcd_cluster.apply.converge import converge
 from etcd_cluster.cli.converge.previous_clients import with_previous_clients
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.rotation.phases import last_valid_phase, next_phase

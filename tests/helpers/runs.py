@@ -2,7 +2,7 @@
 
 import asyncio
 
-from etcd_cluster.apply.reconcile import converge
+from etcd_cluster.apply.converge import converge
 from etcd_cluster.common.copies import copy_with
 from tests.helpers.desired_states import desired, file_set
 from tests.helpers.machines import Machine

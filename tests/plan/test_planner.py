@@ -4,7 +4,7 @@ import pytest
 from hypothesis import event, given, settings
 from hypothesis import strategies as st
 
-from etcd_cluster.apply.reconcile import converge
+from etcd_cluster.apply.converge import converge
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.planner import plan
 from etcd_cluster.plan.steps import (

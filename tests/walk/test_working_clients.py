@@ -119,6 +119,19 @@ def test_a_firewall_rule_that_locks_out_a_client_is_undone() -> None:
     assert_leads_out(world)
 
 
+def test_a_host_that_cannot_try_the_new_rules_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+    world, run = with_clients(), Connections.run
+
+    async def fail_to_try(self, name, script, seconds=None):
+        if (name, script.name) == ("db on db1", "client_hosts_names"):
+            raise ScriptError(name, script.name, 1, "cannot fork")
+        return await run(self, name, script, seconds)
+
+    monkeypatch.setattr(Connections, "run", fail_to_try)
+    configure(world, networks=NETWORKS)
+    assert "db on db1 was not checked: cannot fork" in up(world)
+
+
 def test_a_run_that_is_killed_before_it_undoes_a_rule_has_blocked_only_one_member() -> None:
     world = with_clients()
     before = firewalls(world)

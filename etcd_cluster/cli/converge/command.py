@@ -6,7 +6,8 @@ from dataclasses import dataclass
 
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import AGAIN, Command, fix_option
-from etcd_cluster.apply.reconcile import converge, follow_plan
+from etcd_cluster.apply.converge import converge
+from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.cli.converge.previous_clients import with_previous_clients
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,

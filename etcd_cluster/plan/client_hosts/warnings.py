@@ -1,11 +1,10 @@
 """Collects the client problems that no step fixes and that the user must handle. Pure."""
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 
 from etcd_cluster.advice.fixes import UP, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.client_hosts.kubeadm_config import config_problems
-from etcd_cluster.plan.client_hosts.order import client_problems
 from etcd_cluster.plan.client_hosts.problems import ClientProblem, manifest_copies, not_working
 from etcd_cluster.plan.client_hosts.updates import (
     clients_in_use,
@@ -23,7 +22,8 @@ CHECK_FAILED = "its check failed when a run last tried it"
 
 def client_warnings(observation: Observation, desired: Desired) -> list[ClientProblem]:
     """Return at most one problem per client host, then the problems with kubeadm's ConfigMap."""
-    problems = client_problems(observation, desired)
+    updates = plan_updates(observation, desired, configured_urls(desired))
+    problems = updates.problems
     if not desired.adopt and observation.foreign_hosts(desired.token_prefix, desired.known_cluster):
         # The stack learns the CAs of the etcd on its hosts only if `adopt` is set.
         problems = [problem for problem in problems if problem.kind != "foreign"]
@@ -33,23 +33,23 @@ def client_warnings(observation: Observation, desired: Desired) -> list[ClientPr
         for target, host in observed_pairs(observation, desired)
         if host.manifest_copies and host.name not in named
     ]
-    named |= {problem.name for problem in copies}
-    failing = [one for one in _failing_clients(observation, desired) if one.name not in named]
+    named |= {problem.name for problem in copies} | {step.members[0] for step in updates.steps}
+    failing = _failing_clients(observation, desired, skipped=named)
     return [*problems, *copies, *failing, *config_problems(observation, desired)]
 
 
-def _failing_clients(observation: Observation, desired: Desired) -> Iterator[ClientProblem]:
-    """Yield a problem for each client that is known not to work, and that no step updates.
+def _failing_clients(
+    observation: Observation, desired: Desired, skipped: Container[str]
+) -> Iterator[ClientProblem]:
+    """Yield a problem for each client host that is known not to work, except the `skipped` ones.
 
     Without quorum, or during a restore, the fix for the cluster comes first.
     """
     if not observation.has_quorum or restoring_members(observation):
         return
-    steps = plan_updates(observation, desired, configured_urls(desired)).steps
-    updated = {step.members[0] for step in steps}
     for target, host in clients_in_use(observation, desired):
         reason = why_not_working(host) or (CHECK_FAILED if host.has_failed_check else "")
-        if host.name in updated or not reason:
+        if host.name in skipped or not reason:
             continue
         problem = not_working(target, reason, desired)
         renew = fix_option(UP, note="It renews the certificate.")

@@ -41,6 +41,12 @@ def client_host_name(client: str, host: str) -> str:
     return f"{client} on {host}"
 
 
+def client_and_host(name: str) -> tuple[str, str]:
+    """Split a result of `client_host_name`. The stack's records contain only that name."""
+    client, _, host = name.partition(" on ")
+    return client, host
+
+
 def client_key(client: str, *below: str) -> str:
     """Return the path of a client's configuration key, for `pulumi config set --path`."""
     return key_path(("clients", client, *below))
@@ -103,8 +109,8 @@ class ClientTarget:
         """Return the last state of a client on this host that is no longer configured."""
         configured = {client.name for client in desired.declared}
         for name, last in desired.delivered.items():
-            client = name.removesuffix(client_host_name("", self.host.name))
-            if client != name and client not in configured:
+            client, host = client_and_host(name)
+            if host == self.host.name and client not in configured:
                 return copy_with(last, previous_user=last.previous_user or client)
         return None
 

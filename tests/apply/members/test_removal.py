@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from etcd_cluster.advice.errors import ScriptError
+from etcd_cluster.apply.converge import converge
 from etcd_cluster.apply.members import removal
-from etcd_cluster.apply.reconcile import converge
 from etcd_cluster.cli.members.leave import leave_cluster
 from etcd_cluster.ssh.script import Script
 from tests.helpers.desired_states import desired

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from etcd_cluster.advice.errors import NotHealthyError
-from etcd_cluster.apply.reconcile import converge
+from etcd_cluster.apply.converge import converge
 from tests.helpers.desired_states import desired, file_set
 from tests.helpers.runs import assert_at, at, go
 from tests.helpers.world import world

@@ -12,7 +12,7 @@ import pytest
 from cryptography import x509
 
 from etcd_cluster.advice.errors import NotHealthyError, RefusalError, StoppedError, UnreachableError
-from etcd_cluster.apply.reconcile import converge
+from etcd_cluster.apply.converge import converge
 from etcd_cluster.cli.converge.previous_clients import with_previous_clients
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.pki.company_chain import LASTING

@@ -2,7 +2,7 @@
 
 import asyncio
 
-from etcd_cluster.apply.reconcile import converge
+from etcd_cluster.apply.converge import converge
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.planner import plan
 from etcd_cluster.plan.steps import Pause, Plan, Refusal, Roll, WaitHealthy
