@@ -12,9 +12,9 @@ from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
 from etcd_cluster.config.late import may_be_late
+from etcd_cluster.config.namespace import Place
 from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.schema_walk import (
-    Place,
     bare_type,
     is_model,
     keys_of,

@@ -15,7 +15,7 @@ from etcd_cluster.components.engine.tracebacks import short_stack_traces
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs, ClusterParts
 from etcd_cluster.components.prechecks import options_after_checks, prepare_run
 from etcd_cluster.components.stack.memory import Memory, read_memory
-from etcd_cluster.components.stack.neighbours import advice_for_configuration
+from etcd_cluster.components.stack.neighbours import advice_for_configuration, advice_for_stack
 from etcd_cluster.components.stages import ClusterStages
 from etcd_cluster.state.recorded import COMPONENT
 
@@ -51,7 +51,8 @@ class Cluster(Component, ClusterOutputs):
                 f"{title} is created inside apply. A preview that does not run this apply "
                 f"would delete the cluster. {OUTPUTS_AS_ARGUMENTS}"
             )
-        late = read_arguments(title, {"name": resource_name, **arguments})
+        with advice_for_stack():
+            late = read_arguments(title, {"name": resource_name, **arguments})
         memory = read_memory(resource_name, late.spec.name, wants_stack=False)
         parts = self._create(resource_name, late, memory, opts or pulumi.ResourceOptions())
         self._set_outputs(late, parts, memory)

@@ -23,10 +23,10 @@ from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.program import OUTPUTS_AS_ARGUMENTS, Cluster
 from etcd_cluster.components.stack.editor_schema import refresh_schema
 from etcd_cluster.components.stack.memory import read_memory
+from etcd_cluster.components.stack.neighbours import advice_for_stack
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.load import READ_PLAIN, hidden_keys, load_spec
-from etcd_cluster.config.namespace import NAMESPACE
-from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.config.namespace import NAMESPACE, key_path
 from etcd_cluster.state.recorded import LastRun
 
 TITLE = "EtcdCluster"
@@ -85,7 +85,8 @@ class EtcdCluster:
         _refuse_second_cluster()
         end_without_traceback()
         _warn_inside_apply()
-        late = _read_plain_arguments(arguments) if arguments else _read_configuration()
+        with advice_for_stack():
+            late = _read_plain_arguments(arguments) if arguments else _read_configuration()
         component = ComponentWithStackOutputs(late)
         self._stack_outputs = component.stack_outputs
         parts = component.parts

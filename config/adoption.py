@@ -6,6 +6,7 @@ from typing import Annotated
 from pydantic import AfterValidator
 
 from etcd_cluster.common.config_model import Malformed
+from etcd_cluster.common.invocation import quoted_pulumi
 
 
 def parse_cluster_id(text: str) -> str:
@@ -14,7 +15,7 @@ def parse_cluster_id(text: str) -> str:
     if match is None:
         raise Malformed(
             "is not the ID of a cluster",
-            "remove this key, run 'pulumi preview', and write the line that it prints",
+            f"remove this key, run {quoted_pulumi('preview')}, and write the line that it prints",
         )
     return match[1]
 

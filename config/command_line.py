@@ -1,17 +1,22 @@
 """Detects keys written by a mistyped `pulumi config` command, and suggests the right command."""
 
 import re
-import shlex
 from collections.abc import Collection, Iterator, Mapping
 
+from etcd_cluster.common.invocation import pulumi_line
 from etcd_cluster.common.urls import hide_url_secrets
 from etcd_cluster.config.errors import Violation
-from etcd_cluster.config.namespace import NAMESPACE, quote_key, set_secret_command
+from etcd_cluster.config.namespace import (
+    NAMESPACE,
+    config_command,
+    parse_key_path,
+    set_secret_command,
+)
 from etcd_cluster.config.schema import Configuration
 
 KEYS = frozenset(field.alias or name for name, field in Configuration.model_fields.items())
 SECRET_KEY = re.compile(r"password|private_key|credentials")
-HOW = "remove the key and set it again, with your usual options for this stack"
+HOW = "remove the key and set it again"
 
 
 def is_flat_path(key: str) -> bool:
@@ -25,16 +30,15 @@ def flat_path_violations(
 ) -> Iterator[Violation]:
     """Yield an error for each nested key that `pulumi config set` wrote without --path."""
     for key in filter(is_flat_path, raw):
-        quoted_key = shlex.quote(f"{NAMESPACE}:{key}")
-        value = raw[key]
+        place, value = parse_key_path(key), raw[key]
         text = str(value).lower() if isinstance(value, bool) else str(value)
         is_plain = isinstance(value, str | int | float) and hide_url_secrets(text) == text
-        write = f"pulumi config set --path {quoted_key}"  # Pulumi asks for the value
+        write = config_command("set", place)  # Pulumi asks for the value
         if key in secrets or SECRET_KEY.search(key):
-            write = set_secret_command(key)
+            write = set_secret_command(*place)
         elif is_plain and text.isprintable() and not key.startswith(("ssh", "backup")):
-            write += f" {'-- ' * text.startswith('-')}{shlex.quote(text)}"
-        commands = (f"pulumi config rm {quoted_key}", write)
+            write = config_command("set", place, text)
+        commands = (pulumi_line("config", "rm", f"{NAMESPACE}:{key}"), write)
         problem = "was set without --path"
         yield Violation(key=key, value=None, problem=problem, fix=HOW, commands=commands)
 
@@ -62,7 +66,7 @@ def split_name_violations(raw: Mapping[str, object]) -> Iterator[Violation]:
                     problem="looks like a name that --path has split at its dots",
                     fix="remove it, and put the whole name in brackets and quotes: "
                     f"'{NAMESPACE}:members[\"NAME\"].KEY'",
-                    commands=(f"pulumi config rm --path {quote_key('members.' + name)}",),
+                    commands=(config_command("rm", ("members", name)),),
                 )
 
 

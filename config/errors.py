@@ -14,6 +14,7 @@ from etcd_cluster.common.text_layout import (
     wrap_line,
 )
 from etcd_cluster.common.urls import HIDDEN, hide_secrets_in_text, hide_url_secrets
+from etcd_cluster.config.namespace import copy_shared_text, parse_key_path
 
 __all__ = ["HIDDEN", "LONGEST_VALUE", "InvalidConfigError", "Violation", "format_value"]
 
@@ -39,8 +40,11 @@ class Violation:
         """Return the key and its value, and below them the problem, the fix and its commands."""
         fix = self.fix[:1].upper() + self.fix[1:]
         sentences = [with_period(self.problem), fix if fix.endswith("?") else with_period(fix)]
+        copy = self.commands and copy_shared_text(parse_key_path(self.key.rpartition(":")[2]))
+        if copy:
+            sentences.append(f"First {copy}. The next run then prints the command.")
         advice = hide_secrets_in_text(paragraphs(sentences))
-        if self.commands:
+        if self.commands and not copy:
             run = with_commands("In the project directory, run", *self.commands)
             advice = paragraphs([advice, run])
         lines = [

@@ -10,8 +10,8 @@ from pydantic import BaseModel
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.hosts import LibvirtMember, SshMember
+from etcd_cluster.config.namespace import Place
 from etcd_cluster.config.parse import ALWAYS_HIDDEN, parse
-from etcd_cluster.config.schema_walk import Place
 from etcd_cluster.config.spec import ClusterSpec
 
 # These keys may be Outputs, because none of them determines which resources exist.

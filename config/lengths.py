@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 
 from etcd_cluster.config.errors import LONGEST_VALUE, Violation
-from etcd_cluster.config.schema_walk import Place, key_path
+from etcd_cluster.config.namespace import Place, key_path
 
 LONGEST_KEY = 253  # a member can have the name of its host
 LONGEST_TEXT = 65_536  # enough for every private key, and for a URL with a token

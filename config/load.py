@@ -3,8 +3,8 @@
 from collections.abc import Callable, Mapping
 
 import pulumi
-from pulumi.runtime import config as source
 
+from etcd_cluster.common.sdk_parts import SdkPart
 from etcd_cluster.common.text_layout import wrap_for_pulumi
 from etcd_cluster.config.command_line import misplaced_key_warnings
 from etcd_cluster.config.errors import InvalidConfigError
@@ -40,12 +40,17 @@ def hidden_keys(arguments: Mapping[str, object]) -> list[str]:
 def encrypted_values() -> list[object]:
     """Return the values of all configuration keys that contain a secret, in any namespace."""
     texts = _all_texts().items()
-    return [decode_value(text) for key, text in texts if source.is_config_secret(key)]
+    return [decode_value(text) for key, text in texts if _is_secret(key)]
 
 
 def _all_texts() -> Mapping[str, str]:
     # pulumi.Config reads one key at a time. Only the whole map shows keys that are not valid.
-    return source.CONFIG.get() or source.get_config_env()
+    texts: Mapping[str, str] = SdkPart.CONFIG.required().get()
+    return texts or SdkPart.CONFIG_VARIABLE.required()()
+
+
+def _is_secret(key: str) -> bool:
+    return bool(SdkPart.IS_SECRET.required()(key))
 
 
 def _read_stack_config() -> tuple[Mapping[str, object], list[str]]:
@@ -55,5 +60,5 @@ def _read_stack_config() -> tuple[Mapping[str, object], list[str]]:
     texts = {
         key.removeprefix(prefix): text for key, text in all_texts.items() if key.startswith(prefix)
     }
-    secrets = [key for key in texts if source.is_config_secret(prefix + key)]
+    secrets = [key for key in texts if _is_secret(prefix + key)]
     return decode_config(texts), secrets

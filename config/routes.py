@@ -15,7 +15,7 @@ if TYPE_CHECKING:  # slow to import
     from etcd_cluster.config.client_hosts import ClientHostConfig
     from etcd_cluster.config.hosts import SshMember
     from etcd_cluster.config.logins import Jump, JumpHop, Ssh
-    from etcd_cluster.config.schema_walk import Place
+    from etcd_cluster.config.namespace import Place
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -1,6 +1,5 @@
 """Looks up schema fields by key path. A `Place` is a key path in the form of a tuple."""
 
-import json
 import types
 from collections.abc import Sequence
 from typing import Annotated, Literal, NamedTuple, TypeGuard, TypeVar, Union, get_args, get_origin
@@ -9,8 +8,8 @@ from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
 from etcd_cluster.common.config_model import Kind
+from etcd_cluster.config.namespace import Place
 
-Place = tuple[str | int, ...]
 Mark = TypeVar("Mark")
 
 
@@ -159,14 +158,3 @@ def keys_at(root: type[BaseModel], loc: Sequence[str | int]) -> list[str]:
     """Return the keys that are valid in the mapping at `loc`, if any."""
     annotation = locate(root, loc).annotation
     return list(keys_of(annotation)) if is_model(annotation) else []
-
-
-def key_path(place: Place) -> str:
-    """Format a key path as `pulumi config set --path` expects it, without the namespace."""
-    text = ""
-    for step in place:
-        if isinstance(step, int) or "." in step:
-            text += f"[{json.dumps(step)}]"
-        else:
-            text += f".{step}"
-    return text.removeprefix(".")

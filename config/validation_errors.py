@@ -12,12 +12,12 @@ from etcd_cluster.common.config_model import Malformed
 from etcd_cluster.config import placeholders
 from etcd_cluster.config.command_line import unknown_key_hint
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.schema_walk import (
     Location,
     bare_type,
     description_of,
     is_model,
-    key_path,
     keys_at,
     locate,
     shorthand_of,

@@ -13,7 +13,8 @@ from pydantic.fields import FieldInfo
 
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.late import LateValue
-from etcd_cluster.config.schema_walk import Place, key_path, kind_of
+from etcd_cluster.config.namespace import Place
+from etcd_cluster.config.schema_walk import kind_of
 from etcd_cluster.config.spec import ClusterSpec
 
 ORDERED_LISTS = {"cipher_suites", "nameservers", "servers"}
@@ -47,10 +48,10 @@ def configured_values(spec: ClusterSpec) -> dict[Place, ConfiguredValue]:
     return values
 
 
-def configured_text(spec: ClusterSpec, key: str) -> str:
-    """Return the value of a key, such as `members.m1.rebuild`, or "" if it has none."""
+def configured_text(spec: ClusterSpec, key: Place) -> str:
+    """Return the value of a configuration key, or "" if it has none."""
     values = configured_values(spec)
-    return next((values[place].text for place in values if key_path(place) == key), "")
+    return values[key].text if key in values else ""
 
 
 def _texts_from_files(spec: ClusterSpec) -> dict[Place, str | None]:

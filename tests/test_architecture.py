@@ -47,8 +47,7 @@ PURE = ("advice", "state", "plan", "environments", "keys", "review")
 EFFECTS = {"asyncio", "os", "pathlib", "socket", "subprocess", "time"}
 WATCHED = {*MAY_IMPORT, *PULUMI, "lab", "toolchain", "tests", "bench"}
 CONNECTIONS = {"components/remote/commands.py"}
-ENGINE = "etcd_cluster/stack/pulumi_run.py"  # reports to Pulumi's engine, with the SDK
-PLUGIN = "etcd_cluster/hypervisors/plugin.py"  # calls the libvirt plugin, with the SDK
+SDK_PARTS = "etcd_cluster/common/sdk_parts.py"
 # The folders and modules of components/. Each imports only those of later lines.
 FLOORS = [
     {"plugin", "stack_cluster"},
@@ -66,15 +65,10 @@ FLOORS = [
     {"engine"},
 ]
 # What the SDK does not document. tests/toolchain/test_assumptions.py runs each use of it.
-INSIDE_OF_SDK = re.compile(r"from pulumi\.[\w.]+ import|Output\.__module__|sys\.tracebacklimit")
-MAY_USE_INSIDE = (
-    "components/engine/",
-    ENGINE,
-    PLUGIN,
-    "config/load.py",
-    "components/plugin/server.py",
-    "toolchain/language/",
+INSIDE_OF_SDK = re.compile(
+    r"from pulumi\.(?!provider import)[\w.]+ import|pulumi\.runtime\.\w+[.:]\w|Output\.__module__"
 )
+MAY_USE_INSIDE = (SDK_PARTS, "components/engine/sdk.py", "toolchain/language/")
 
 
 def tracked(suffix: str) -> list[Path]:
@@ -129,7 +123,7 @@ def test_a_package_imports_only_what_it_may(package: str) -> None:
     assert sources_of(package)
     for path in sources_of(package):
         names = {*imported(path), *(name.removeprefix(f"{PACKAGE}.") for name in imported_from(parsed(path)))}
-        may = {package, *MAY_IMPORT[package]} | ({"pulumi"} if path in (PROJECT / ENGINE, PROJECT / PLUGIN) else set())
+        may = {package, *MAY_IMPORT[package]} | ({"pulumi"} if path == PROJECT / SDK_PARTS else set())
         forbidden = ({name.split(".")[0] for name in names} & WATCHED) - may
         assert not forbidden, f"{path.relative_to(PROJECT)} imports {forbidden}"
 

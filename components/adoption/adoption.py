@@ -24,6 +24,7 @@ from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.late import LateValue
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.plan.adoption import phases as adoption_phases
 from etcd_cluster.state.adoption.former_etcd import Adopted
@@ -168,12 +169,12 @@ class Adoption:
         if recorded and not self._has_cluster and not wanted:
             problem = f"adopt: this stack has started to adopt the cluster {recorded}"
             note = f"To abandon the adoption instead, follow {PAGE}."
-            finish = fix_option(SetKey(key="adopt", value=recorded), UP, note=note)
+            finish = fix_option(SetKey(key=("adopt",), value=recorded), UP, note=note)
             raise messages.RefusedRunError(problem_with_fix(problem, [finish]))
         if wanted and self._has_cluster and wanted != recorded:
             problem = f"adopt: this stack has a cluster already, so it cannot adopt {wanted}"
             note = "To adopt that cluster, create another stack."
-            remove = fix_option(RemoveKey(key="adopt"), UP, note=note)
+            remove = fix_option(RemoveKey(key=("adopt",)), UP, note=note)
             raise messages.RefusedRunError(problem_with_fix(problem, [remove]))
 
     def _refuse_new_members(self, spec: ClusterSpec) -> None:
@@ -217,11 +218,12 @@ def _refuse_other_generation(spec: ClusterSpec, completed: Rotation) -> None:
     wanted = spec.certificates.authority.generation
     if wanted != completed.generation:
         problem = (
-            f"{GENERATION_KEY}: {wanted} is not possible, because members still trust the "
+            f"{key_path(GENERATION_KEY)}: {wanted} is not possible, "
+            "because members still trust the "
             f"CAs of the adopted cluster ({PAGE})"
         )
         set_back = generation_action(completed.generation)
-        replace_cas = SetKey(key="adopted_certificates", value="replace")
+        replace_cas = SetKey(key=("adopted_certificates",), value="replace")
         fix = (
             fix_option(set_back, UP),
             fix_option(set_back, replace_cas, UP, when="you want to replace those CAs"),

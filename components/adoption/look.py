@@ -48,7 +48,7 @@ async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
         raise messages.RefusedRunError(*refusals)
     if not cluster.formers:
         problem = "adopt: the hosts run a cluster that this stack has bootstrapped itself"
-        remove = fix_option(RemoveKey(key="adopt"), UP)
+        remove = fix_option(RemoveKey(key=("adopt",)), UP)
         raise messages.RefusedRunError(problem_with_fix(problem, [remove]))
     password = cluster.backups.password if cluster.backups else ""
     return _adopted(spec, desired.adopt, cluster.formers.values()), password

@@ -14,7 +14,7 @@ from typing import Any
 import pulumi
 import pulumi_command as command
 
-from etcd_cluster.common.invocation import PROGRAM
+from etcd_cluster.common.invocation import PROGRAM, quoted_pulumi
 from etcd_cluster.components.engine import messages
 
 CHECKOUT = Path(__file__).resolve().parents[2]
@@ -107,7 +107,8 @@ def required_stdout(resource: command.local.Command, title: str) -> pulumi.Outpu
         if stdout is None:
             raise messages.run_error(
                 f"this run is not complete, because {title} failed or was skipped. "
-                "Follow the fixes of the other errors, then run 'pulumi up' again, without --target"
+                f"Follow the fixes of the other errors, then run {quoted_pulumi('up')} again, "
+                "without --target"
             )
         return stdout
 

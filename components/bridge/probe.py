@@ -43,7 +43,7 @@ from etcd_cluster.state.desired import Desired, DesiredLimits
 from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.observed import Observation
 from etcd_cluster.state.recorded import RolloutOutput
-from etcd_cluster.state.unreachable import bring_back_option, replace_lost_fix
+from etcd_cluster.state.unreachable import bring_back_option, options_if_still_away, unreachable_fix
 
 # Timeouts at the default `limits.observe`. The rollout waits longer for a slow host.
 SECONDS = 10  # for the host of each member
@@ -128,12 +128,18 @@ def _connection_fix(observation: Observation, desired: Desired) -> Fix:
         )
         return (fix_option(repair_login, AGAIN),)
     bring_back = bring_back_option(observation, desired)
+    if observation.slow_hosts:
+        return unreachable_fix(observation, desired)
     has_only_vms = all(member.data_volume for member in desired.members)
     if has_only_vms:
         return (bring_back,)
     set_address = ByHand(task="set_ssh_address", words="set `ssh_address` or `jump`")
     other_address = fix_option(set_address, AGAIN, when="SSH and etcd use different addresses")
-    return (bring_back, other_address, *replace_lost_fix(desired, observation.why_unreachable))
+    return (
+        bring_back,
+        other_address,
+        *options_if_still_away(observation, desired, observation.why_unreachable),
+    )
 
 
 def print_warnings(result: ProbeResult) -> None:

@@ -28,7 +28,7 @@ STAYS_ON = (
     "the configuration has no key `authentication` any more, so authentication stays on, "
     "and the users stay as they are"
 )
-TURN_OFF = fix_option(SetKey(key="authentication", value="false"), UP, when="you want it off")
+TURN_OFF = fix_option(SetKey(key=("authentication",), value="false"), UP, when="you want it off")
 
 
 def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:

@@ -7,6 +7,7 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
@@ -35,7 +36,7 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
         # At the end of the run, Pulumi would delete the previous authorities.
         raise messages.run_error(
             f"the rotation of the CAs cannot finish without {', '.join(rollout.left_out)}. "
-            "Run 'pulumi up' again when every host answers, or is replaced"
+            f"Run {quoted_pulumi('up')} again when every host answers, or is replaced"
         )
     if not rollout.applied or rollout.waiting or rollout.left_out:
         return last  # the rollout was skipped, or has not reached all members

@@ -16,6 +16,7 @@ import pulumi_command as command
 from etcd_cluster.advice.fixes import CONTINUE_AFTER_PAUSE
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import command_line as typed_line
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.bridge.local_commands import (
     command_line,
     local_command,
@@ -284,7 +285,7 @@ def _warn_unless_applied(cluster: str, is_applied: bool) -> bool:
     if not is_applied and not pulumi.runtime.is_dry_run():
         messages.warn(
             f"the members of {cluster} do not have the configuration yet, because this run "
-            "skipped the rollout. Run 'pulumi up' without --target and --exclude"
+            f"skipped the rollout. Run {quoted_pulumi('up')} without --target and --exclude"
         )
     return is_applied
 

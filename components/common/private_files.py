@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.engine import messages
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack.folders import Folders
@@ -60,7 +61,7 @@ def explained_errors() -> Iterator[None]:
     except OSError as error:
         raise messages.run_error(
             f"{error.filename or 'a file'} cannot be written on this machine: {error.strerror}. "
-            "Check its permissions and the free space, then run 'pulumi up' again"
+            f"Check its permissions and the free space, then run {quoted_pulumi('up')} again"
         ) from None
 
 

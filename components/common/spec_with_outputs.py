@@ -12,7 +12,7 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.config import late
 from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.load import READ_PLAIN
-from etcd_cluster.config.schema_walk import Place, key_path
+from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.config.spec import ClusterSpec
 
 Value = TypeVar("Value")

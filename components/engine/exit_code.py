@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pulumi
-from pulumi.runtime import stack
 
+from etcd_cluster.common.sdk_parts import SdkPart
 from etcd_cluster.components.engine.sdk import ALREADY_REPORTED
 
 ERROR_WAS_SHOWN = 32  # sdk/python/cmd/pulumi-language-python-exec
@@ -20,30 +20,39 @@ def exit_on_error() -> Iterator[None]:
 
     Use it once, in `__main__.py`. It also covers a RunError in an `apply` that runs later.
     """
-    wait_for_rpcs = stack.wait_for_rpcs
+    if (wait_for_rpcs := SdkPart.WAIT_FOR_RPCS.optional()) is None:
+        yield
+        return
+    has_failed = False
 
     # The SDK raises the errors of `apply` from this function, after `__main__.py` has returned.
+    # Exit only here: SDKs before 3.254 skip their cleanup if `__main__.py` exits, and can hang.
     async def wait_or_exit() -> None:
-        stack.wait_for_rpcs = wait_for_rpcs
-        with _error_as_exit():
+        SdkPart.WAIT_FOR_RPCS.override(wait_for_rpcs)
+        try:
             await wait_for_rpcs()
+        except Exception as error:
+            _report(error)
+            sys.exit(ERROR_WAS_SHOWN)
+        if has_failed:
+            sys.exit(ERROR_WAS_SHOWN)
 
-    try:
-        with _error_as_exit():
-            yield
-    finally:
-        stack.wait_for_rpcs = wait_or_exit  # type: ignore[assignment]
-
-
-@contextmanager
-def _error_as_exit() -> Iterator[None]:
     try:
         yield
     except Exception as error:
-        # The SDK can also raise it as the cause of another cancelled request.
-        has_stopped = ENGINE_HAS_STOPPED in {str(error), str(error.__cause__)}
-        if not has_stopped and not isinstance(error, ALREADY_REPORTED):
-            if not isinstance(error, pulumi.RunError):
-                raise
-            pulumi.log.error(str(error))
-        sys.exit(ERROR_WAS_SHOWN)
+        _report(error)
+        has_failed = True
+        raise
+    finally:
+        SdkPart.WAIT_FOR_RPCS.override(wait_or_exit)
+
+
+def _report(error: Exception) -> None:
+    """Print a RunError, unless Pulumi has shown it. Raise any other error, because it is a bug."""
+    # The SDK can also raise it as the cause of another cancelled request.
+    has_stopped = ENGINE_HAS_STOPPED in {str(error), str(error.__cause__)}
+    if has_stopped or isinstance(error, ALREADY_REPORTED):
+        return
+    if not isinstance(error, pulumi.RunError):
+        raise error
+    pulumi.log.error(str(error))

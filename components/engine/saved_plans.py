@@ -9,8 +9,8 @@ from functools import cache
 from typing import Any
 
 import pulumi
-from pulumi.output import UNKNOWN
 
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.engine import messages
 from etcd_cluster.stack.pulumi_run import current_run
 
@@ -26,7 +26,7 @@ def unknown_in_preview(value: object) -> pulumi.Output[Any]:
 
     Use this for values that depend on the clock or on the state of the hosts.
     """
-    return pulumi.Output.from_input(UNKNOWN if pulumi.runtime.is_dry_run() else value)
+    return pulumi.Output.from_input(pulumi.UNKNOWN if pulumi.runtime.is_dry_run() else value)
 
 
 def show_unknown_inputs(
@@ -68,7 +68,8 @@ def _warn_if_plan_is_refused() -> None:
     except Exception:  # the SDK raises no other class
         messages.warn(
             f"Pulumi {COMPARES_SECRECY} and later can refuse the plan of this change in the middle "
-            "of the run, because the preview does not know all its secrets. Run 'pulumi up' "
+            "of the run, because the preview does not know all its secrets. "
+            f"Run {quoted_pulumi('up')} "
             "without a plan, or save and apply the plan with an earlier version of Pulumi"
         )
 

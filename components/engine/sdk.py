@@ -7,15 +7,15 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 
 import pulumi
-from pulumi.runtime.settings import SETTINGS
-from pulumi.runtime.sync_await import _sync_await
+
+from etcd_cluster.common.sdk_parts import SdkPart, unsupported_sdk
 
 THREADS = 1024  # more than the resources of a cluster. They are started on demand
 # The SDK's exception for an error that Pulumi has already shown. From 3.279 on, the launcher of the
 # CLI names it in an `except` clause. Without it, each error would end in an AttributeError.
-ALREADY_REPORTED: type[Exception] = vars(pulumi.runtime.settings).setdefault(
-    "_ErrorAlreadyReported", type("_ErrorAlreadyReported", (pulumi.RunError,), {})
-)
+ALREADY_REPORTED: type[Exception] = getattr(
+    SdkPart.SETTINGS_MODULE.optional(), "__dict__", {}
+).setdefault("_ErrorAlreadyReported", type("_ErrorAlreadyReported", (pulumi.RunError,), {}))
 
 
 def is_inside_apply() -> bool:
@@ -29,12 +29,13 @@ def is_inside_apply() -> bool:
 
 def wait_for(output: pulumi.Output[None]) -> None:
     """Block until the Output resolves. Pulumi keeps processing the registered resources."""
-    _sync_await(output.future())
+    SdkPart.SYNC_AWAIT.required()(output.future())
 
 
 def parallel_operations() -> int:
     """Return how many resource operations Pulumi runs at once, as set by `--parallel`."""
-    return sys.maxsize if SETTINGS.parallel is None else max(1, SETTINGS.parallel)
+    parallel: int | None = SdkPart.PARALLEL.required()
+    return sys.maxsize if parallel is None else max(1, parallel)
 
 
 def lift_thread_limit() -> None:
@@ -48,4 +49,6 @@ def lift_thread_limit() -> None:
 
 def is_protected(resource: pulumi.Resource) -> bool:
     """Return whether `protect` is set on the resource, even by a parent or a transformation."""
+    if not hasattr(resource, "_protect"):
+        raise unsupported_sdk("pulumi:Resource._protect")
     return bool(resource._protect)

@@ -12,10 +12,8 @@ from typing import Any
 import grpc
 import pulumi
 from google.protobuf.struct_pb2 import ListValue, Struct
-from pulumi.runtime.proto.resource_pb2 import ResourceInvokeRequest
-from pulumi.runtime.settings import get_monitor
-from pulumi.runtime.sync_await import _sync_await
 
+from etcd_cluster.common.sdk_parts import SdkPart
 from etcd_cluster.common.stack_names import backend_name
 from etcd_cluster.components.engine import messages
 from etcd_cluster.stack.checkpoint import read_between_writes
@@ -56,9 +54,9 @@ def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]
     is how Pulumi records assets with `ignore_changes`.
     """
     name = backend_name(stack, own_name())
-    request = ResourceInvokeRequest(tok=f"pulumi:pulumi:{function}")
+    request = SdkPart.INVOKE_REQUEST.required()(tok=f"pulumi:pulumi:{function}")
     request.args.update({argument: name})
-    monitor: Any = get_monitor()
+    monitor = SdkPart.MONITOR.required()()
     if monitor is None:
         raise messages.run_error("no Pulumi engine runs this program. Start it with 'pulumi up'")
 
@@ -70,8 +68,9 @@ def _read_outputs(function: str, argument: str, stack: str) -> Mapping[str, Any]
 
     # As in the SDK, the event loop keeps running. If no request has started when the program
     # returns, the SDK waits for all Outputs in a loop whose cost grows with their square.
+    wait_for = SdkPart.SYNC_AWAIT.required()
     read = asyncio.to_thread(lambda: read_between_writes(invoke, lambda answer: answer[1]))
-    response, reason = _sync_await(read)
+    response, reason = wait_for(read)
     if response is None:
         raise UnreadableStackError(name, reason)
     outputs: Mapping[str, Any] = _plain(getattr(response, "return")).get("outputs") or {}

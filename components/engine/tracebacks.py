@@ -1,12 +1,13 @@
 """Keeps Python's tracebacks out of the state and out of the output of Pulumi."""
 
 import signal
-import sys
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
-FRAMES = 7  # six of Pulumi's SDK, and the line that creates the resource
+from etcd_cluster.common.sdk_parts import SdkPart
+
+FRAMES = 2  # the line that creates the resource, and its caller
 
 
 @contextmanager
@@ -15,14 +16,21 @@ def short_stack_traces() -> Iterator[None]:
 
     Full traces would be a fifth of the state, which Pulumi writes twice per changed resource.
     """
-    previous_limit = vars(sys).get("tracebacklimit")
-    sys.tracebacklimit = FRAMES
+    if (full_trace := SdkPart.STACK_TRACE.optional()) is None:
+        yield
+        return
+
+    def short_trace(*arguments: object, **options: object) -> object:
+        trace = full_trace(*arguments, **options)
+        with suppress(AttributeError, TypeError):
+            del trace.frames[FRAMES:]
+        return trace
+
+    SdkPart.STACK_TRACE.override(short_trace)
     try:
         yield
     finally:
-        del sys.tracebacklimit
-        if previous_limit is not None:
-            sys.tracebacklimit = previous_limit
+        SdkPart.STACK_TRACE.override(full_trace)
 
 
 def end_without_traceback() -> None:

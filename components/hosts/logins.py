@@ -10,8 +10,8 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.remote.host import SshLogin
 from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.hosts import SshMember
+from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.config.routes import Hop, host_route, jump_route
-from etcd_cluster.config.schema_walk import Place, key_path
 from etcd_cluster.config.spec import ClusterSpec
 
 ReadHost = Callable[[ClusterSpec], SshMember | ClientHostConfig]

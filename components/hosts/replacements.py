@@ -2,19 +2,13 @@
 
 import pulumi
 
-from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.invocation import manual_page, pulumi_line
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import LOGIN_KEYS, machine_identity, recorded_member
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.state.recorded import RecordedMember
-
-ONLY_UPDATED = with_commands(
-    "If the machines are only updated, and keep their addresses and host keys, "
-    "run in the project directory",
-    "pulumi up --skip-preview",
-)
 
 
 def recorded_hosts(late: LateSpec, memory: Memory) -> dict[str, RecordedMember]:
@@ -68,7 +62,7 @@ def blocked_text(cluster: str, replaced: list[str], unknown: list[str]) -> str:
         f"host key of another one is unknown ({', '.join(unknown)}).\n"
         "Change one machine in each run. To replace several in one run, give the machines fixed "
         "addresses and host keys, and the members a machine_id "
-        f"({manual_page('component')}).\n{ONLY_UPDATED}"
+        f"({manual_page('component')}).\n{_if_only_updated()}"
     )
 
 
@@ -78,5 +72,13 @@ def blocked_plugin_text(cluster: str, replaced: list[str]) -> str:
         f"{cluster}: this run may replace the machines of {', '.join(replaced)}. "
         "Members are replaced one at a time, but Pulumi replaces all machines before the plugin "
         "can let a member join.\n"
-        f"Change one machine in each run.\n{ONLY_UPDATED}"
+        f"Change one machine in each run.\n{_if_only_updated()}"
+    )
+
+
+def _if_only_updated() -> str:
+    return with_commands(
+        "If the machines are only updated, and keep their addresses and host keys, "
+        "run in the project directory",
+        pulumi_line("up", "--skip-preview"),
     )

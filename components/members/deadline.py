@@ -14,6 +14,7 @@ from typing import Self
 import pulumi
 
 from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.bridge.operation_input import resolve_member
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.remote.host import SshTarget
@@ -115,7 +116,7 @@ class Deadline:
                 messages.warn(
                     f"{self._host.name}: {self._work} has shown no progress within {self._limit}, "
                     "and cannot be stopped, because the host does not report it.\n"
-                    "If the host hangs, reboot it. Then run 'pulumi up' again."
+                    f"If the host hangs, reboot it. Then run {quoted_pulumi('up')} again."
                 )
 
     async def _stop(self, activity: Activity) -> None:
@@ -123,7 +124,8 @@ class Deadline:
             messages.report_error(
                 f"{self._host.name}: {self._work} made no progress within {self._limit}, "
                 f"and was stopped. It was running: {activity.programs or 'bash'}.\n"
-                "Fix the cause on that host, or increase limits.step. Then run 'pulumi up' again."
+                "Fix the cause on that host, or increase limits.step. "
+                f"Then run {quoted_pulumi('up')} again."
             )
             await self._read_activity(STOP="yes")
 

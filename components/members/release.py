@@ -11,6 +11,7 @@ from pathlib import Path
 import pulumi
 
 from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.artifacts import artifacts
 from etcd_cluster.components.artifacts.artifacts import Upload
 from etcd_cluster.components.bridge.operation_input import resolve_member
@@ -150,5 +151,5 @@ def missing_space_text(space: str, size: int) -> str:
     free_mib = int(free) // MIB
     return (
         f"{place}: the file needs {needed_mib} MiB, but only {free_mib} MiB are free on {mount}. "
-        "No host was changed.\nFree some disk space there, then run 'pulumi up' again"
+        f"No host was changed.\nFree some disk space there, then run {quoted_pulumi('up')} again"
     )

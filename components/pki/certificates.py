@@ -6,6 +6,7 @@ from dataclasses import dataclass
 import pulumi
 import pulumi_tls as tls
 
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.engine import messages
 from etcd_cluster.config.certificates import LeafLifetime
@@ -61,7 +62,7 @@ def bundle(certificates: Sequence[str | None]) -> str:
     if not existing:
         raise messages.run_error(
             "the new certificate authorities do not exist yet, and this run does not create them. "
-            "Run 'pulumi up' without --target first, "
+            f"Run {quoted_pulumi('up')} without --target first, "
             "or restore the previous certificates.authority.generation"
         )
     if len(existing) == 1:

@@ -18,20 +18,21 @@ from etcd_cluster.advice.fixes import (
     revoke_option,
 )
 from etcd_cluster.advice.problems import problem_with_fix
-from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.invocation import manual_page, quoted_pulumi
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.authority import authority_suffix
 from etcd_cluster.components.pki.company_chain import REENCODED, UNSIGNED, CompanyChain, has_bridge
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import REQUEST, SELF_SIGNED
 from etcd_cluster.config.late import LateValue
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.members import LOOPBACK
 from etcd_cluster.state.authorities import PLANES, Plane, Rotation, RotationPhases
 from etcd_cluster.state.recorded import AUTHORITY
 
 LOCK_OUT = "clients may be locked out until they have their new files"
-KEY = "certificates.authority.company_folder"
+KEY = ("certificates", "authority", "company_folder")
 PAGE = manual_page("certificates")
 
 Chains = Mapping[tuple[Plane, int], CompanyChain | None]  # by generation. None: self-signed
@@ -184,7 +185,7 @@ def write_request(folder: str, plane: Plane, generation: int, request: str) -> N
 
 def _folder_error(path: Path, action: str, error: OSError) -> pulumi.RunError:
     return messages.run_error(
-        f"{KEY}: {path} cannot be {action}: {error.strerror}. "
+        f"{key_path(KEY)}: {path} cannot be {action}: {error.strerror}. "
         "Check the permissions of the folder, or configure another one"
     )
 
@@ -201,7 +202,7 @@ def signing_instructions(spec: ClusterSpec, *, is_new: bool) -> str:
         "  2. They sign each one as an intermediate CA (CA:TRUE), with the same subject.\n"
         "  3. Write each certificate, with its chain up to the root, to "
         f"{_both_files(folder, generation, 'crt')}.\n"
-        f"  4. Run 'pulumi up' again ({PAGE})"
+        f"  4. Run {quoted_pulumi('up')} again ({PAGE})"
     )
 
 
@@ -214,14 +215,15 @@ def _warnings(spec: ClusterSpec, chains: Chains, now: Rotation) -> Iterator[str]
         after = "" if now.phase == "done" else ", and the current CA rotation has finished"
         rotate = generation_action(now.generation + 1)
         fix = fix_option(rotate, UP, when=f"your company should sign new ones{after}")
-        problem = f"{KEY} has no effect, because the CAs of {spec.name} are self-signed"
+        problem = f"{key_path(KEY)} has no effect, because the CAs of {spec.name} are self-signed"
         yield problem_with_fix(problem, [fix, fix_option(RemoveKey(key=KEY))])
     elif chain and chain != UNSIGNED and not chain.issuers:
         path = authority_file(configured.company_folder, "client", now.generation, "crt")
         yield (
             f"{path} has no chain, so Patroni and other clients in Python before 3.13 refuse the "
             "members. Add the certificates of your company's CAs to it, up to the root. "
-            "Then run 'pulumi up', which restarts no member, and give clients the new ca.crt"
+            f"Then run {quoted_pulumi('up')}, which restarts no member, "
+            "and give clients the new ca.crt"
         )
 
 
@@ -238,7 +240,7 @@ def _no_bridge_error(generation: int) -> str:
         f"clients with files of generation {generation - 1} cannot verify generation {generation}: "
         f"a path length (pathlen) in client-g{generation - 1}.crt forbids a cross-certificate, and "
         "the two have no common root.\n"
-        f"Use {KEY}, and have generation {generation} signed under "
+        f"Use {key_path(KEY)}, and have generation {generation} signed under "
         f"the same root.\n{revoke_option(LOCK_OUT)}"
     )
 
@@ -246,7 +248,7 @@ def _no_bridge_error(generation: int) -> str:
 def _lost_files_error(generation: int) -> str:
     files = _both_files("", generation, "crt")
     return (
-        f"{KEY}: needs to be the folder with {files}, "
+        f"{key_path(KEY)}: needs to be the folder with {files}, "
         f"because your company has signed the CAs of generation {generation}.\n"
         "Restore these files, or have their requests signed again"
     )

@@ -16,6 +16,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat,
 from cryptography.x509.oid import ExtendedKeyUsageOID, ExtensionOID, SignatureAlgorithmOID
 
 from etcd_cluster.common.decoding import MALFORMED
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.pki.company_chain import CompanyChain
 from etcd_cluster.components.pki.go_parser import unparsable_parts
 from etcd_cluster.config.served_names import is_address
@@ -83,7 +84,8 @@ def checked_chain(
         raise AnswerError(
             f"has no certificate for the key of {_quoted(requested.subject)} in this stack. "
             "If the file belongs to another cluster, configure another folder. "
-            "Otherwise move it away, run 'pulumi up', and sign the request that this writes"
+            f"Otherwise move it away, run {quoted_pulumi('up')}, "
+            "and sign the request that this writes"
         )
     paths = [path for one in own for path in _paths_from([one], certificates)]
     needs_root = needs_root or len(certificates) > 1

@@ -11,6 +11,7 @@ from datetime import UTC, datetime
 
 import pulumi
 
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.components.stack.memory import Memory
@@ -118,6 +119,6 @@ def previous_keys_warning(
         f"client_for_both: the previous private keys of {own_name} still give access to "
         f"{other_name}, at most until {end}.\n"
         f"To end this, {first}set certificates.authority.generation of "
-        f"{other_name} to {generation}, and run 'pulumi up' for each phase. "
+        f"{other_name} to {generation}, and run {quoted_pulumi('up')} for each phase. "
         f"If a key was stolen, also write `revoke_former: now` there ({outputs.ROTATION_PAGE})"
     )

@@ -14,6 +14,7 @@ from etcd_cluster.advice.fixes import (
     fix_option,
     generation_action,
 )
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.engine import messages, stack_state
 from etcd_cluster.components.pki.authority import authority_name
@@ -101,7 +102,7 @@ def kept_keys_warning(owners: Sequence[str], generation: int, rotation: Rotation
 
     Every run prints it until the members stop trusting the CAs of `generation`.
     """
-    finish = "Run 'pulumi up' until this rotation is done"
+    finish = f"Run {quoted_pulumi('up')} until this rotation is done"
     when = "" if rotation.phase == "done" else "the current rotation is done"
     fix = str(fix_option(generation_action(generation + 1), REVOKE_FORMER, UP, when=when))
     if rotation.generation > generation:

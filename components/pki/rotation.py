@@ -25,6 +25,7 @@ from etcd_cluster.components.stack.recorded_keys import (
     PKI,
     certificates_signed_by,
 )
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.plan.rotation.phases import describe_phase, last_valid_phase, next_phase
 from etcd_cluster.plan.steps import Refusal
@@ -79,7 +80,7 @@ def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
     recorded = [int(name.removeprefix(prefix)) for name in names if name.startswith(prefix)]
     if recorded and generation != min(recorded):
         problem = (
-            f"{GENERATION_KEY}: {generation} would delete the certificate authorities "
+            f"{key_path(GENERATION_KEY)}: {generation} would delete the certificate authorities "
             "of the running cluster, because no run has recorded their generation yet"
         )
         set_back = generation_action(min(recorded))
@@ -106,7 +107,7 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, is_signe
 def warn_about_revoke_former() -> None:
     """Warn that `revoke_former` is still set at the end of a rotation."""
     problem = (
-        f"{REVOKE_FORMER.key} is still set, so the next rotation of the CAs would refuse "
+        f"{key_path(REVOKE_FORMER.key)} is still set, so the next rotation of the CAs would refuse "
         "all clients until they have their new files"
     )
     remove = fix_option(RemoveKey(key=REVOKE_FORMER.key), when="this run succeeds")

@@ -10,11 +10,8 @@ from typing import Any
 import grpc
 import pulumi
 from pulumi.provider import ConstructResult, Provider
-from pulumi.provider.server import ProviderServicer
-from pulumi.runtime import proto
-from pulumi.runtime.proto.provider_pb2_grpc import add_ResourceProviderServicer_to_server
-from pulumi.runtime.stack import wait_for_rpcs
 
+from etcd_cluster.common.sdk_parts import SdkPart
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.tracebacks import end_without_traceback
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs
@@ -54,12 +51,12 @@ def with_integers(value: object) -> Any:  # noqa: ANN401  the same form as `valu
     return int(value) if isinstance(value, float) and value.is_integer() else value
 
 
-class ClusterServicer(ProviderServicer):
+class ClusterServicer(SdkPart.PROVIDER_SERVICER.required()):  # type: ignore[misc]
     """The SDK's gRPC servicer, changed to finish a cluster the way a Python program does."""
 
     async def Construct(  # noqa: N802  gRPC defines this name
-        self, request: proto.ConstructRequest, context: grpc.aio.ServicerContext
-    ) -> proto.ConstructResponse:
+        self, request: object, context: grpc.aio.ServicerContext
+    ) -> object:
         """Create the cluster, wait for every `apply`, and report a RunError without a traceback.
 
         The SDK waits only for resources and outputs, not for `Output.apply` callbacks. Without the
@@ -67,6 +64,7 @@ class ClusterServicer(ProviderServicer):
         up` would succeed before the client files are written.
         """
         try:
+            wait_for_rpcs = SdkPart.WAIT_FOR_RPCS.required()
             response = await super().Construct(request, context)
             await wait_for_rpcs()
         except pulumi.RunError as error:
@@ -77,7 +75,7 @@ class ClusterServicer(ProviderServicer):
 async def serve(engine: str) -> None:
     """Run the plugin's gRPC server on a loopback port, after printing that port to stdout."""
     server = grpc.aio.server()
-    add_ResourceProviderServicer_to_server(ClusterServicer(ClusterProvider(), [], engine), server)
+    SdkPart.ADD_PROVIDER.required()(ClusterServicer(ClusterProvider(), [], engine), server)
     port = server.add_insecure_port("127.0.0.1:0")
     await server.start()
     sys.stdout.write(f"{port}\n")

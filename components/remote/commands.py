@@ -13,6 +13,7 @@ from pathlib import Path
 import pulumi
 import pulumi_command as command
 
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.remote.host import SshLogin, SshTarget
 from etcd_cluster.components.remote.shell_input import shell_input
 from etcd_cluster.components.remote.stages import as_stages
@@ -83,7 +84,7 @@ def agent_problem(path: str) -> str:
             f"({error.strerror or error}), so Pulumi cannot upload files.\n"
             "If the hosts need a key from the agent, start one. Otherwise, run in this shell:\n"
             "  unset SSH_AUTH_SOCK\n"
-            "Then run 'pulumi up' again."
+            f"Then run {quoted_pulumi('up')} again."
         )
     return ""
 

@@ -8,15 +8,17 @@ from weakref import WeakKeyDictionary
 
 import pulumi
 
-from etcd_cluster.common.invocation import SUBJECT, Subject
+from etcd_cluster.common.invocation import SUBJECT, quoted_pulumi
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
+from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.hosts import SshMember
-from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.values import configured_text
+from etcd_cluster.stack.stack_files import stack_subject
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.recorded import RecordedInput
 from etcd_cluster.state.subject import advice_for, cluster_to_name
@@ -56,13 +58,16 @@ def advice_for_cluster(desired: Desired) -> AbstractContextManager[None]:
     return advice_for(SUBJECT.get()._replace(cluster_option=name))
 
 
+def advice_for_stack() -> AbstractContextManager[None]:
+    """Return a context in which suggested commands refer to the stack of this program."""
+    return advice_for(stack_subject(own_name()))
+
+
 def advice_for_configuration(spec: ClusterSpec) -> AbstractContextManager[None]:
     """Return a context in which suggested edits refer to this configuration."""
     read_value = partial(configured_text, spec)
-    stack = pulumi.get_stack()
-    return advice_for(
-        Subject(stack=stack, is_in_program=spec.from_arguments, read_value=read_value)
-    )
+    subject = stack_subject(own_name())
+    return advice_for(subject._replace(is_in_program=spec.from_arguments, read_value=read_value))
 
 
 def _clusters_of_program() -> list[LateSpec]:
@@ -115,6 +120,7 @@ def _shared_host(own: HostUse, other: HostUse) -> Violation:
         value=None,
         problem=f"is also the host of {other.member} in the cluster {other.cluster}, "
         "and a host runs one member",
-        fix=f"write another host, or first remove {other.member} there and run 'pulumi up'. "
+        fix="write another host, "
+        f"or first remove {other.member} there and run {quoted_pulumi('up')}. "
         f"If {other.cluster} is the previous name of this cluster, restore that name",
     )

@@ -7,7 +7,6 @@
 import pulumi
 
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.stack.memory import Memory, sentinel_name
 from etcd_cluster.config.hosts import LibvirtMember
 from etcd_cluster.config.spec import ClusterSpec
@@ -30,7 +29,7 @@ def refuse_after_destroy(memory: Memory) -> None:
     """Raise RunError if an unfinished destroy has deleted what the running members depend on."""
     stage = destroy_stage(memory.resources, memory.cluster, memory.last)
     if stage == "irreversible" and not current_run().is_destroy:
-        raise messages.RefusedRunError(destroy_refusal(memory.cluster, own_name(), stage))
+        raise messages.RefusedRunError(destroy_refusal(memory.cluster, stage))
 
 
 def create_sentinel(

@@ -94,7 +94,7 @@ def check_private_key(draft: Draft) -> Iterator[Violation]:
     """Check that `ssh.private_key`, if set, is a secret, is valid and has no passphrase."""
     if draft.ssh is None or draft.ssh.private_key is None:
         return
-    set_secret = f"{set_secret_command('ssh.private_key')} < KEYFILE"
+    set_secret = f"{set_secret_command('ssh', 'private_key')} < KEYFILE"
     if "ssh" not in draft.secrets:
         yield Violation(
             key="ssh.private_key",

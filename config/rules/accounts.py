@@ -6,9 +6,8 @@ from itertools import permutations
 from etcd_cluster.config.accounts import ClientAccess
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.errors import HIDDEN, Violation
-from etcd_cluster.config.namespace import set_secret_command
+from etcd_cluster.config.namespace import key_path, set_secret_command
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import KUBERNETES_CLIENT, ClusterSpec
 
 KUBERNETES_PREFIX = "/registry/"
@@ -125,7 +124,7 @@ def check_passwords(draft: Draft) -> Iterator[Violation]:
             fix = "remove this key, or write `gateway: true`"
             yield Violation(key=key, value=HIDDEN, problem=problem, fix=fix)
         elif "clients" not in draft.secrets:
-            commands = (set_secret_command(key),)
+            commands = (set_secret_command("clients", name, "password"),)
             yield Violation(
                 key=key,
                 value=HIDDEN,

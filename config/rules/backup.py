@@ -12,7 +12,6 @@ from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.rules.access import check_usable_key
 from etcd_cluster.config.rules.releases import check_archive, check_download
 
-SET_SECRET = f"{set_secret_command('backup.credentials')} < FILE"
 STORE_KINDS = {"s3:": "an S3 server", "sftp:": "an SFTP server", "/": "a directory"}
 STORES_OF_KEY = {
     "credentials": ("s3:", "sftp:"),
@@ -46,7 +45,7 @@ def check_login_keys(draft: Draft) -> Iterator[Violation]:
                 value=None,
                 problem=f"is missing for {STORE_KINDS[kind]}",
                 fix=FIX_IF_MISSING[key],
-                commands=(SET_SECRET,) if key == "credentials" else (),
+                commands=(_set_credentials_command(),) if key == "credentials" else (),
             )
         elif is_set and kind not in kinds:
             yield Violation(
@@ -70,11 +69,11 @@ def check_credentials(draft: Draft) -> Iterator[Violation]:
             problem="is not a secret: "
             "everyone who can read the stack's file can write to the backup store",
             fix="create new credentials, and set them as a secret",
-            commands=(SET_SECRET,),
+            commands=(_set_credentials_command(),),
         )
     kind = _store_kind(draft.backup)
     if kind == "sftp:":
-        yield from check_usable_key(key, secret, SET_SECRET)
+        yield from check_usable_key(key, secret, _set_credentials_command())
     elif kind == "s3:" and not re.fullmatch(r"[^\s:]+:\S+\n", secret.get_secret_value()):
         yield Violation(
             key=key,
@@ -95,7 +94,7 @@ def check_password(draft: Draft) -> Iterator[Violation]:
             problem="is not a secret: "
             "everyone who can read the stack's file and the store can read all data",
             fix="set it as a secret",
-            commands=(set_secret_command("backup.password"),),
+            commands=(set_secret_command("backup", "password"),),
         )
 
 
@@ -164,3 +163,7 @@ RULES = (
     check_restic,
     check_thinning,
 )
+
+
+def _set_credentials_command() -> str:
+    return f"{set_secret_command('backup', 'credentials')} < FILE"

@@ -6,8 +6,8 @@ from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.hosts import SshMember
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd import kubeadm, paths
 
 OF_PLAIN = ("directory", "owner", "reload", "check")

@@ -6,10 +6,9 @@ from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.hosts import HypervisorSpec, SshMember
 from etcd_cluster.config.logins import JumpHop, Ssh
-from etcd_cluster.config.namespace import set_secret_command
+from etcd_cluster.config.namespace import Place, key_path, set_secret_command
 from etcd_cluster.config.partial import Draft
 from etcd_cluster.config.rules.access import check_usable_key
-from etcd_cluster.config.schema_walk import Place, key_path
 
 Routed = Ssh | HypervisorSpec | SshMember | ClientHostConfig
 
@@ -61,7 +60,7 @@ def check_key_names(draft: Draft) -> Iterator[Violation]:
             if isinstance(host, Ssh | HypervisorSpec):
                 continue
             if host.key and host.key not in draft.ssh.private_keys:
-                command = set_secret_command(f"ssh.private_keys.{host.key}")
+                command = set_secret_command("ssh", "private_keys", host.key)
                 yield Violation(
                     key=key_path((*place, "key")),
                     value=format_value(host.key),
@@ -77,13 +76,13 @@ def check_login_secrets(draft: Draft) -> Iterator[Violation]:
         return
     commands = {}
     for name, secret in draft.ssh.private_keys.items():
-        key = f"ssh.private_keys.{name}"
-        commands[key] = f"{set_secret_command(key)} < KEYFILE"
+        key = key_path(("ssh", "private_keys", name))
+        commands[key] = f"{set_secret_command('ssh', 'private_keys', name)} < KEYFILE"
         yield from check_usable_key(key, secret, commands[key])
-    passwords = [key_path(("ssh", "sudo_passwords", name)) for name in draft.ssh.sudo_passwords]
+    passwords: list[Place] = [("ssh", "sudo_passwords", name) for name in draft.ssh.sudo_passwords]
     if draft.ssh.sudo_password:
-        passwords.append("ssh.sudo_password")
-    commands |= {key: set_secret_command(key) for key in passwords}
+        passwords.append(("ssh", "sudo_password"))
+    commands |= {key_path(place): set_secret_command(*place) for place in passwords}
     if "ssh" in draft.secrets:
         return
     for key, command in commands.items():

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 
 from etcd_cluster.config.errors import Violation, format_value
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.members import MOST_MEMBERS
 
 

@@ -4,8 +4,8 @@ import re
 from collections.abc import Iterator
 
 from etcd_cluster.config.errors import Violation, format_value
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.types import LABEL, LABEL_FORM
 
 PART = "[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?"

@@ -4,8 +4,8 @@ import difflib
 from collections.abc import Iterator
 
 from etcd_cluster.config.errors import Violation, format_value
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.schema_walk import key_path
 
 
 def check_declared_hypervisors(draft: Draft) -> Iterator[Violation]:

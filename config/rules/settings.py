@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from etcd_cluster.common.quantities import SIZES, format_duration, format_size
 from etcd_cluster.config.errors import Violation, format_value
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.partial import Draft
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.options.names import key_in
 from etcd_cluster.etcd.settings import LARGE_QUOTA, LONGEST_ELECTION
 from etcd_cluster.etcd.versions import MINORS, is_known

@@ -23,6 +23,9 @@ RETRYABLE = (
     "context deadline exceeded",
 )
 
+SLOW_HOST = "the host is slow"
+LOGIN_WORKED = "the SSH login worked, but"
+
 # A problem as paragraphs and health issues. An issue stays typed, so that it can be replaced.
 Parts: TypeAlias = "tuple[str | HealthIssue, ...]"
 
@@ -120,13 +123,16 @@ class UnreachableError(OperationError):
         has_other_host_key: bool = False,
         presented_key: str = "",
         kind: str = "",
+        is_slow: bool = False,
     ) -> None:
         problem = "no access to the host" if refused else "the host is unreachable"
-        super().__init__(f"{name}: {problem}: {reason}")
+        super().__init__(f"{name}: {SLOW_HOST if is_slow else problem}: {reason}")
         self.name = name
         self.reason = reason
         self.refused = refused  # the host answers, but rejects the login or sudo
-        self.exists = refused or exists  # the host still exists, and so does its installation
+        self.is_slow = is_slow  # the login worked, but a script exceeded its time limit
+        # The host still exists, and so does its installation.
+        self.exists = refused or exists or is_slow
         self.has_other_host_key = has_other_host_key
         self.presented_key = presented_key  # that other key, if it has the type of the pinned one
         self.kind = kind  # a fixed name for the cause, so that no code parses `reason`

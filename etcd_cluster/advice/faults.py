@@ -4,6 +4,7 @@ A script calls `fault CODE KIND NAME=VALUE...` of shell/for_commands.sh, which p
 """
 
 import re
+import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from string import Formatter
@@ -20,7 +21,7 @@ from etcd_cluster.advice.fixes import (
     fix_option,
     mount_fix,
 )
-from etcd_cluster.common.invocation import typed_command
+from etcd_cluster.common.invocation import quoted_pulumi, typed_command
 
 
 class Sentence(NamedTuple):
@@ -38,6 +39,8 @@ _ATTACH = (
     f"Attach its disk and mount it{_AGAIN}. If the disk is lost, mount an empty file system there"
 )
 
+KEEP_EXEC = "Also remove noexec from that file system's line in /etc/fstab."
+
 SENTENCES = {
     # Locks
     "host_locked": Sentence(
@@ -49,11 +52,11 @@ SENTENCES = {
     ),
     "maintenance_begun": Sentence("a backup or a drill has started on this host"),
     # Files
-    "not_uploaded": Sentence("{path} does not exist", "Run 'pulumi up', which uploads it"),
-    "not_installed": Sentence("{path} does not exist", "Run 'pulumi up', which installs it"),
+    "not_uploaded": Sentence("{path} does not exist", "Run {up}, which uploads it"),
+    "not_installed": Sentence("{path} does not exist", "Run {up}, which installs it"),
     "file_set_deleted": Sentence(
         "the previous file set does not exist any more",
-        "Restore the previous configuration, then run 'pulumi up'",
+        "Restore the previous configuration, then run {up}",
     ),
     "foreign_file": Sentence(
         "{path} exists, but this program did not create it", f"Move it away{_AGAIN}"
@@ -256,7 +259,12 @@ class Fault:
     def _with_values(self, text: str, *, again: bool = True) -> str:
         typed = typed_command()
         own = {"typed": typed, "again": f", then run {typed} again" if again else ""}
-        return _ValueFormatter().format(text, **{**self.values, **own})
+        return _ValueFormatter().format(text, **{**self.values, **own, "up": quoted_pulumi("up")})
+
+
+def remount_command(mount_point: str) -> str:
+    """Return the command that lets binaries on this file system run until the next boot."""
+    return f"mount -o remount,bind,exec {shlex.quote(mount_point)}"
 
 
 def reported_fault(stderr: str) -> Fault | None:

@@ -14,19 +14,19 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 from typing import Annotated, Literal
 
-from pydantic import AfterValidator, Field
+from pydantic import AfterValidator, BeforeValidator, Field, PlainSerializer
 
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import (
-    PULUMI_UP,
     SUBJECT,
     command_line,
+    pulumi_line,
     quote_arguments,
+    quoted_pulumi,
     typed_command,
     with_cluster_option,
 )
 from etcd_cluster.common.record import Record
-from etcd_cluster.common.stack_names import typed_name
 from etcd_cluster.common.text_layout import (
     numbered_steps,
     paragraphs,
@@ -35,12 +35,23 @@ from etcd_cluster.common.text_layout import (
     with_lines,
     with_period,
 )
-from etcd_cluster.config.namespace import NAMESPACE
-from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.config.namespace import (
+    Place,
+    config_command,
+    copy_shared_text,
+    key_path,
+    parse_key_path,
+)
 
 IN_PROJECT = "in the project directory, run"
 ON_THIS_MACHINE = "on this machine, run"
-GENERATION_KEY = "certificates.authority.generation"
+GENERATION_KEY = ("certificates", "authority", "generation")
+# In JSON, a configuration key is written as for `pulumi config set --path`.
+ConfigKey = Annotated[
+    Place,
+    BeforeValidator(lambda key: parse_key_path(key) if isinstance(key, str) else key),
+    PlainSerializer(key_path),
+]
 
 
 def _names_text(names: Iterable[str]) -> str:
@@ -81,7 +92,7 @@ class Pulumi(Record):
 
     def __str__(self) -> str:
         """Format this step of a fix as an instruction for the user."""
-        return with_commands(IN_PROJECT, f"pulumi {shlex.join(self.arguments)}")
+        return with_commands(IN_PROJECT, pulumi_line(*self.arguments))
 
 
 class Command(Record):
@@ -117,11 +128,12 @@ class Local(Record):
 
 
 class MoveAway(Record):
-    """Move these files and directories out of their place on the hosts, if they exist."""
+    """Move these files and directories out of their place on the hosts."""
 
     action: Literal["move_away"] = "move_away"
     members: tuple[str, ...]
     paths: tuple[str, ...]
+    all_exist: bool = Field(default=False, exclude=True)  # on each of the hosts
 
     def __str__(self) -> str:
         """Format this step of a fix as an instruction for the user."""
@@ -130,7 +142,9 @@ class MoveAway(Record):
 
     @property
     def command(self) -> str:
-        """The shell command that moves the files into a new private directory under /root."""
+        """The shell command that moves the files into root's home directory."""
+        if self.all_exist:
+            return f"mv --backup=numbered {shlex.join(self.paths)} /root/"
         create = "aside=$(mktemp -d /root/etcd-aside.XXXXXX)"
         move = '[ ! -e "$f" ] || mv --backup=numbered "$f" "$aside" || exit'
         return f"{create} && (for f in {shlex.join(self.paths)}; do {move}; done)"
@@ -231,45 +245,53 @@ class FreeSpace(Record):
 
 
 class SetKey(Record):
-    """Write a value into the configuration. `key` is a path, as for `pulumi config set --path`."""
+    """Write a value into the configuration."""
 
     action: Literal["set_key"] = "set_key"
-    key: str
+    key: ConfigKey
     value: str
+    may_be_set: bool = Field(default=False, exclude=True)  # not printed if the key has this value
 
     def __str__(self) -> str:
-        """Format this step of a fix for a cluster whose keys are arguments in a program."""
-        return f"in the program, set the argument `{self.key}` to {self.value}"
+        """Format this step of a fix for a key that no command can set."""
+        if SUBJECT.get().is_in_program:
+            return f"in the program, set the argument `{key_path(self.key)}` to {self.value}"
+        return f"{copy_shared_text(self.key)}, and set `{key_path(self.key)}` to {self.value} there"
 
 
 class RaiseKey(Record):
     """Write a higher value into the configuration."""
 
     action: Literal["raise_key"] = "raise_key"
-    key: str
+    key: ConfigKey
     value: str = Field(default="", exclude=True)  # empty for a counter, which is incremented
 
     def __str__(self) -> str:
         """Format this step of a fix for a counter whose current value is unknown."""
-        return f"add 1 to `{self.key}`"
+        return f"add 1 to `{key_path(self.key)}`"
 
 
 class RemoveKey(Record):
     """Remove a key from the configuration."""
 
     action: Literal["remove_key"] = "remove_key"
-    key: str
+    key: ConfigKey
 
     def __str__(self) -> str:
-        """Format this step of a fix for a cluster whose keys are arguments in a program."""
-        return f"in the program, remove the argument `{self.key}`"
+        """Format this step of a fix for a key that no command can remove."""
+        if SUBJECT.get().is_in_program:
+            return f"in the program, remove the argument `{key_path(self.key)}`"
+        if copy := copy_shared_text(self.key):
+            return f"{copy}, and remove `{key_path(self.key)}` there"
+        project = SUBJECT.get().read_files().project
+        return f"move `{key_path(self.key)}` from {project} into the other stacks that need it"
 
 
 class RevertKeys(Record):
     """Give these keys of the configuration their values from before the change."""
 
     action: Literal["revert_keys"] = "revert_keys"
-    keys: tuple[str, ...] = ()  # none: all keys
+    keys: tuple[ConfigKey, ...] = ()  # none: all keys
     values: tuple[
         SetKey, ...
     ] = ()  # those that are known: after two edits, "previous" is not clear
@@ -278,9 +300,9 @@ class RevertKeys(Record):
         """Format this step of a fix as an instruction for the user."""
         if not self.keys:
             return "restore the previous configuration"
-        keys = " and ".join(f"`{key}`" for key in self.keys)
+        keys = " and ".join(f"`{key_path(key)}`" for key in self.keys)
         text = f"restore the previous {keys} in the configuration"
-        values = " and ".join(f'{one.key} was "{one.value}"' for one in self.values)
+        values = " and ".join(f'{key_path(one.key)} was "{one.value}"' for one in self.values)
         return f"{text} ({values})" if values else text
 
 
@@ -327,7 +349,7 @@ class WriteHostKey(Record):
 
     def __str__(self) -> str:
         """Format this step of a fix as an instruction for the user."""
-        return f"write the new host key into members.{self.member}.host_key"
+        return f"write the new host key into {key_path(('members', self.member, 'host_key'))}"
 
 
 class Wait(Record):
@@ -384,10 +406,11 @@ Action = Annotated[
 ]
 AGAIN = Again()
 UP = Pulumi(arguments=("up",))
+DESTROY = Pulumi(arguments=("destroy",))
 REFRESH = Pulumi(arguments=("refresh",))
-REVOKE_FORMER = SetKey(key="certificates.authority.revoke_former", value="now")
-UNPROTECT = SetKey(key="machine.protect_data", value="false")
-REPLACE_ADOPTED = SetKey(key="adopted_certificates", value="replace")
+REVOKE_FORMER = SetKey(key=("certificates", "authority", "revoke_former"), value="now")
+UNPROTECT = SetKey(key=("machine", "protect_data"), value="false")
+REPLACE_ADOPTED = SetKey(key=("adopted_certificates",), value="replace")
 # For a state in which the preview would end the run before it installs or records anything.
 UP_WITHOUT_PREVIEW = Pulumi(arguments=("up", "--skip-preview"))
 
@@ -410,15 +433,15 @@ Fix = tuple[FixOption, ...]
 
 def rebuild_action(member: str) -> RaiseKey:
     """Return the configuration edit that makes a member leave, and rejoin without its data."""
-    return RaiseKey(key=key_path(("members", member, "rebuild")))
+    return RaiseKey(key=("members", member, "rebuild"))
 
 
-def set_key_actions(key: str, value: object) -> tuple[SetKey, ...]:
+def set_key_actions(key: Place, value: object) -> tuple[SetKey, ...]:
     """Return the edits that give `key` this value. A mapping or a list needs one for each item."""
     if isinstance(value, dict):
-        items = {f"{key}.{name}": item for name, item in value.items()}
+        items = {(*key, name): item for name, item in value.items()}
     elif isinstance(value, list):
-        items = {f"{key}[{index}]": item for index, item in enumerate(value)}
+        items = {(*key, index): item for index, item in enumerate(value)}
     else:
         return (SetKey(key=key, value=value if isinstance(value, str) else json.dumps(value)),)
     return tuple(chain.from_iterable(map(set_key_actions, items, items.values())))
@@ -450,7 +473,7 @@ def mount_fix(member: str, path: str, then: Action) -> Fix:
 
 
 AFTER_THAT_RUN = fix_option(Wait(until="that run ends"), AGAIN)
-CONTINUE_AFTER_PAUSE = fix_option(RemoveKey(key="pause_after"), UP, when="you want to continue")
+CONTINUE_AFTER_PAUSE = fix_option(RemoveKey(key=("pause_after",)), UP, when="you want to continue")
 SKIP_CLIENT_CHECK = revoke_option(
     "these clients may be locked out, or you have checked their files"
 )
@@ -516,7 +539,7 @@ def _combined(repairs: Sequence[FixOption], afterwards: FixOption) -> FixOption:
     steps = [action for repair in repairs for action in repair.actions]
     steps.sort(key=lambda action: (action == AGAIN, action == UP))
     actions = dict.fromkeys([*steps, *afterwards.actions])
-    if UP in actions and typed_command() == PULUMI_UP:
+    if UP in actions and typed_command() == quoted_pulumi("up"):
         actions.pop(AGAIN, None)
     return FixOption(
         when=" and ".join(dict.fromkeys(option.when for option in options if option.when)),
@@ -534,7 +557,7 @@ def _option_text(option: FixOption, *, is_first: bool) -> str:
     actions = [one for one in option.actions if not (isinstance(one, ByHand) and one.is_stated)]
     steps = _steps(actions)
     lead = f"If {option.when}" if option.when else "" if is_first else "Alternatively"
-    reruns = {str(UP): f"run {PULUMI_UP}", str(AGAIN): str(AGAIN)}
+    reruns = {str(UP): f"run {quoted_pulumi('up')}", str(AGAIN): str(AGAIN)}
     match steps:
         case [step, last] if last in reruns:
             first = f"{with_period(step.rstrip())}\nThen" if "\n" in step else f"{step}, then"
@@ -553,10 +576,10 @@ def _steps(actions: Iterable[Action]) -> list[str]:
         previous = steps[-1][0] if steps else ""
         if isinstance(action, Local):
             text, commands = ON_THIS_MACHINE, [action.command]
-        elif isinstance(action, SetKey | RemoveKey) and not SUBJECT.get().is_in_program:
+        elif isinstance(action, SetKey | RemoveKey) and _has_command(action):
             text, commands = IN_PROJECT, [_config_command(action)]
         elif isinstance(action, Pulumi) and previous == IN_PROJECT:
-            text, commands = IN_PROJECT, [_pulumi_command(*action.arguments)]
+            text, commands = IN_PROJECT, [pulumi_line(*action.arguments)]
         else:
             text, commands = str(action), []
         if commands and text == previous:
@@ -569,9 +592,11 @@ def _steps(actions: Iterable[Action]) -> list[str]:
 def _as_key_edits(action: Action) -> list[Action]:
     """Return `action` as SetKey or RemoveKey actions if that is possible, and else unchanged."""
     if isinstance(action, RemoveMembers):
-        return [RemoveKey(key=key_path(("members", name))) for name in action.members]
+        return [RemoveKey(key=("members", name)) for name in action.members]
     if isinstance(action, ByHand) and action.edit:
         return [action.edit]
+    if isinstance(action, SetKey) and action.may_be_set:
+        return [] if SUBJECT.get().read_value(action.key) == action.value else [action]
     if not isinstance(action, RaiseKey):
         return [action]
     if action.value:
@@ -580,18 +605,16 @@ def _as_key_edits(action: Action) -> list[Action]:
     return [SetKey(key=action.key, value=str(int(current) + 1)) if current.isdecimal() else action]
 
 
+def _has_command(edit: SetKey | RemoveKey) -> bool:
+    """Return whether `pulumi config` can make this edit, and changes no other value with it."""
+    subject = SUBJECT.get()
+    if subject.is_in_program:
+        return False
+    is_whole_key = isinstance(edit, SetKey) and len(edit.key) == 1
+    return is_whole_key or edit.key[0] not in subject.read_files().shared_keys
+
+
 def _config_command(edit: SetKey | RemoveKey) -> str:
-    key = f"{NAMESPACE}:{edit.key}"
     if isinstance(edit, RemoveKey):
-        return _pulumi_command("config", "rm", "--path", key)
-    return _pulumi_command("config", "set", "--path", key, edit.value)
-
-
-def _pulumi_command(*arguments: str) -> str:
-    """Return a `pulumi` command line with `--stack` for the stack that the advice is about.
-
-    That stack may differ from the one that is selected in Pulumi.
-    """
-    if stack := SUBJECT.get().stack:
-        arguments += ("--stack", typed_name(stack))
-    return f"pulumi {shlex.join(arguments)}"
+        return config_command("rm", edit.key)
+    return config_command("set", edit.key, edit.value)

@@ -18,13 +18,14 @@ from etcd_cluster.cli.shared.ending import CommandRun, end_with_verdict, failure
 from etcd_cluster.cli.shared.failures import separate_progress_from_errors
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.imports import without_garbage_collection
-from etcd_cluster.common.invocation import PROGRAM, TYPED_COMMAND, typed_command
+from etcd_cluster.common.invocation import PROGRAM, SUBJECT, TYPED_COMMAND, typed_command
 from etcd_cluster.common.text_layout import escape_controls
 from etcd_cluster.local.detach import detach
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.local.terminal import is_terminal
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.selected_stack import read_selected_stack
+from etcd_cluster.stack.stack_files import stack_subject
 
 
 def main() -> int:
@@ -92,6 +93,7 @@ def _run_command(command: Subcommand[Any], options: CommandOptions, run: Command
 
 
 def _run_on_stack(command: Subcommand[Any], options: CommandOptions) -> Answer:
+    SUBJECT.set(stack_subject(options.stack))
     if not options.reads_stack_once:
         return command.action(options, "")
     # Slow to import, and the commands of `pulumi up` do not need it.

@@ -22,14 +22,13 @@ from etcd_cluster.cli.shared.declaration import (
     Unfinished,
 )
 from etcd_cluster.cli.shared.destroy_checks import (
-    AGAIN,
     check_cluster,
     read_state,
     warn_not_checked,
 )
 from etcd_cluster.cli.shared.diagnostics import warn
 from etcd_cluster.common.command import Answer, CommandOptions
-from etcd_cluster.common.invocation import SUBJECT, Subject
+from etcd_cluster.common.invocation import SUBJECT, quoted_pulumi
 from etcd_cluster.common.text_layout import numbered_steps, paragraphs, with_commands
 from etcd_cluster.hypervisors.drift import leftovers
 from etcd_cluster.hypervisors.live import LiveVm, read_vms
@@ -42,6 +41,7 @@ from etcd_cluster.stack.client_directories import (
 )
 from etcd_cluster.stack.clusters import RecordedCluster, recorded_clusters
 from etcd_cluster.stack.folders import Folders
+from etcd_cluster.stack.stack_files import stack_subject
 from etcd_cluster.stack.vms import recorded_domains
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.recorded import REMOVAL, rollout_output
@@ -72,7 +72,7 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
     if refusal := version.version_refusal(options.name, options.recorded_by):
         raise refusal
     _import_later_commands()
-    SUBJECT.set(Subject(stack=options.name))
+    SUBJECT.set(stack_subject(options.name))
     files = _read_input()
     cluster = _read_cluster(options.name, files)
     if cluster:
@@ -85,7 +85,7 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
     except OSError as error:
         raise OperationError(
             f"{error.filename} cannot be deleted on this machine: {error.strerror}.\n"
-            f"Fix this, {AGAIN}"
+            f"Fix this, then run {quoted_pulumi('destroy')} again"
         ) from None
     delivered = rollout_output(cluster.resources, cluster.name).client_hosts if cluster else None
     if places := own_places(files.places, delivered):
@@ -146,7 +146,7 @@ def _import_later_commands() -> None:
             import_module(f"etcd_cluster.{module}")
     except ImportError as error:
         install = with_commands("in the project directory, run", "pulumi install")
-        fix = numbered_steps("To fix this", [install, "run 'pulumi destroy' again"])
+        fix = numbered_steps("To fix this", [install, f"run {quoted_pulumi('destroy')} again"])
         problem = f"the installation in {sys.prefix} is not complete: {error}."
         raise OperationError(paragraphs([problem, fix])) from None
 
@@ -157,7 +157,7 @@ def _read_input() -> ClientFiles:
         return ClientFiles.model_validate_json(stdin)
     except ValidationError:
         raise InvalidInputError(
-            "only Pulumi has the input of this command. Run 'pulumi destroy'"
+            f"only Pulumi has the input of this command. Run {quoted_pulumi('destroy')}"
         ) from None
 
 

@@ -23,7 +23,12 @@ from etcd_cluster.cli.shared.declaration import (
 )
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.common.invocation import CLUSTER_OPTION, SUBJECT, Subject
+from etcd_cluster.common.invocation import (
+    CLUSTER_OPTION,
+    SUBJECT,
+    pulumi_line,
+    quoted_pulumi,
+)
 from etcd_cluster.common.quantities import format_size, parse_size
 from etcd_cluster.common.stack_names import in_one_organization, is_outputs_file
 from etcd_cluster.config.files import LocalFiles
@@ -114,7 +119,7 @@ def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
     print_progress(
         f"{path.name} was changed.\n"
         "To see what this changes in the cluster, run in the project directory:\n"
-        f"  pulumi preview --stack {shlex.quote(stack)}"
+        f"  {pulumi_line('preview')}"
     )
     _warn_of_lower_quota(configuration, changes)
     for reason in reasons_to_wait:
@@ -171,8 +176,8 @@ def _advise_on_arguments(
     actions = argument_changes(running, running_values(source_history), image=options.image)
     if not actions:
         return Answer("{}" if options.json else f"nothing to promote: {own.name} runs these values")
-    preview = Pulumi(arguments=("preview", "--stack", stack))
-    SUBJECT.set(Subject(stack=stack, is_in_program=True))
+    preview = Pulumi(arguments=("preview",))
+    SUBJECT.set(SUBJECT.get()._replace(is_in_program=True))
     raise RefusalError(
         f"no file was changed, because the keys of {own.name} are arguments in the program.",
         fix_option(*actions, preview, note="Skip the keys in promotion.except."),
@@ -192,7 +197,7 @@ def _parse_promotion(stack: str, configuration: Mapping[str, object]) -> Promoti
     except ValidationError:
         raise OperationError(
             f"promotion is not valid in the configuration of {stack}: "
-            "'pulumi preview' prints the errors"
+            f"{quoted_pulumi('preview')} prints the errors"
         ) from None
 
 

@@ -1,4 +1,4 @@
-"""Formats `etcd-cluster` command lines and references to the manual for use in messages."""
+"""Formats the command lines of `etcd-cluster` and `pulumi`, and references to the manual."""
 
 import shlex
 from collections.abc import Callable, Sequence
@@ -10,7 +10,18 @@ from etcd_cluster.common.urls import hide_secrets_in_text
 
 PROGRAM = "etcd-cluster"
 CLUSTER_OPTION = "--cluster"
-PULUMI_UP = "'pulumi up'"
+WITHOUT_STACK = {"login"}  # these commands of Pulumi have no --stack
+WITH_CONFIG_FILE = {"config", "destroy", "preview", "refresh", "up"}
+
+
+class StackFiles(NamedTuple):
+    """The files that contain the configuration of a stack."""
+
+    own: str = ""  # the stack's file
+    is_chosen: bool = False  # it was named with --config-file
+    project: str = ""  # Pulumi.yaml
+    # The top-level keys that only Pulumi.yaml sets. A key in `own` would hide all values below one.
+    shared_keys: frozenset[str] = frozenset()
 
 
 class Subject(NamedTuple):
@@ -19,7 +30,9 @@ class Subject(NamedTuple):
     cluster_option: str = ""  # the value of --cluster, if commands need it
     stack: str = ""
     is_in_program: bool = False  # its configuration keys are arguments in a Pulumi program
-    read_value: Callable[[str], str] = lambda _: ""  # of a configuration key; "" if it is unknown
+    # Returns the value of a configuration key, or "" if it is unknown.
+    read_value: Callable[[tuple[str | int, ...]], str] = lambda _: ""
+    read_files: Callable[[], StackFiles] = StackFiles
 
 
 # Kept here so that it need not be passed around. A command sets it after reading its input, and a
@@ -50,6 +63,25 @@ def command_line(verb: str, stack: str, *arguments: str) -> str:
     """
     words = (PROGRAM, verb, *with_cluster_option(arguments), "--stack", typed_name(stack))
     return quote_arguments(words)
+
+
+def pulumi_line(*arguments: str, stack: str = "") -> str:
+    """Return the `pulumi` command line for `stack`, by default the one that the advice is about.
+
+    Always use this function: the user may have selected another stack.
+    """
+    subject, options = Subject(stack=stack) if stack else SUBJECT.get(), []
+    if subject.stack and arguments[0] not in WITHOUT_STACK:
+        options += ["--stack", typed_name(subject.stack)]
+    if arguments[0] in WITH_CONFIG_FILE and subject.read_files().is_chosen:
+        options += ["--config-file", subject.read_files().own]
+    end = arguments.index("--") if "--" in arguments else len(arguments)
+    return f"pulumi {shlex.join([*arguments[:end], *options, *arguments[end:]])}"
+
+
+def quoted_pulumi(*arguments: str, stack: str = "") -> str:
+    """Return a `pulumi_line` in quotes, for use in a sentence."""
+    return f"'{pulumi_line(*arguments, stack=stack)}'"
 
 
 def quote_arguments(arguments: Sequence[str]) -> str:

@@ -4,8 +4,9 @@ import json
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict, dataclass
 
+from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.config.schema import Configuration
-from etcd_cluster.config.schema_walk import Mark, Place, key_path, marks_at
+from etcd_cluster.config.schema_walk import Mark, marks_at
 from etcd_cluster.config.values import GROUP, UNSET, ConfiguredValue, Values, model_values
 from etcd_cluster.environments.history import History, running_values
 from etcd_cluster.environments.values import NOT_SET, PROFILE_KEYS, SETTINGS, release_version

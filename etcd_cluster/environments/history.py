@@ -8,6 +8,7 @@ from datetime import UTC, datetime
 from typing import NamedTuple
 
 from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.stack_names import is_outputs_file
 from etcd_cluster.environments.values import DEFAULT
 from etcd_cluster.state.recorded import LastRun
@@ -39,15 +40,15 @@ def history_from_outputs(stack: str, last: LastRun) -> History:
         raise OperationError(
             f"the file {stack} does not have a valid output {OUTPUT}; "
             f"export the attribute {OUTPUT} under this name if its program uses Cluster, "
-            "run 'pulumi up' for its stack, then write the file again"
+            f"run {quoted_pulumi('up', stack='ITS_STACK')}, then write the file again"
         )
     if last.cluster_id:
         raise OperationError(
             f"{stack} does not have the output {OUTPUT}, "
             "because an earlier version of this program changed it last; "
-            f"run 'pulumi up' for {stack}"
+            f"run {quoted_pulumi('up', stack=stack)}"
         )
-    raise OperationError(f"{stack} has no cluster; run 'pulumi up' for {stack}")
+    raise OperationError(f"{stack} has no cluster; run {quoted_pulumi('up', stack=stack)}")
 
 
 def _is_valid(history: History) -> bool:

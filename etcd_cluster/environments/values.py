@@ -6,8 +6,8 @@ from urllib.parse import urlsplit
 from pydantic import BaseModel
 
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.profile import PROFILE_VALUES
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import ClusterSpec, ImageSpec
 from etcd_cluster.config.values import model_values
 from etcd_cluster.etcd.settings import Settings

@@ -81,7 +81,7 @@ def check_image(spec: ClusterSpec, image: ImageFacts) -> Iterator[Finding]:
         yield error("image", f"the image is {image.kind.words}", fix)
     if image.root_disk > spec.machine.root_disk:
         found = f"the image needs a disk of {image.root_disk} GiB, not {spec.machine.root_disk} GiB"
-        larger = SetKey(key="machine.root_disk", value=f"{image.root_disk}GiB")
+        larger = SetKey(key=("machine", "root_disk"), value=f"{image.root_disk}GiB")
         yield error("image", found, str(fix_option(larger)))
     name = spec.vm_image.source.partition("?")[0].rpartition("/")[2]
     for pattern, problem in NAMES.items():

@@ -6,6 +6,7 @@ from etcd_cluster.advice.fixes import SetKey, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import paragraphs, with_commands, with_period
 from etcd_cluster.common.units import MIB, size_text
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.hypervisors.facts import ARCHITECTURE
 from etcd_cluster.hypervisors.image_checks import ImageFacts
 from etcd_cluster.hypervisors.virsh import virsh_line
@@ -27,7 +28,7 @@ def check_accelerator(work: HypervisorWork) -> Iterator[Finding]:
     elif not facts.accelerators:
         yield error("programs", "it has no QEMU", "install qemu-system-x86 or qemu-kvm there")
     elif work.spec.accelerator == "kvm":
-        emulate = SetKey(key=f"{work.key}.accelerator", value="qemu")
+        emulate = SetKey(key=work.key("accelerator"), value="qemu")
         trial = fix_option(emulate, when="this is a trial, which may be many times slower")
         fix = f"turn on virtualisation in its firmware, or nested virtualisation in a VM.\n{trial}"
         yield error("kvm", "it has no KVM", fix)
@@ -102,9 +103,9 @@ def check_nftables(work: HypervisorWork, image: ImageFacts) -> Iterator[Finding]
     key = "gateway" if work.spec.nameservers else "nameservers"
     found = f"its VMs cannot install nftables without {key}"
     own_addresses = work.network.addresses if work.network else ()
-    edit = f"set {work.key}.{key}"
+    edit = f"set {key_path(work.key(key))}"
     if own_addresses:
-        path = f"{work.key}.gateway" if key == "gateway" else f"{work.key}.nameservers[0]"
+        path = work.key("gateway") if key == "gateway" else work.key("nameservers", 0)
         edit = str(fix_option(SetKey(key=path, value=str(own_addresses[0].interface.ip))))
     other_image = f"Or use an image with nftables, as {manual_page('vms')} shows"
     fix = paragraphs([with_period(edit), other_image])

@@ -9,6 +9,7 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.config.hosts import HypervisorSpec
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.hypervisors import reservations
 from etcd_cluster.hypervisors.facts import VirtualNetwork
 from etcd_cluster.hypervisors.virsh import remote_host, virsh_line
@@ -65,7 +66,7 @@ def _check_bridge(work: HypervisorWork, bridge: str) -> Iterator[Finding]:
         )
     elif exists is False:
         fix = (
-            f"create this bridge, or correct {work.key}.bridge. "
+            f"create this bridge, or correct {key_path(work.key('bridge'))}. "
             "If only libvirt does not see it, add network to preflight.skip"
         )
         level = warning if work.is_established else error  # netcf does not see every bridge
@@ -76,9 +77,9 @@ def _check_subnet(work: HypervisorWork, network: VirtualNetwork) -> Iterator[Fin
     spec = work.spec
     interfaces = [own.interface for own in network.addresses]
     own = next((one for one in interfaces if one.network.overlaps(spec.subnet)), interfaces[0])
-    gateway = SetKey(key=f"{work.key}.gateway", value=str(own.ip))
+    gateway = SetKey(key=work.key("gateway"), value=str(own.ip))
     if any(member.address not in own.network for member in work.created.values()):
-        subnet = SetKey(key=f"{work.key}.subnet", value=str(own.network))
+        subnet = SetKey(key=work.key("subnet"), value=str(own.network))
         fix = fix_option(subnet, gateway, note="Then give its members addresses in this subnet.")
         found = f"{network.title} has the subnet {own.network}, not {spec.subnet}"
         yield error("network", found, str(fix))
@@ -90,7 +91,7 @@ def _check_subnet(work: HypervisorWork, network: VirtualNetwork) -> Iterator[Fin
 def _check_address(work: HypervisorWork, network: VirtualNetwork, name: str) -> Iterator[Finding]:
     own = work.reservation(name)
     subject = f"{own.address}, the address of {name}, is"
-    fix = f"write another address into members.{name}.address"
+    fix = f"write another address into {key_path(('members', name, 'address'))}"
     if any(one.interface.ip == own.address for one in network.addresses):
         yield error("address", f"{subject} that of the hypervisor", fix)
     for found in network.reservations:
@@ -110,7 +111,10 @@ def check_reach(work: HypervisorWork) -> Iterator[Finding]:
     if network is None or not network.is_closed or work.is_established:
         return
     if remote_host(spec.uri) and not (spec.jump or spec.proxy_command):
-        fix = f"set {work.key}.jump to the hypervisor itself, as {manual_page('vms')} shows"
+        fix = (
+            f"set {key_path(work.key('jump'))} to the hypervisor itself, "
+            f"as {manual_page('vms')} shows"
+        )
         found = f"this machine cannot reach VMs in {network.title}"
         yield error("nat", found, f"{fix}. {HAS_ROUTE}")
     if len(work.cluster.vm_members) < len(work.cluster.members):
@@ -124,7 +128,10 @@ def check_forwarding(work: HypervisorWork) -> Iterator[Finding]:
     if network is None or work.is_established:
         return
     title, host = network.title, remote_host(spec.uri)
-    use_bridge = f"set {work.key}.bridge to a bridge of the hypervisor, and remove its `network`"
+    use_bridge = (
+        f"set {key_path(work.key('bridge'))} to a bridge of the hypervisor, "
+        "and remove its `network`"
+    )
     is_via_hypervisor = (
         str(spec.jump.address) == host if spec.jump else not (host or spec.proxy_command)
     )

@@ -9,6 +9,7 @@ import shutil
 from importlib import metadata
 from pathlib import Path
 
+from etcd_cluster.common.sdk_parts import SdkPart
 from etcd_cluster.local.processes import detached_process
 
 PROGRAM = "pulumi-resource-libvirt"
@@ -31,14 +32,16 @@ async def plugin_error(program: str, uri: str) -> str:
     """Return why Pulumi's libvirt plugin cannot connect to `uri`, or "" if it can."""
     # The SDK is slow to import, and only runs that create VMs need it here.
     import grpc  # noqa: PLC0415
-    from pulumi.runtime.proto import provider_pb2, provider_pb2_grpc  # noqa: PLC0415
 
-    request = provider_pb2.ConfigureRequest(variables={"libvirt:config:uri": uri})
+    request_class, stub = SdkPart.CONFIGURE_REQUEST.optional(), SdkPart.PROVIDER_STUB.optional()
+    if not request_class or not stub:
+        return ""  # Pulumi then reports the error itself, before it creates a VM
+    request = request_class(variables={"libvirt:config:uri": uri})
     request.args.update({"uri": uri})
 
     def configure(port: int) -> None:
         with grpc.insecure_channel(f"127.0.0.1:{port}", [("grpc.enable_http_proxy", 0)]) as channel:
-            provider_pb2_grpc.ResourceProviderStub(channel).Configure(request, timeout=SECONDS)
+            stub(channel).Configure(request, timeout=SECONDS)
 
     try:
         # The argument is the address of the engine, which the plugin needs only for its log.

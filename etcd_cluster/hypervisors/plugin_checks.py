@@ -6,6 +6,7 @@ The messages and their causes are in libvirt/uri of terraform-provider-libvirt 0
 from collections.abc import Iterator
 from urllib.parse import parse_qs, urlsplit
 
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.hypervisors.virsh import is_over_ssh
 from etcd_cluster.hypervisors.work import HypervisorWork
@@ -65,7 +66,9 @@ def check_plugin(work: HypervisorWork, plugin_error: str | None) -> Iterator[Fin
     place = urlsplit(work.spec.uri)
     if plugin_error is None:
         found = "the connection of Pulumi's libvirt plugin was not checked: it is not installed"
-        yield warning("plugin", found, "run 'pulumi preview', which installs and checks it")
+        yield warning(
+            "plugin", found, f"run {quoted_pulumi('preview')}, which installs and checks it"
+        )
     elif plugin_error:
         found = f"virsh connects, but Pulumi's libvirt plugin does not ({plugin_error})"
         yield error("plugin", found, _fix(work.spec.uri, plugin_error))

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember
+from etcd_cluster.config.namespace import Place
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.hypervisors.facts import DhcpHost, HypervisorFacts, VirtualNetwork
 from etcd_cluster.hypervisors.reservations import own_reservation
@@ -39,10 +40,9 @@ class HypervisorWork:
         """The hypervisor's configuration."""
         return self.cluster.hypervisors[self.name]
 
-    @property
-    def key(self) -> str:
-        """The hypervisor's path in the configuration: `hypervisors.NAME`."""
-        return f"hypervisors.{self.name}"
+    def key(self, *below: str | int) -> Place:
+        """Return a configuration key of this hypervisor."""
+        return ("hypervisors", self.name, *below)
 
     @property
     def network(self) -> VirtualNetwork | None:

@@ -76,7 +76,7 @@ def refuse_full_cluster(
     quota = desired.preflight.quota
     if not quota or size < quota:
         return None
-    larger = SetKey(key="settings.quota", value=roomy_size_text(size))
+    larger = SetKey(key=("settings", "quota"), value=roomy_size_text(size))
     free_space = Command(arguments=("free-space",), stack=desired.stack)
     return Refusal(
         problem=f"with these keys, the database can grow to {size_text(size)}, "

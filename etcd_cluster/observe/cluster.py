@@ -3,7 +3,7 @@
 import asyncio
 from urllib.parse import urlsplit
 
-from etcd_cluster.advice.errors import ScriptError, UnreachableError
+from etcd_cluster.advice.errors import LOGIN_WORKED, ScriptError, UnreachableError
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe.parse import parse_host
 from etcd_cluster.ssh import etcdctl
@@ -40,7 +40,10 @@ async def _observe_within(
         async with asyncio.timeout(seconds):
             return await _observe_host(name, desired, hosts)
     except TimeoutError:
-        return Unreachable(name=name, reason=f"it has not answered within {seconds:g} s", slow=True)
+        reason = f"it has not answered within {seconds:g} s"
+        if has_login := hosts.is_logged_in(name):
+            reason = f"{LOGIN_WORKED} 'observe' did not end within {seconds:g} s"
+        return Unreachable(name=name, reason=reason, slow=True, has_login=has_login)
 
 
 async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHost | Unreachable:
@@ -71,6 +74,7 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
             name=name,
             reason=error.reason,
             refused=error.refused,
+            has_login=error.is_slow,
             has_other_host_key=error.has_other_host_key,
         )
     except ScriptError as error:

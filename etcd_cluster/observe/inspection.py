@@ -53,6 +53,7 @@ def parse_inspection(printed: str) -> Inspection:
         quota=next(map(int, quotas), None),
         certificates=_parse_certificates(values["certificate"]),
         changed=tuple(sorted(values["changed"])),
+        deleted=tuple(values["deleted"]),
         other_edits=tuple(values["edited"]),
         held=next(iter(values["held"]), ""),
         denied="denied" in values["authentication"],

@@ -5,7 +5,8 @@ Each test opens a new connection, because a firewall may allow only established 
 
 import asyncio
 from collections.abc import Collection
-from itertools import chain, permutations
+from itertools import chain, permutations, product
+from urllib.parse import urlsplit
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
 from etcd_cluster.common.copies import copy_with
@@ -16,9 +17,11 @@ from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import is_down
 from etcd_cluster.state.member_list import listed_entry, running_members
 from etcd_cluster.state.observed import BrokenLink, Observation
+from etcd_cluster.state.rebuilds import is_rebuild_due
 
 Route = tuple[str, str]  # from the first member to the second
 FRESH_SECONDS = 2.0  # how long a successful test of all links stays valid
+WATCH_SECONDS = 2  # TCP repeats a dropped first packet after one second
 
 
 async def with_links(observation: Observation, desired: Desired, hosts: Hosts) -> Observation:
@@ -29,16 +32,25 @@ async def with_links(observation: Observation, desired: Desired, hosts: Hosts) -
     ):
         return observation
     everyone, desired = await _with_departed_voters(observation, desired, hosts)
-    routes = _expected_routes(everyone, desired)
-    failed, untried = await _try_routes(routes, desired, hosts, handshake=True)
+    joining = _joining_routes(observation, desired)
+    routes = _expected_routes(everyone, desired) | joining
+    closed = observation.reached.keys() - observation.statuses.keys()
+    failed, untried = await _try_routes(routes, desired, hosts, handshake=True, closed=closed)
+    strangers: dict[str, tuple[str, ...]] = {}
     if failed:  # a member may have stopped or restarted since the observation
         ends = tuple(map(desired.target, sorted(set(chain(*failed)))))
         now = await observe(copy_with(desired, members=ends), hosts)
-        failed &= _expected_routes(now, desired)
-        failed, undecided = await _try_routes(failed, desired, hosts, handshake=False)
+        failed &= _expected_routes(now, desired) | joining
+        closed = now.reached.keys() - now.statuses.keys()
+        strangers, (failed, undecided) = await asyncio.gather(
+            _watch_sources({target for _, target in failed}, observation, desired, hosts),
+            _try_routes(failed, desired, hosts, handshake=False, closed=closed),
+        )
         untried |= undecided
     links = tuple(
-        BrokenLink(source=source, target=target, port=desired.peer_port)
+        BrokenLink(
+            source=source, target=target, port=desired.peer_port, strangers=strangers[target]
+        )
         for source, target in sorted(failed)
     )
     return copy_with(observation, broken_links=links).with_failures("links", untried)
@@ -129,6 +141,49 @@ def _expected_routes(observation: Observation, desired: Desired) -> set[Route]:
     }
 
 
+def _joining_routes(observation: Observation, desired: Desired) -> set[Route]:
+    """Return the routes between the serving members and those that are due to join or rejoin.
+
+    A route counts as soon as the firewall of its target lists the source.
+    """
+    joining = [
+        host
+        for host in observation.hosts
+        if host.name in desired.names and not host.has_quorum
+        if not host.data
+        or is_rebuild_due(host, desired)
+        or not listed_entry(observation, desired, host.name)
+    ]
+    return {
+        (source.name, target.name)
+        for pair in product(joining, observation.hosts_with_quorum)
+        for source, target in permutations(pair)
+        if source.name in target.peers
+    }
+
+
+async def _watch_sources(
+    names: Collection[str], observation: Observation, desired: Desired, hosts: Hosts
+) -> dict[str, tuple[str, ...]]:
+    """Return for each host the addresses of no member from which its peer port gets connections."""
+    known = {member.address for member in (*desired.members, *desired.departed)}
+    known.update(urlsplit(entry.peer_url).hostname or "" for entry in observation.member_list)
+
+    async def watch(name: str) -> tuple[str, tuple[str, ...]]:
+        values = {
+            "PORT": str(desired.peer_port),
+            "FAMILY": "ip6" if ":" in desired.target(name).address else "ip",
+            "SECONDS_EACH": str(WATCH_SECONDS),
+        }
+        try:
+            printed = await hosts.run(name, Script("watch_sources", values), desired.limits.observe)
+        except (UnreachableError, ScriptError):
+            return name, ()  # the link is reported without this detail
+        return name, tuple(sorted(set(printed.split()) - known))
+
+    return dict(await asyncio.gather(*map(watch, names)))
+
+
 async def _try_routes(
     routes: Collection[Route],
     desired: Desired,
@@ -136,8 +191,12 @@ async def _try_routes(
     *,
     handshake: bool,
     plane: str = "peer",
+    closed: Collection[str] = (),
 ) -> tuple[set[Route], dict[str, str]]:
-    """Test TCP routes. Return the failed ones, and the error of each host that could not test."""
+    """Test TCP routes. Return the failed ones, and the error of each host that could not test.
+
+    The hosts in `closed` run no etcd, so a refused connection proves the route.
+    """
     untried: dict[str, str] = {}
     port = desired.peer_port if plane == "peer" else desired.client_port
 
@@ -149,6 +208,7 @@ async def _try_routes(
         }
         values = {
             "TARGETS": " ".join(by_endpoint),
+            "CLOSED": " ".join(one for one, route in by_endpoint.items() if route[1] in closed),
             "PLANE": plane,
             "HANDSHAKE": "yes" if handshake else "",
             "SECONDS_EACH": str(request_seconds(desired)),

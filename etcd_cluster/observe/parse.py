@@ -86,6 +86,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         rebuild=values["rebuild"],
         unmounted=values["unmounted"],
         read_only=values["read_only"],
+        noexec=values["noexec"],
         reset_directory=values["reset_directory"],
         missing=tuple(values["missing"].splitlines()),
         has_wrong_owner=bool(values["wrong_owner"]),

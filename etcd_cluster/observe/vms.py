@@ -47,7 +47,7 @@ async def with_vm_states(observation: Observation, desired: Desired) -> Observat
     names = [
         host.name
         for host in observation.unreachable
-        if host.name in on_vms and not (host.refused or host.has_run_script or host.vm)
+        if host.name in on_vms and not (host.has_answered or host.vm)
     ]
     if not names:
         return observation

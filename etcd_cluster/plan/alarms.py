@@ -71,7 +71,7 @@ def refuse_pause_in_alarm(
     return refusals.refusal(
         "etcd reports an alarm, and accepts no writes until the change has reached all members. "
         f"But with pause_after, {refusals.comma_list(paused)} would wait.",
-        fix_option(RemoveKey(key="pause_after"), UP),
+        fix_option(RemoveKey(key=("pause_after",)), UP),
     )
 
 

@@ -19,7 +19,7 @@ from etcd_cluster.state.observed import Observation, ObservedHost
 from etcd_cluster.state.unreachable import (
     bring_back_option,
     fix_before_new_cluster,
-    replace_lost_fix,
+    options_if_still_away,
 )
 
 
@@ -69,7 +69,7 @@ def finish_bootstrap(observation: Observation, desired: Desired) -> Plan | Refus
 def _options_to_reach_all(observation: Observation, desired: Desired) -> Fix:
     return (
         bring_back_option(observation, desired),
-        *replace_lost_fix(desired, observation.why_unreachable),
+        *options_if_still_away(observation, desired, observation.why_unreachable),
     )
 
 

@@ -38,7 +38,7 @@ def _removal_actions(host: ObservedHost) -> list[Action]:
         command = f"sed -i --follow-symlinks '/force.new.cluster/Id' {shlex.join(others)}"
         actions.append(OnHost(members=(host.name,), command=command))
     if units:
-        actions.append(MoveAway(members=(host.name,), paths=units))
+        actions.append(MoveAway(members=(host.name,), paths=units, all_exist=True))
         actions.append(OnHost(members=(host.name,), command="systemctl daemon-reload"))
     return actions
 

@@ -9,6 +9,7 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.steps import (
     AddLearner,
+    ArchiveData,
     Interruption,
     MoveLeader,
     Plan,
@@ -31,12 +32,15 @@ from etcd_cluster.state.links import (
 )
 from etcd_cluster.state.observed import Observation
 
+CANNOT_JOIN = "{} is not removed or added, because it could not reach all members afterwards"
+STEPS_WITH_LINKS = (AddLearner, Interruption, MoveLeader, WaitHealthy)
+
 
 def needs_links(planned: Plan | Refusal) -> bool:
     """Return whether broken connections between members could affect this plan or refusal."""
     if isinstance(planned, Refusal):
         return bool(planned.issues)
-    return any(isinstance(step, Interruption | MoveLeader | WaitHealthy) for step in planned)
+    return any(isinstance(step, STEPS_WITH_LINKS) for step in planned)
 
 
 def unless_links_block(planned: Plan | Refusal, observation: Observation) -> Plan | Refusal:
@@ -52,6 +56,13 @@ def unless_links_block(planned: Plan | Refusal, observation: Observation) -> Pla
     for step in planned:
         if blocked := _refuse_useless_wait(step, observation):
             return blocked
+        is_joining = isinstance(step, RemoveMember | ArchiveData | AddLearner)
+        if (
+            is_joining
+            and (name := step.members[0]) in joining
+            and unlinked_members(observation, name)
+        ):
+            return _refusal(CANNOT_JOIN.format(name), observation)
         if _is_repair(step, observation):
             break
         if isinstance(step, MoveLeader):
@@ -64,6 +75,13 @@ def unless_links_block(planned: Plan | Refusal, observation: Observation) -> Pla
             if not returns:
                 observation = _without_links_of(name, observation)
     return planned
+
+
+def refuse_translated_links(name: str, observation: Observation) -> Refusal | None:
+    """Return a refusal to rebuild the member if source NAT breaks one of its links."""
+    own = [link for link in observation.broken_links if name in {link.source, link.target}]
+    is_translated = any(link.strangers for link in own)
+    return _refusal(CANNOT_JOIN.format(name), observation) if is_translated else None
 
 
 def _without_links_of(name: str, observation: Observation) -> Observation:

@@ -37,10 +37,12 @@ from etcd_cluster.state.observed import Observation, ObservedHost
 def restore_options(observation: Observation, desired: Desired) -> Fix:
     """Return the fix options that restore a cluster after a permanent loss of quorum.
 
-    Return () if the cluster has quorum or never existed, or if a majority of the members still has
-    its data and lacks only valid certificates or running VMs. A restore can lose data, so callers
-    must list these options after the option that brings a majority of the members back.
+    Return () if the cluster has quorum or never existed, if a host is only slow, or if a majority
+    of the members still has its data and lacks only valid certificates or running VMs. A restore
+    can lose data, so callers must list these options after the one that brings a majority back.
     """
+    if observation.slow_hosts:
+        return ()
     has_existed = desired.known_cluster or observation.has_member_files
     if observation.has_quorum or not has_existed or _can_vms_bring_quorum(observation, desired):
         return ()

@@ -7,6 +7,7 @@ from pydantic import Field
 
 from etcd_cluster.advice.fixes import (
     AGAIN,
+    DESTROY,
     UP,
     Action,
     ByHand,
@@ -17,7 +18,6 @@ from etcd_cluster.advice.fixes import (
     FixOption,
     MoveAway,
     OnHost,
-    Pulumi,
     RaiseKey,
     RemoveMembers,
     RevertKeys,
@@ -27,11 +27,13 @@ from etcd_cluster.advice.fixes import (
 )
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.invocation import manual_page, pulumi_line, quoted_pulumi
 from etcd_cluster.common.text_layout import with_commands
+from etcd_cluster.config.namespace import Place
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.plan.steps import Refusal
+from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import repair_action
 from etcd_cluster.state.mixups import mixup_fix
 from etcd_cluster.state.observed import Observation, ObservedHost, Unreachable
@@ -47,8 +49,7 @@ LOCAL_SNAPSHOT = "./etcd.db"  # its copy on this machine
 RECOVERY_PAGE = manual_page("recovery")
 
 FOREIGN = "belongs to a cluster that another stack bootstrapped, so this host is not changed"
-DESTROY = Pulumi(arguments=("destroy",))
-PREVIOUS_MEMBERS = RevertKeys(keys=("members",))
+PREVIOUS_MEMBERS = RevertKeys(keys=(("members",),))
 # Do this before the cluster stops: with a different password, the next run cannot use the backup
 # store and starts no member.
 KEEP_PASSWORD = ByHand(
@@ -134,7 +135,7 @@ def other_cluster(cluster_id: str, known_cluster: str) -> Refusal:
         f"but the hosts belong to another cluster, {cluster_id}.",
         _correct_addresses_option(),
         fix_option(
-            SetKey(key="restored_cluster", value=cluster_id),
+            SetKey(key=("restored_cluster",), value=cluster_id),
             UP,
             when="you restored the cluster from a snapshot",
         ),
@@ -167,7 +168,9 @@ def foreign_cluster(
 
     `left_out` lists the members of that cluster that are not in the configuration.
     """
-    words = with_commands("in the project directory, run", "pulumi stack import --file COPY")
+    words = with_commands(
+        "in the project directory, run", pulumi_line("stack", "import", "--file", "COPY")
+    )
     import_copy = ByHand(task="import_state", words=words)
     destroy = ByHand(task="destroy_other_stack", words="destroy its stack")
     return refusal(
@@ -275,7 +278,9 @@ def foreign_data(names: Iterable[str]) -> Refusal:
     return refusal(
         f"{DATA} on {comma_list(members)} was not created by this program.",
         fix_option(
-            MoveAway(members=members, paths=(DATA,)), AGAIN, when="you do not need this data"
+            MoveAway(members=members, paths=(DATA,), all_exist=True),
+            AGAIN,
+            when="you do not need this data",
         ),
     )
 
@@ -388,8 +393,9 @@ def renamed_members(pairs: Iterable[str]) -> Refusal:
         fix_option(
             PREVIOUS_MEMBERS,
             UP,
-            note="To rename a member, remove it from the configuration and run 'pulumi up', "
-            "then add its host with the new name and run 'pulumi up' again. "
+            note="To rename a member, "
+            f"remove it from the configuration and run {quoted_pulumi('up')}, "
+            f"then add its host with the new name and run {quoted_pulumi('up')} again. "
             "In between, an even number of members needs even_size in the list `allow`.",
         ),
     )
@@ -411,21 +417,23 @@ def mixed_up_hosts(hosts: Collection[Unreachable]) -> Refusal | None:
     return refusal(f"{reasons}.", *mixup_fix(host.name for host in hosts))
 
 
-def moved_members(listed_urls: Mapping[str, str]) -> Refusal:
+def moved_members(listed_urls: Mapping[str, str], desired: Desired) -> Refusal:
     """Return the refusal for members whose address or peer port was edited."""
     urls = "; ".join(f"{name} at {url}" for name, url in sorted(listed_urls.items()))
-    values = {}
+    values: dict[Place, str] = {}
     for name, url in sorted(listed_urls.items()):
-        values[f"members.{name}.address"] = str(urlsplit(url).hostname)
-    values["ports.peer"] = str(urlsplit(min(listed_urls.values())).port)
+        if urlsplit(url).hostname != desired.member(name).address:
+            values["members", name, "address"] = str(urlsplit(url).hostname)
+        if urlsplit(url).port != desired.peer_port:
+            values["ports", "peer"] = str(urlsplit(url).port)
     return refusal(
         f"the cluster has {urls}, but the configuration has another address or ports.peer.",
         fix_option(
             *(SetKey(key=key, value=value) for key, value in values.items()),
             UP,
             note="To change the address of a member, "
-            "remove the member from the configuration and run 'pulumi up', "
-            "then add it with the new address and run 'pulumi up' again. "
+            f"remove the member from the configuration and run {quoted_pulumi('up')}, "
+            f"then add it with the new address and run {quoted_pulumi('up')} again. "
             "The peer port of a cluster cannot change.",
         ),
     )
@@ -434,6 +442,8 @@ def moved_members(listed_urls: Mapping[str, str]) -> Refusal:
 def unreachable_host(observation: Observation, fix: Fix, issues: Iterable[HealthIssue]) -> Refusal:
     """Return the refusal for unreachable hosts of an existing cluster."""
     state = "The cluster has quorum" if observation.has_quorum else "The cluster does not answer"
+    if not observation.has_quorum and (observation.slow_hosts or not observation.hosts):
+        state = "The cluster may still serve its clients"
     return refusal(
         f"{observation.unreachable_problem}: {observation.unreachable_text}. {state}.",
         *fix,
@@ -443,7 +453,7 @@ def unreachable_host(observation: Observation, fix: Fix, issues: Iterable[Health
 
 def raise_quota_action(size: int) -> RaiseKey:
     """Return the configuration edit that raises the quota well above this size in bytes."""
-    return RaiseKey(key="settings.quota", value=roomy_size_text(size))
+    return RaiseKey(key=("settings", "quota"), value=roomy_size_text(size))
 
 
 def lasting_alarms(alarms: Iterable[str], stack: str, size: int, *, is_corrupt: bool) -> Refusal:

@@ -3,6 +3,7 @@
 import sys
 
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.preflight.facts import Facts
 from etcd_cluster.preflight.finding import Finding, error
 
@@ -22,7 +23,7 @@ def former_etcd_error(process: str) -> Finding:
     return error(
         "leftovers",
         f"another etcd runs: process {process}",
-        "to adopt its cluster, run 'pulumi preview', which prints the configuration. "
+        f"to adopt its cluster, run {quoted_pulumi('preview')}, which prints the configuration. "
         "If you do not need this etcd, stop it, and make sure that nothing starts it again",
     )
 

@@ -8,7 +8,7 @@ from etcd_cluster.ssh.failure_kinds import FailureKind
 from etcd_cluster.state.desired import DesiredMember
 
 PUSH = fix_option(
-    SetKey(key="release.delivery", value="push"), when="you prefer to upload the release"
+    SetKey(key=("release", "delivery"), value="push"), when="you prefer to upload the release"
 )
 DOWNLOADS = (  # by the exit code of curl
     (r"\(5\)|\b407\b", "correct the proxy in the environment of this host"),

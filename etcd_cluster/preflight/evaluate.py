@@ -180,13 +180,18 @@ def _options_to_pass(names: tuple[str, ...], desired: Desired, gathered: Gathere
     away = sorted(set(names).intersection(silent, desired.preflight.existing))
     if not away:
         return (repair,)
-    replace = unreachable.replace_lost_fix(desired, away)
-    if len(away) < len(names):
-        return (repair, *replace)
     reasons = [
-        observed.Unreachable(name=name, reason=host.why, has_other_host_key=host.has_other_host_key)
+        observed.Unreachable(
+            name=name,
+            reason=host.why,
+            has_other_host_key=host.has_other_host_key,
+            has_login=host.is_slow,
+        )
         for name, host in gathered.unreachable.items()
         if name in away
     ]
     observation = observed.Observation(hosts=(), unreachable=tuple(reasons))
-    return (unreachable.bring_back_option(observation, desired), *replace)
+    first = (
+        repair if len(away) < len(names) else unreachable.bring_back_option(observation, desired)
+    )
+    return (first, *unreachable.options_if_still_away(observation, desired, away))

@@ -36,6 +36,7 @@ class UnreachableHost(Strict):
     refuses: bool  # the host answers, but the scripts cannot run as root
     has_other_host_key: bool = False
     kind: str = ""  # as in UnreachableError
+    is_slow: bool = False  # the SSH login worked, but the script exceeded its time limit
     script_failed: bool = False  # the SSH login itself succeeded
     lacks: tuple[str, ...] = ()  # all missing programs, if the script needs one of them
     package_manager: str = ""
@@ -73,6 +74,7 @@ class Facts(Strict):
     rooms: tuple[DiskRoom, ...]
     unsynchronised: bool  # no service synchronises the clock
     has_read_only_hosts: bool = False  # /etc/hosts is mounted read-only
+    noexec: str = ""  # the mount point of the releases, if it has that option
     read_only: tuple[str, ...] = ()  # directories of the installation that root cannot write to
     can_link_etcdctl: bool = True
     archives: tuple[str, ...] = ()  # directories with the data of previous members
@@ -190,6 +192,7 @@ def parse_facts(printed: str) -> Facts:
         rooms=tuple(map(_parse_room, lines["room"])),
         unsynchronised=lines["synchronised"] == ["no"],
         has_read_only_hosts=bool(lines["read_only_hosts"]),
+        noexec="".join(lines["noexec"]),
         read_only=tuple(sorted({place.rstrip("/") or "/" for place in lines["read_only"]})),
         can_link_etcdctl=not lines["no_link"],
         archives=tuple(lines["archive"]),

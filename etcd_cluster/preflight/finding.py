@@ -7,6 +7,7 @@ from typing import Annotated, Literal
 from pydantic import AfterValidator, Field
 
 from etcd_cluster.common.config_model import Strict
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.names import group_by_text
 from etcd_cluster.common.text_layout import (
     PULUMI_MARGIN,
@@ -42,7 +43,7 @@ class Finding(Strict):
     @property
     def text_with_fix(self) -> str:
         """The problem and its fix, followed by the advice to run `pulumi up` again."""
-        return paragraphs([self.text, "Then run 'pulumi up' again."])
+        return paragraphs([self.text, f"Then run {quoted_pulumi('up')} again."])
 
 
 def finding_text(found: str, fix: str) -> str:

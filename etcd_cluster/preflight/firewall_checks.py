@@ -14,7 +14,7 @@ from etcd_cluster.preflight.firewall_facts import HostFirewall
 from etcd_cluster.state.desired import Desired
 
 OPEN_FIREWALL = fix_option(
-    SetKey(key="open_firewall", value="true"), note="Then 'pulumi up' keeps the rules for etcd."
+    SetKey(key=("open_firewall",), value="true"), note="Then 'pulumi up' keeps the rules for etcd."
 )
 
 

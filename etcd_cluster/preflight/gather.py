@@ -153,9 +153,17 @@ def _host_with_failed_script(error: ScriptError) -> UnreachableHost:
 
 
 def _unreachable_host(error: UnreachableError) -> UnreachableHost:
-    why = error.reason if error.refused else f"the host is unreachable: {error.reason}"
+    why = (
+        error.reason
+        if error.refused or error.is_slow
+        else f"the host is unreachable: {error.reason}"
+    )
     return UnreachableHost(
-        why=why, refuses=error.refused, has_other_host_key=error.has_other_host_key, kind=error.kind
+        why=why,
+        refuses=error.refused,
+        has_other_host_key=error.has_other_host_key,
+        kind=error.kind,
+        is_slow=error.is_slow,
     )
 
 

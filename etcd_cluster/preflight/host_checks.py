@@ -4,6 +4,7 @@ import math
 import shlex
 from collections.abc import Iterator, Mapping
 
+from etcd_cluster.advice.faults import KEEP_EXEC, remount_command
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.etcd import paths
@@ -168,7 +169,11 @@ def check_free_space(target: DesiredMember, facts: Facts, desired: Desired) -> I
 
 
 def check_writable(facts: Facts) -> Iterator[Finding]:
-    """Check that root can write to the directories of the installation."""
+    """Check that root can write to the directories of the installation, and run etcd from them."""
+    if facts.noexec:
+        remount = with_commands(ON_HOST, remount_command(facts.noexec))
+        found = f"{facts.noexec} is mounted with noexec, so etcd cannot run from it"
+        yield error("disk", found, remount + KEEP_EXEC)
     if facts.read_only:
         yield error(
             "disk",

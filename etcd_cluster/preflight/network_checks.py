@@ -96,8 +96,9 @@ def check_round_trip(host: str, gathered: GatheredFacts, heartbeat: int) -> Iter
     longest, pair = max((time, pair) for pair, time in times.items())
     interval = HEARTBEAT_STEP * math.ceil(1.1 * longest / HEARTBEAT_STEP)
     election = HEARTBEATS_PER_ELECTION * interval
-    timeouts = {"settings.heartbeat_interval": interval, "settings.election_timeout": election}
-    fix = str(fix_option(*(SetKey(key=key, value=f"{ms}ms") for key, ms in timeouts.items()), UP))
+    timeouts = {"heartbeat_interval": interval, "election_timeout": election}
+    edits = [SetKey(key=("settings", name), value=f"{ms}ms") for name, ms in timeouts.items()]
+    fix = str(fix_option(*edits, UP))
     if election > milliseconds(LONGEST_ELECTION):
         fix = "use a faster network: etcd does not accept timeouts that are long enough"
     yield warning(

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator
 from ipaddress import ip_network
 
 from etcd_cluster.common.quantities import parse_duration, parse_size
-from etcd_cluster.config.schema_walk import Place
+from etcd_cluster.config.namespace import Place
 from etcd_cluster.environments.edits import Edit
 from etcd_cluster.etcd.effects import Caution, Effect
 from etcd_cluster.etcd.firewall import excludes

@@ -8,7 +8,7 @@ from etcd_cluster.common.invocation import PROGRAM, manual_page
 from etcd_cluster.common.quantities import parse_size
 from etcd_cluster.common.urls import hide_url_secrets
 from etcd_cluster.config.certificates import ADMIN
-from etcd_cluster.config.schema_walk import Place, key_path
+from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.config.values import UNSET, ConfiguredValue, Values
 from etcd_cluster.environments.edits import Edit, outer_edits
 from etcd_cluster.etcd.effects import Effect

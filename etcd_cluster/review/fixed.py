@@ -24,7 +24,7 @@ def fixed_keys_refusal(changes: Changes) -> str:
         f"{keys} cannot change in a running cluster, because members and clients use the "
         "previous value."
     )
-    set_back = [SetKey(key=edit.key, value=shown_text(edit.place, edit.before)) for edit in edits]
+    set_back = [SetKey(key=edit.place, value=shown_text(edit.place, edit.before)) for edit in edits]
     note = (
         "For another value, create a new cluster, and restore a snapshot of this one there "
         f"({manual_page('recovery')})."

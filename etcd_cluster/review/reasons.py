@@ -6,7 +6,7 @@ The planner only compares the hosts with the desired state. It does not know why
 from collections.abc import Sequence
 
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.config.schema_walk import Place
+from etcd_cluster.config.namespace import Place
 from etcd_cluster.plan import steps
 from etcd_cluster.plan.accounts.steps import AccountStep, ChangeUser
 from etcd_cluster.review.changes import Changes

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 
-from etcd_cluster.config.schema_walk import Place, key_path
+from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.review.changes import Changes
 
 FOR_CLIENT_HOSTS = {

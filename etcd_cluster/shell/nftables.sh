@@ -8,7 +8,7 @@ install_nftables() {
   if command -v nft >/dev/null; then return; fi
   manager=$(package_manager) ||
     fail "nftables is not installed, and this VM has no apt or dnf: $other_image. \
-Then run 'pulumi up' again"
+Then run the command again"
   # sshd starts before cloud-init has configured the mirrors.
   timeout 300 cloud-init status --wait </dev/null &>/dev/null || true
   # apt installs nothing after a killed installation.
@@ -18,5 +18,5 @@ Then run 'pulumi up' again"
     fail "$manager could not install nftables: $reason. Make the package mirror reachable: \
 the VM needs 'gateway' and 'nameservers' in its entry of 'hypervisors'. \
 If Docker or ufw runs on the hypervisor, set firewall_backend = \"iptables\" in \
-/etc/libvirt/network.conf there, and restart libvirt. If there is no mirror, $other_image. Then run 'pulumi up' again"
+/etc/libvirt/network.conf there, and restart libvirt. If there is no mirror, $other_image. Then run the command again"
 }

@@ -13,7 +13,7 @@ await_last_stage() { # < "stage ACTIVITY" and "failed COMMAND", one on each line
     printf 'This command failed:\n  %s\n' "$failed"
     echo "If the cause is not clear, check that /opt/etcd and /etc are writable and not full."
   fi
-  echo "Fix the cause, then run 'pulumi up' again."
+  echo "Fix the cause, then run the command again."
 }
 
 begin_stage() { echo "stage $1" >&8; } # ACTIVITY

@@ -17,7 +17,7 @@ report_full_disk() { # EXIT_CODE
   (($1)) || return 0
   left=$((($(free_bytes "$PLACE") + (1 << 20) - 1) >> 20))
   ((left >= 64)) || note "${ERROR_PREFIX}only $left MiB are free for $PLACE. Free some disk space \
-there, then run 'pulumi up' again; nothing was changed"
+there, then run the command again; nothing was changed"
 }
 
 # Puts the files of the bundle on standard input into STAGING.

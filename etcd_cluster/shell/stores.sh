@@ -13,3 +13,11 @@ changed_files() { # STORE: prints the names of the files that are changed or mis
   { (cd "$1" && LC_ALL=C sha256sum --quiet --check .sums 2>/dev/null) || true; } |
     sed -n 's/: FAILED.*//p'
 }
+
+noexec_mount() { # PLACE: prints its mount point if that has the option noexec. It need not exist
+  local place=$1
+  until [[ -e "$place/" ]]; do place=${place%/*}; done
+  # Of several mounts at one place, the last one is in effect.
+  { findmnt -nr -o TARGET,VFS-OPTIONS -T "$place/" 2>/dev/null || true; } |
+    sed -n '$s/ .*noexec.*//p'
+}

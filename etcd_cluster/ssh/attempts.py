@@ -23,6 +23,10 @@ class NoAnswerError(TimeoutError):
     """The host did not answer an attempt to connect."""
 
 
+class SlowLoginError(TimeoutError):
+    """The host accepted the TCP connection, but the login did not finish in time."""
+
+
 @dataclass
 class Attempts:
     """The failed connection attempts to a host since the last successful login."""
@@ -30,6 +34,7 @@ class Attempts:
     is_vm: bool  # a VM of this stack, where cloud-init may not have installed the key yet
     answered: bool = False  # an earlier login worked
     failures: int = 0
+    has_waited: bool = False  # the last attempt ended with a timeout
     refusal: Exception | None = None  # the first one: after it, sshd may only close connections
 
     def add(self, error: Exception) -> None:
@@ -39,6 +44,7 @@ class Attempts:
             self.refusal = error
             self.failures = 0
         self.failures += 1
+        self.has_waited = isinstance(error, TimeoutError)
 
     @property
     def pause(self) -> float:
@@ -55,8 +61,10 @@ class Attempts:
 
         `left` is the time until the deadline. The last delay is shortened so that one attempt is
         made at the deadline, except after a rejected login, where an early retry could trigger a
-        block.
+        block. A first attempt that fails at once is always repeated: a busy sshd drops some.
         """
+        if left < BOOTING and self.failures == 1 and not (self.refusal or self.has_waited):
+            return BOOTING
         if left < BOOTING or (self.refusal is not None and left < self.pause):
             return math.inf
         return min(self.pause, left)
@@ -67,7 +75,9 @@ class Attempts:
             return self.refusal
         if isinstance(error, TimeoutError) and not str(error):
             problem = f"no answer to SSH within {waited:g} s"
-            if self.answered:
+            if isinstance(error, SlowLoginError):
+                problem += " (its port is open: if the host is only busy, increase limits.observe)"
+            elif self.answered:
                 problem += (
                     " (it answered before: it is down, or a firewall blocks this machine; "
                     f"{UNBLOCK})"

@@ -10,9 +10,9 @@ from math import inf
 from types import TracebackType
 from typing import Any, Self
 
-from etcd_cluster.advice.errors import OperationError, UnreachableError
+from etcd_cluster.advice.errors import LOGIN_WORKED, OperationError, UnreachableError
 from etcd_cluster.ssh.algorithms import OtherHostKeyError, PinningClient, has_other_host_key
-from etcd_cluster.ssh.attempts import Attempts
+from etcd_cluster.ssh.attempts import Attempts, SlowLoginError
 from etcd_cluster.ssh.auth import (
     NoAccessError,
     connect_options,
@@ -32,6 +32,7 @@ from etcd_cluster.ssh.proxy import ProxyProcess
 from etcd_cluster.ssh.script import BEGUN, Script
 from etcd_cluster.ssh.session import (
     ERROR_LENGTH,
+    ScriptTimeoutError,
     SshSession,
     own_exit_code,
     script_error,
@@ -45,7 +46,7 @@ ATTEMPT = 5.0  # seconds for one attempt to connect, and the longest time until 
 ATTEMPTS = 4  # at least so many attempts fit into limits.observe
 GLANCE = 1.0  # seconds in which a host that was silent before must accept the TCP connection
 REFUSED = 30.0  # seconds until a new attempt after a refused login
-ANSWER = 30.0  # seconds for the first line of a session
+ANSWER = 30.0  # seconds for the first line of a session, unless limits.observe is longer
 
 # The errors of asyncssh are raised, and reported with the texts of auth.py.
 logging.getLogger("asyncssh").setLevel(logging.CRITICAL)
@@ -136,6 +137,11 @@ class Connections:
         """The names of the members on these hosts."""
         return self._names
 
+    def is_logged_in(self, name: str) -> bool:
+        """Return whether an SSH connection to the member's host is open."""
+        connection = self._open.get(self._access[name])
+        return connection is not None and not connection.is_closed()
+
     async def sleep(self, seconds: float) -> None:
         """Sleep for this many seconds."""
         await asyncio.sleep(seconds)
@@ -153,7 +159,7 @@ class Connections:
 
         Raise UnreachableError or ScriptError on failure. The default timeout is limits.step.
         """
-        key = ""
+        key = "limits.observe" if seconds == self._limits.observe else ""
         if seconds is None:
             seconds, key = self._limits.step, "limits.step"
         if name in self._host_locks:
@@ -167,7 +173,8 @@ class Connections:
 
     async def open_session(self, name: str, script: Script) -> SshSession:
         """Start the script as root and wait for its first line. Raise the same errors as `run`."""
-        async with self._connection_to(name) as connection, time_limit(ANSWER, script):
+        seconds = max(ANSWER, self._limits.observe)
+        async with self._connection_to(name) as connection, time_limit(seconds, script):
             process = await self._shells[name].start(connection, script)
             login_output = ""
             try:
@@ -193,6 +200,8 @@ class Connections:
             raise UnreachableError(name, str(error), refused=True) from None
         except (OSError, asyncssh.Error, asyncssh.KeyImportError, TimeoutError) as error:
             await self._disconnect(access)
+            if isinstance(error, ScriptTimeoutError):
+                raise UnreachableError(name, f"{LOGIN_WORKED} {error}", is_slow=True) from None
             raise UnreachableError(
                 name,
                 failure_reason(error),
@@ -289,8 +298,10 @@ class _LoginTimer(PinningClient):
 
     limit: asyncio.Timeout
     deadline: float
+    is_port_open: bool = False
 
     def connection_made(self, _connection: asyncssh.SSHClientConnection) -> None:
+        self.is_port_open = True
         with suppress(RuntimeError):  # the attempt has just ended
             self.limit.reschedule(self.deadline)
 
@@ -301,9 +312,12 @@ async def _connect(
     """Try to connect once. `tcp_seconds` does not apply to a proxy command, which hides TCP."""
     if not access.proxy_command:
         deadline = asyncio.get_running_loop().time() + seconds
-        async with asyncio.timeout(tcp_seconds) as limit:
-            timer = _LoginTimer(limit, deadline)
-            return await asyncssh.connect(**options, client_factory=lambda: timer)
+        timer = _LoginTimer(asyncio.timeout(tcp_seconds), deadline)
+        try:
+            async with timer.limit:
+                return await asyncssh.connect(**options, client_factory=lambda: timer)
+        except TimeoutError as error:
+            raise SlowLoginError if timer.is_port_open else error from None
     proxy = ProxyProcess(access)
     with proxy.connecting(seconds):
         async with asyncio.timeout(seconds):

@@ -51,6 +51,9 @@ class Hosts(Protocol):
     async def lock(self, names: Iterable[str]) -> bool:
         """Lock the reachable hosts in `names` against other runs. Return whether a lock is new."""
 
+    def is_logged_in(self, name: str) -> bool:
+        """Return whether an SSH connection to the member's host is open."""
+
     async def sleep(self, seconds: float) -> None:
         """Sleep for this many seconds."""
 

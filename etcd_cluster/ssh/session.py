@@ -16,6 +16,10 @@ STILL_THERE = 5.0  # seconds for a host to answer after a signal has killed a sc
 CLOSING = 2.0  # seconds that a session may take to end
 
 
+class ScriptTimeoutError(TimeoutError):
+    """A script, or the sudo before it, exceeded its time limit."""
+
+
 def error_text(stderr: str) -> str:
     """Return the end of a script's error output, formatted for the user."""
     return with_sentences(stderr).strip()[-ERROR_LENGTH:]
@@ -50,7 +54,7 @@ async def time_limit(seconds: float, script: Script, key: str = "") -> AsyncIter
             yield
     except TimeoutError:
         limit = f"{key}, {seconds:g} s" if key else f"{seconds:g} s"
-        raise TimeoutError(f"'{script.name}' did not end within {limit}") from None
+        raise ScriptTimeoutError(f"'{script.name}' did not end within {limit}") from None
 
 
 class SshSession:

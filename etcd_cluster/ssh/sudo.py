@@ -23,7 +23,6 @@ PROMPT = "etcd-cluster-password:"  # sudo-rs prints it within its own prompt
 READY = "etcd-cluster-root"
 ROOT_SHELL = f"""bash -c 'echo {READY} >&2; exec bash -s -- "$@"' bash"""
 MINUTES = 15  # how long pam_faillock remembers a wrong password
-ANSWER = 60.0  # seconds for sudo
 ENDING = 2.0  # seconds until a killed sudo has ended
 NOT_ALLOWED = re.compile("sudoers|not allowed|may not run|can't do that")
 CORRECT_PASSWORD = "Correct the secret ssh.{} (other commands get it from 'pulumi up')"  # noqa: S105
@@ -86,14 +85,11 @@ def wrong_password_text(user: str, fix: str, file: str) -> str:
 
 
 async def _read_until_mark(process: "asyncssh.SSHClientProcess[str]") -> str:
-    """Read stderr until sudo prompts, the shell starts, or sudo exits."""
+    """Read stderr until sudo prompts, the shell starts, or sudo exits. Callers limit the time."""
     try:
-        async with asyncio.timeout(ANSWER):
-            return await process.stderr.readuntil((PROMPT, f"{READY}\n"))
+        return await process.stderr.readuntil((PROMPT, f"{READY}\n"))
     except asyncio.IncompleteReadError as error:
         return str(error.partial or "")
-    except TimeoutError:
-        raise SudoError(f"sudo has not started a shell within {ANSWER:g} s") from None
 
 
 async def _kill(process: "asyncssh.SSHClientProcess[str]") -> None:

@@ -91,7 +91,7 @@ def require_desired(stack: str, cluster: RecordedCluster) -> Desired:
     """Return the cluster's newest recorded desired state. Raise OperationError if it has none."""
     desired = newest_desired(cluster)
     if desired is None and cluster.destroy_stage:
-        raise destroy_refusal(cluster.name, stack, cluster.destroy_stage)
+        raise destroy_refusal(cluster.name, cluster.destroy_stage)
     if desired is None:
         name = f" {cluster.name}" if cluster.has_neighbours else ""
         raise OperationError(f"the stack {stack} has no cluster{name} yet.", fix_option(UP))

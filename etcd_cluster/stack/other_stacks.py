@@ -11,6 +11,7 @@ from typing import Any
 
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.common.decoding import read_user_text
+from etcd_cluster.common.invocation import pulumi_line
 from etcd_cluster.common.stack_names import is_outputs_file
 from etcd_cluster.environments.history import OUTPUT
 from etcd_cluster.stack import clusters, export
@@ -68,6 +69,7 @@ def _read_outputs_file(name: str) -> Mapping[str, Any]:
         raise OperationError(
             f"{name} does not have the outputs of a stack as JSON.\n"
             "To write it, run on a machine that can reach the stack:\n"
-            f"  pulumi stack output --json > {shlex.quote(name)}\n"
+            f"  {pulumi_line('stack', 'output', '--json', stack='ITS_STACK')} > "
+            f"{shlex.quote(name)}\n"
         )
     return content

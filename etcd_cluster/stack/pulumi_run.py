@@ -11,8 +11,12 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cache
-from itertools import count
+from itertools import chain, count, pairwise
 from pathlib import Path
+from typing import Any
+
+from etcd_cluster.common.invocation import quoted_pulumi
+from etcd_cluster.common.sdk_parts import SdkPart
 
 # Starts the commands of the Pulumi program. Its last argument is the address of the engine.
 PLUGIN = "pulumi-resource-command"
@@ -20,6 +24,7 @@ ADDRESS = re.compile(r"[\w.\[\]:-]+:\d+")
 DESTROY = {"destroy", "down", "dn"}
 WITHOUT_TABLE = {"--non-interactive", "--diff", "--json", "-j"}
 SECONDS = 5.0  # for a message to the engine
+TOKEN = "PULUMI_RPC_TOKEN"  # noqa: S105  set if the engine requires authentication
 _rows = count()
 
 
@@ -31,6 +36,7 @@ class PulumiRun:
     started_at: float = 0
     words: frozenset[str] = frozenset()  # its command-line arguments, without any `=VALUE`
     has_terminal: bool = False
+    config_file: Path | None = None  # the value of --config-file
 
     @property
     def shows_table(self) -> bool:
@@ -52,25 +58,20 @@ class PulumiRun:
     @property
     def typed_command(self) -> str:
         """The command to name in advice of the form "run ... again"."""
-        return f"'{self.command}'" if self.command else "the command"
+        return quoted_pulumi(self.command.split()[1]) if self.command else "the command"
 
     def report(
         self, message: str, severity: str, urn: str = "", *, ephemeral: bool = False
     ) -> bool:
         """Log a message for a resource or the stack, and return whether Pulumi received it."""
-        if not self.engine:
+        engine = self.engine and _engine_client(self.engine)
+        if not engine or not (log_request := SdkPart.LOG_REQUEST.optional()):
             return False
-        # The SDK is slow to import, and such messages are rare.
-        import grpc  # noqa: PLC0415
-        from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc  # noqa: PLC0415
+        import grpc  # noqa: PLC0415  slow to import, and such messages are rare
 
-        level = engine_pb2.LogSeverity.Value(severity)
-        request = engine_pb2.LogRequest(
-            severity=level, message=message, urn=urn, ephemeral=ephemeral
-        )
+        request = log_request(severity=severity, message=message, urn=urn, ephemeral=ephemeral)
         try:
-            with grpc.insecure_channel(self.engine, [("grpc.enable_http_proxy", 0)]) as channel:
-                engine_pb2_grpc.EngineStub(channel).Log(request, timeout=SECONDS)
+            engine.Log(request, timeout=SECONDS)
         except grpc.RpcError:
             return False
         return True
@@ -80,6 +81,19 @@ class PulumiRun:
         parent = f"etcd:process{os.getpid()}:Step{next(_rows)}"  # unique, as names can repeat
         urn = f"urn:pulumi:stack::project::{parent}${kind}::{name}"  # of no real resource
         return lambda status: self.report(status, "INFO", urn, ephemeral=True)
+
+
+@cache
+def _engine_client(address: str) -> Any:  # noqa: ANN401  a gRPC stub
+    """Return a client for the engine, or None if the SDK offers none."""
+    import grpc  # noqa: PLC0415  slow to import
+
+    with suppress(TypeError, AttributeError):
+        if TOKEN in os.environ:  # only the SDK knows how its engine expects the token
+            return SdkPart.SETTINGS_CLASS.optional()(None, None, engine=address).engine
+        channel = grpc.insecure_channel(address, [("grpc.enable_http_proxy", 0)])
+        return SdkPart.ENGINE_STUB.optional()(channel)
+    return None
 
 
 def resource_urn(stack: str, types_and_name: str) -> str:
@@ -109,5 +123,14 @@ def current_run() -> PulumiRun:
                     started_at=process.create_time(),
                     words=frozenset(word.partition("=")[0] for word in arguments),
                     has_terminal=process.terminal() is not None,
+                    config_file=_config_file(arguments, process.cwd),
                 )
     return PulumiRun(engine=engine)
+
+
+def _config_file(arguments: list[str], read_cwd: Callable[[], str]) -> Path | None:
+    words = chain.from_iterable(
+        word.split("=", 1) if word[:2] == "--" else [word] for word in arguments
+    )
+    files = [value for option, value in pairwise(words) if option == "--config-file"]
+    return Path(read_cwd(), files[-1]) if files else None

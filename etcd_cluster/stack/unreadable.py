@@ -17,6 +17,10 @@ def _repair(words: str) -> ByHand:
 
 
 EXPORT = Local(command=EXPORT_PASSPHRASE)
+USE_PREVIOUS_STATE = (
+    "free up space on the disk with Pulumi's state. In .pulumi/stacks/ of the backend, "
+    "replace the stack's incomplete STACK.json with its previous version, STACK.json.bak"
+)
 # A pattern of Pulumi's error, the reason to print instead if any, and the fix. The first one wins.
 KNOWN: tuple[tuple[str, str, Action], ...] = (
     (TIMED_OUT, "", _repair("check your access to Pulumi's backend, or increase limits.step")),
@@ -32,6 +36,7 @@ KNOWN: tuple[tuple[str, str, Action], ...] = (
     ("must be set for login|pulumi login|invalid access token", "", Pulumi(arguments=("login",))),
     ("update your version|unsupported checkpoint", "", _repair("install a newer Pulumi CLI")),
     (BEING_WRITTEN, "", _repair("delete the stack's empty .json.attrs file in .pulumi/stacks/")),
+    ("checkpoint: .*unexpected end of JSON input", "", _repair(USE_PREVIOUS_STATE)),
     ("secrets manager|decrypt", "", _repair("restore your access to the stack's secrets provider")),
     ("", "", _repair("check the stack's files, and your access to Pulumi's backend")),
 )
@@ -41,4 +46,9 @@ def unreadable_error(subject: str, printed: str) -> OperationError:
     """Return the error that says why `subject` cannot be read, given what Pulumi has `printed`."""
     _, reason, action = next(known for known in KNOWN if re.search(known[0], printed))
     reason = reason or printed.strip().removeprefix("error: ")
-    return OperationError(f"{subject} cannot be read: {reason}", fix_option(action, AGAIN))
+    fix = [fix_option(action, AGAIN)]
+    if "unexpected end of JSON input" in printed:  # a full disk also leaves an empty lock file
+        fix.append(
+            fix_option(Pulumi(arguments=("cancel",)), when="Pulumi still reports this error")
+        )
+    return OperationError(f"{subject} cannot be read: {reason}", *fix)

@@ -44,7 +44,7 @@ DISABLE_AS_ROOT = fix_option(
 UNLOCK = (
     DISABLE_AS_ROOT,
     fix_option(
-        SetKey(key="authentication", value="false"),
+        SetKey(key=("authentication",), value="false"),
         UP,
         when="you do not",
         note=f"To keep authentication on, follow {PAGE}.",

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 
 from pydantic import Field
 
+from etcd_cluster.advice.faults import KEEP_EXEC, remount_command
 from etcd_cluster.advice.fixes import (
     AGAIN,
     UP,
@@ -85,6 +86,7 @@ def known_cause(host: ObservedHost, observation: Observation) -> Cause | None:
     return (
         mount_cause(host)
         or read_only_cause(host)
+        or _noexec_cause(host)
         or damage_cause(host, observation)
         or _mask_cause(host)
         or _owner_cause(host, observation.inspections.get(host.name))
@@ -139,6 +141,14 @@ def read_only_cause(host: ObservedHost) -> Cause | None:
     problem = f"etcd cannot start, because the file system of {place} is read-only"
     mount = by_hand_on(host.name, "mount_for_writing", words)
     return _cause_with_fix(problem, mount, note=KERNEL_LOG)
+
+
+def _noexec_cause(host: ObservedHost) -> Cause | None:
+    if not host.noexec:
+        return None
+    problem = f"etcd and etcdctl cannot start, because {host.noexec} is mounted with noexec"
+    remount = OnHost(members=(host.name,), command=remount_command(host.noexec))
+    return Cause(words=problem, fix=(fix_option(remount, UP, note=KEEP_EXEC),))
 
 
 def damage_cause(host: ObservedHost, observation: Observation) -> Cause | None:
@@ -218,7 +228,6 @@ def _unreadable_cause(host: ObservedHost, files: Sequence[str]) -> Cause:
 def open_files_option(name: str, files: Sequence[str]) -> FixOption:
     """Return the fix that restores the etcd user's access to these files."""
     commands = []
-    note = ""
     for file in files:
         quoted = shlex.quote(file)
         if file.startswith(DATA):
@@ -229,9 +238,8 @@ def open_files_option(name: str, files: Sequence[str]) -> FixOption:
             commands.append(f"chmod a+r {quoted}")
         else:
             commands.append(f"chmod a+rx {quoted}")
-            note = f"If {file} is on a file system with the mount option noexec, remove that first."
     repair = OnHost(members=(name,), command=" && ".join(dict.fromkeys(commands)))
-    return fix_option(repair, UP, note=note)
+    return fix_option(repair, UP)
 
 
 def _lock_cause(host: ObservedHost, error: str) -> Cause | None:
@@ -250,17 +258,19 @@ def _changed_files_cause(host: ObservedHost, inspection: Inspection | None) -> C
         return None
     files = ", ".join(inspection.changed)
     words = f"{_symptom(host)}, and these files were changed on its host: {files}"
-    fix = changed_files_fix(host.name, inspection.changed)
+    fix = changed_files_fix(host.name, inspection)
     return Cause(words=words, fix=fix, evidence=evidence(host))
 
 
-def changed_files_fix(name: str, changed: tuple[str, ...]) -> Fix:
+def changed_files_fix(name: str, inspection: Inspection) -> Fix:
     """Return the fix for modified files: move them away, then run `pulumi up`.
 
     `pulumi up` reinstalls missing files, but keeps modified ones, which may be intentional.
     """
-    actions: list[Action] = [MoveAway(members=(name,), paths=changed)]
-    if any(path.startswith(UNITS) for path in changed):
+    actions: list[Action] = []
+    if existing := tuple(path for path in inspection.changed if path not in inspection.deleted):
+        actions.append(MoveAway(members=(name,), paths=existing, all_exist=True))
+    if any(path.startswith(UNITS) for path in inspection.changed):
         actions.append(OnHost(members=(name,), command="systemctl daemon-reload"))
     return (fix_option(*actions, UP, when="you do not need these changes"),)
 
@@ -280,6 +290,10 @@ def _disk_cause(host: ObservedHost, error: str) -> Cause | None:
         free = size_text(host.disk_free)
         problem = f"etcd exits because the disk of {DATA} is full ({free} free)"
         return _cause_with_fix(problem, FreeSpace(member=host.name, path=DATA))
+    if f"{DATA}/member/wal/.touch: read-only" in error:  # etcd has already written to its parent
+        problem = f"{DATA}/member/wal is a link or a mount, and etcd may write only below {DATA}"
+        words = f"on {host.name}, replace it with the directory that it leads to"
+        return _cause_with_fix(problem, by_hand_on(host.name, "move_log_back", words))
     if "read-only file system" in error:
         mount = by_hand_on(host.name, "mount_for_writing", "mount it for writing")
         return _cause_with_fix(f"etcd exits because {DATA} is read-only", mount, note=KERNEL_LOG)

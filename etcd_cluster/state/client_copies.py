@@ -11,13 +11,11 @@ from datetime import datetime
 from etcd_cluster.advice.fixes import UP, ByHand, Fix, SetKey, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.record import Record
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import KUBERNETES_CLIENT
 from etcd_cluster.state.authorities import Trust
 from etcd_cluster.state.desired import Desired
 
 COPIES_OUTPUT = "client_copies"  # of the stack: the `ExpiryByGeneration` of each client
-CONFIRMATION_KEY = "certificates.copied"
 ON_API_SERVERS = (
     "API servers have them in /etc/kubernetes/pki, as apiserver-etcd-client.crt and .key, "
     "and need no restart."
@@ -76,7 +74,7 @@ def old_copies_warning(
         task="replace_copies",
         words=f"replace all copies of client.crt and client.key from {clients_folder}/{client}",
     )
-    confirm = SetKey(key=key_path((*CONFIRMATION_KEY.split("."), client)), value=iso_date(current))
+    confirm = SetKey(key=("certificates", "copied", client), value=iso_date(current))
     note = ON_API_SERVERS if client == KUBERNETES_CLIENT else ""
     fix = (fix_option(replace, confirm, UP, note=note),)
     return ExpiryWarning(client=client, words=problem, fix=fix)

@@ -1,9 +1,16 @@
 """Recognizes an unfinished `pulumi destroy` in a stack's state. Pure."""
 
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import AGAIN, UP, UP_WITHOUT_PREVIEW, ByHand, Fix, Pulumi, fix_option
+from etcd_cluster.advice.fixes import (
+    AGAIN,
+    DESTROY,
+    UP,
+    UP_WITHOUT_PREVIEW,
+    ByHand,
+    Fix,
+    fix_option,
+)
 from etcd_cluster.common.invocation import manual_page
-from etcd_cluster.common.stack_names import typed_name
 from etcd_cluster.state.desired import DestroyStage
 from etcd_cluster.state.recorded import AUTHORITY, REMOVAL, ROLLOUT, VACATE, LastRun, Resources
 
@@ -40,11 +47,6 @@ def destroy_stage(resources: Resources, cluster: str, last: LastRun) -> DestroyS
     return "reversible" if has_cas and is_whole else "irreversible"
 
 
-def destroy_command(stack: str) -> Pulumi:
-    """Return the action that destroys this stack, whichever stack is selected."""
-    return Pulumi(arguments=("destroy", "--stack", typed_name(stack)))
-
-
 def destroy_problem(cluster: str, stage: DestroyStage) -> str:
     """Describe an unfinished destroy."""
     problem = f"the destroy of {cluster} is not finished"
@@ -53,13 +55,13 @@ def destroy_problem(cluster: str, stage: DestroyStage) -> str:
     return f"{problem}, and has deleted CAs or data that 'pulumi up' cannot bring back."
 
 
-def options_to_end_destroy(stack: str, stage: DestroyStage) -> Fix:
+def options_to_end_destroy(stage: DestroyStage) -> Fix:
     """Return the fix options that undo or finish an unfinished destroy."""
     undo = [fix_option(UP, when="you want to keep the cluster"), RECORD_AGAIN]
     if stage == "irreversible":
         undo = [fix_option(ADOPT, when="all members still run, and you want to keep the cluster")]
     finish = fix_option(
-        destroy_command(stack),
+        DESTROY,
         when="you want to finish the destroy",
         note="It takes no new final backup.",
         loses_data=True,
@@ -67,6 +69,6 @@ def options_to_end_destroy(stack: str, stage: DestroyStage) -> Fix:
     return *undo, finish
 
 
-def destroy_refusal(cluster: str, stack: str, stage: DestroyStage) -> RefusalError:
+def destroy_refusal(cluster: str, stage: DestroyStage) -> RefusalError:
     """Return the error for a command that cannot run during an unfinished destroy."""
-    return RefusalError(destroy_problem(cluster, stage), *options_to_end_destroy(stack, stage))
+    return RefusalError(destroy_problem(cluster, stage), *options_to_end_destroy(stage))

@@ -52,6 +52,7 @@ class Inspection(Record):
     # another one.
     certificates: Mapping[str, datetime] = Field(default={})
     changed: tuple[str, ...] = ()  # files that were changed after their installation
+    deleted: tuple[str, ...] = ()  # those of them that no longer exist
     other_edits: tuple[str, ...] = ()  # more files that affect a start, but are no finding
     held: str = ""  # the run that has locked this host
     # Authentication is on, and the tools certificate of this host does not have the role root.

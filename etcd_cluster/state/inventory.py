@@ -13,11 +13,8 @@ MISSING_USER = "the user etcd"
 MAX_NAMED = 4  # missing things that a message names
 NAMED_DIRECTORY = re.compile(rf"(?<= )(?:{paths.RELEASES}|{paths.SETTINGS})/[\w.+-]+")
 CREDENTIALS = re.compile("^([0-9a-f]{16})\n==> ", re.MULTILINE)
-SET_PROBE = SetKey(key="probe", value="true")
-INSTALL_AGAIN = (
-    fix_option(SET_PROBE, UP, when="the configuration has `probe: false`"),
-    fix_option(UP, when="it has not"),
-)
+SET_PROBE = SetKey(key=("probe",), value="true", may_be_set=True)
+INSTALL_AGAIN = (fix_option(SET_PROBE, UP),)
 
 
 class Inventory(Record):

@@ -7,6 +7,7 @@ followers is broken, until one of the two becomes the leader.
 from collections.abc import Collection, Iterator
 
 from etcd_cluster.advice.fixes import ByHand, fix_option
+from etcd_cluster.etcd.firewall import TABLE
 from etcd_cluster.state.causes import Cause
 from etcd_cluster.state.finding import ClusterFinding, member_finding
 from etcd_cluster.state.observed import BrokenLink, Observation, ObservedHost
@@ -31,7 +32,7 @@ def leader_name(observation: Observation) -> str:
 def link_cause(host: ObservedHost, observation: Observation) -> Cause | None:
     """Return the cause if the member has no quorum because it cannot connect to its peers."""
     unlinked = unlinked_members(observation, host.name)
-    if host.has_quorum or not unlinked:
+    if host.has_quorum or not unlinked or not host.unit.is_started:
         return None
     can_get_leader = (
         leader_name(observation) not in unlinked
@@ -61,7 +62,13 @@ def describe_links(links: Collection[BrokenLink]) -> str:
             texts.append(f"{source} cannot connect to {target}")
         elif source < target:
             texts.append(f"{source} and {target} cannot connect to each other")
+    if strangers := _strangers(links):
+        texts.append(f"and connections arrive from {strangers}, which is no member's address")
     return ", ".join(texts)
+
+
+def _strangers(links: Collection[BrokenLink]) -> str:
+    return " and ".join(sorted({address for link in links for address in link.strangers}))
 
 
 def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
@@ -69,9 +76,15 @@ def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
     pairs = broken_pairs(links)
     between = ", and ".join(f"between {first} and {second}" for first, second in pairs)
     [port] = {link.port for link in links}
+    words = f"make firewalls and routes allow TCP port {port} in both directions {between}"
+    if _strangers(links):
+        words = (
+            f"turn off source NAT {between}, or correct the source address of the route. "
+            f"The nftables table `{TABLE}` and etcd itself accept only the members' addresses"
+        )
     return ByHand(
         task="repair_links",
-        words=f"make firewalls and routes allow TCP port {port} in both directions {between}",
+        words=words,
         members=tuple(sorted({name for pair in pairs for name in pair})),
     )
 

@@ -3,7 +3,6 @@
 from collections.abc import Iterable
 
 from etcd_cluster.advice.fixes import ByHand, RevertKeys, SetKey
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.state.desired import Desired, DesiredMember
 
 
@@ -26,9 +25,9 @@ def _values_text(member: DesiredMember) -> str:
 
 def set_back_action(member: DesiredMember) -> RevertKeys:
     """Return the configuration edit that reverts a member to the machine described in `member`."""
-    key = key_path(("members", member.name))
+    key = ("members", member.name)
     if member.data_volume:
-        return RevertKeys(keys=(key, "image", "machine"))
-    address = SetKey(key=f"{key}.address", value=member.address)
-    host_key = SetKey(key=f"{key}.host_key", value=member.host.host_key)
+        return RevertKeys(keys=(key, ("image",), ("machine",)))
+    address = SetKey(key=(*key, "address"), value=member.address)
+    host_key = SetKey(key=(*key, "host_key"), value=member.host.host_key)
     return RevertKeys(keys=(key,), values=(address, host_key))

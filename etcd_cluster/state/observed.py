@@ -7,6 +7,7 @@ from statistics import median_low
 
 from pydantic import Field, computed_field
 
+from etcd_cluster.advice.errors import SLOW_HOST
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.names import group_by_text
 from etcd_cluster.common.record import Record
@@ -167,6 +168,7 @@ class ObservedHost(Record):
     unmounted: str = ""  # the mount point of the data, if nothing is mounted there
     # A directory that etcd or its start needs, and that is read-only. Empty while etcd runs.
     read_only: str = Field(default="", exclude=True)
+    noexec: str = Field(default="", exclude=True)  # the mount point of its release, if so mounted
     reset_directory: str = ""  # a directory with the data that `kubeadm reset` empties
     has_wrong_owner: bool = False  # the etcd user does not own all of its data and private keys
     wrong_owner_of: str = Field(default="", exclude=True)  # the first such path
@@ -306,6 +308,7 @@ class Unreachable(Record):
     refused: bool = False  # the host answers, but rejects the SSH login
     # A shortened timeout expired. The host may answer within its configured limits.
     slow: bool = Field(default=False, exclude_if=not_)
+    has_login: bool = Field(default=False, exclude=True)  # but the script exceeded its time limit
     has_run_script: bool = Field(default=False, exclude=True)  # the script failed or printed junk
     # The host answers with another key than the pinned one: it may be reinstalled.
     has_other_host_key: bool = Field(default=False, exclude=True)
@@ -313,10 +316,17 @@ class Unreachable(Record):
     vm: VmState | None = Field(default=None, exclude=True)  # None: no VM, or libvirt was not read
 
     @property
+    def has_answered(self) -> bool:
+        """Whether the member's own host has answered, although it could not be read."""
+        return self.refused or self.has_login or self.has_run_script
+
+    @property
     def problem(self) -> str:
         """A short description of why the host could not be read."""
         if self.host_of:
             return "another host answers"
+        if self.has_login:
+            return SLOW_HOST
         return "the host cannot be checked" if self.has_run_script else "the host is unreachable"
 
 
@@ -326,6 +336,8 @@ class BrokenLink(Record):
     source: str
     target: str
     port: int
+    # The addresses that belong to no member, from which connections have arrived at that port.
+    strangers: tuple[str, ...] = Field(default=(), exclude=True)
 
 
 class Observation(Record):
@@ -395,8 +407,13 @@ class Observation(Record):
     @property
     def unreachable_problem(self) -> str:
         """The heading of a message about the hosts that are unreachable or whose script failed."""
-        has_run_script = any(host.has_run_script for host in self.unreachable)
-        return "these hosts cannot be checked" if has_run_script else "these hosts are unreachable"
+        has_login = any(host.has_run_script or host.has_login for host in self.unreachable)
+        return "these hosts cannot be checked" if has_login else "these hosts are unreachable"
+
+    @property
+    def slow_hosts(self) -> set[str]:
+        """The unread hosts on which the SSH login worked. They must never be treated as lost."""
+        return {host.name for host in self.unreachable if host.has_login}
 
     @property
     def mixed_up(self) -> tuple[Unreachable, ...]:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from etcd_cluster.common.invocation import PULUMI_UP, SUBJECT, TYPED_COMMAND, Subject
+from etcd_cluster.common.invocation import SUBJECT, TYPED_COMMAND, Subject, quoted_pulumi
 from etcd_cluster.state.desired import Desired
 
 
@@ -15,7 +15,8 @@ def cluster_to_name(desired: Desired, *, has_neighbours: bool) -> str:
 @contextmanager
 def advice_for(subject: Subject) -> Iterator[None]:
     """Make the advice of a Pulumi program refer to this cluster, and to `pulumi up`."""
-    previous_subject, previous_command = SUBJECT.set(subject), TYPED_COMMAND.set(lambda: PULUMI_UP)
+    previous_subject = SUBJECT.set(subject)
+    previous_command = TYPED_COMMAND.set(lambda: quoted_pulumi("up"))
     try:
         yield
     finally:

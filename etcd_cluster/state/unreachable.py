@@ -9,8 +9,10 @@ from etcd_cluster.advice.fixes import (
     UP_WITHOUT_PREVIEW,
     Action,
     BringBack,
+    ByHand,
     Fix,
     FixOption,
+    RaiseKey,
     ReplaceHosts,
     WriteHostKey,
     fix_option,
@@ -22,6 +24,7 @@ from etcd_cluster.state.mixups import mixup_fix
 from etcd_cluster.state.observed import Observation
 from etcd_cluster.state.vms import VmState
 
+USUAL_DELAYS = "a high load, a hanging disk, or a sudo that waits for DNS or LDAP"
 # For a cluster whose keys are arguments in a program.
 RECORD_LOGIN = fix_option(
     UP_WITHOUT_PREVIEW,
@@ -41,12 +44,10 @@ def unreachable_fix(
     bring_back = bring_back_option(observation, desired, away, again=again)
     vms = _vm_states(observation, away)
     fix_options = (bring_back, *(one for vm in vms.values() for one in vm.alternatives))
-    maybe_lost = [name for name in away if name not in vms]
-    if (
-        not observation.has_quorum or not maybe_lost
-    ):  # only a cluster with quorum can replace a host
-        return fix_options
-    return (*fix_options, *replace_lost_fix(desired, maybe_lost))
+    # Only a cluster with quorum can replace a host.
+    replaceable = [name for name in away if name not in vms and observation.has_quorum]
+    slow = observation.slow_hosts.intersection(away)
+    return (*fix_options, *options_if_still_away(observation, desired, slow.union(replaceable)))
 
 
 def _vm_states(observation: Observation, names: Collection[str]) -> dict[str, VmState]:
@@ -61,13 +62,17 @@ def bring_back_option(
     existing = _on_existing_hosts(desired, away)
     reinstalled = [name for name in existing if observation.has_other_host_key(name)]
     vms = {name: vm for name, vm in _vm_states(observation, away).items() if not vm.alternatives}
-    silent = tuple(name for name in away if name not in {*reinstalled, *vms})
+    slow = tuple(name for name in away if name in observation.slow_hosts)
+    silent = tuple(name for name in away if name not in {*reinstalled, *vms, *slow})
     actions: list[Action] = [
         *dict.fromkeys(one for vm in vms.values() for one in vm.shared_actions)
     ]
     actions += [one for vm in vms.values() for one in vm.actions]
     if silent:
         actions.append(BringBack(members=silent))
+    if slow:
+        words = f"on {', '.join(slow)}, remove the cause of the delay, such as {USUAL_DELAYS}"
+        actions.append(ByHand(task="speed_up_host", words=words, members=slow))
     if unconfigured := set(reinstalled).intersection(desired.unconfigured):
         actions.append(add_again_action(unconfigured, desired))  # needed to configure their keys
     if reinstalled:
@@ -82,8 +87,19 @@ def bring_back_option(
     return fix_option(*actions)
 
 
-def replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
-    """Return the fix that replaces permanently lost hosts."""
+def options_if_still_away(
+    observation: Observation, desired: Desired, names: Collection[str]
+) -> Fix:
+    """Return alternatives to `bring_back_option`: wait longer for slow hosts, replace others."""
+    away = set(names) - observation.slow_hosts
+    replace = _replace_lost_fix(desired, away) if away else ()
+    if len(away) == len(names):
+        return replace
+    longer = RaiseKey(key=("limits", "observe"), value=f"{3 * desired.limits.observe:.0f}s")
+    return (fix_option(longer, UP, when="the delay remains"), *replace)
+
+
+def _replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
     existing = _on_existing_hosts(desired, away)
     actions: list[Action] = []
     if existing:
@@ -108,7 +124,7 @@ def fix_before_new_cluster(observation: Observation, desired: Desired) -> Fix:
         "Do not stop etcd before that."
     )
     bring_back = copy_with(bring_back_option(observation, desired, away), note=note)
-    return (bring_back, *replace_lost_fix(desired, away))
+    return (bring_back, *options_if_still_away(observation, desired, away))
 
 
 def _on_existing_hosts(desired: Desired, names: Collection[str]) -> tuple[str, ...]:

@@ -140,3 +140,30 @@ def test_files_are_moved_aside_by_their_names_until_a_move_fails(name: str, tmp_
     command = MoveAway(members=("m1",), paths=tuple(map(str, paths))).command
     done = subprocess.run(["bash"], input=tools + command, capture_output=True, text=True)
     assert (done.returncode, done.stdout.splitlines()) == (1, [str(path) for path in paths[:2]])
+
+
+# These commands need no stack, or name it themselves.
+WITHOUT_STACK = r"install|login|stack (?:init|select|rm \0)"
+BARE_PULUMI = re.compile(rf"(?:[Rr](?:un|epeat) '|^ *|\n +)pulumi (?!is |cannot |{WITHOUT_STACK})")
+MAY_BE_BARE = {
+    "etcd_cluster/common/invocation.py",  # that function
+    "etcd_cluster/stack/pulumi_run.py",  # the name of the run that has ended
+    "etcd_cluster/state/backups/store_causes.py",  # what hosts record. `status` prints a typed fix instead
+    "components/engine/stack_state.py",  # no Pulumi runs, so there is no stack
+}
+
+
+def test_only_one_function_builds_the_commands_of_pulumi() -> None:
+    bare, skipped = [], set()
+    for place, node in nodes():
+        if isinstance(node, ast.JoinedStr):
+            skipped.update(node.values)
+            text = "".join(part.value if isinstance(part, ast.Constant) else "\0" for part in node.values)
+        elif isinstance(node, ast.Constant) and isinstance(node.value, str) and node not in skipped:
+            text = node.value
+        else:
+            skipped.add(isinstance(node, ast.Expr) and node.value)  # a docstring
+            continue
+        if BARE_PULUMI.search(text) and place.partition(":")[0] not in MAY_BE_BARE:
+            bare.append(place)
+    assert bare == []

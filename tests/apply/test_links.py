@@ -11,6 +11,8 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.observe.links import with_links
 from etcd_cluster.observe.wait import wait_healthy
+from etcd_cluster.plan.planner import plan
+from etcd_cluster.plan.steps import RemoveMember
 from tests.apply.maintained import maintained
 from tests.helpers.observations import with_settings
 from tests.helpers.runs import run
@@ -168,3 +170,24 @@ def test_a_client_port_that_was_closed_before_stops_only_the_reboot_of_other_hos
     with pytest.raises(RefusalError, match="Open TCP port 2379"):
         place.command("reboot", "m1", "m3")
     assert place.ran("reboot") == ["m2"]
+
+
+def rebuild(place, name: str) -> None:
+    members = [copy_with(one, rebuild=1) if one.name == name else one for one in place.wanted.members]
+    place.wanted = copy_with(place.wanted, members=tuple(members))
+
+
+@pytest.mark.parametrize("route", [("m3", "m2"), ("m2", "m3"), ("m3", "m1")])
+@pytest.mark.parametrize("is_running", [True, False])
+def test_a_member_is_rebuilt_only_if_it_could_reach_all_others(route, is_running: bool):
+    place = maintained(cut_routes={route})
+    place.translated_source = "203.0.113.9"
+    if not is_running:
+        place.machines["m3"].wanted, place.machines["m3"].running = False, None
+    rebuild(place, "m3")
+    with pytest.raises(RefusalError, match=r"(?s)m3 is not removed.*from 203\.0\.113\.9.*source NAT.*inet etcd"):
+        run(place)
+    assert not place.done
+    place.cut_routes.clear()
+    repaired = asyncio.run(with_links(asyncio.run(observe(place.wanted, place)), place.wanted, place))
+    assert isinstance(plan(repaired, place.wanted)[0], RemoveMember)

@@ -1,7 +1,9 @@
 """`exit_on_error` prints a refusal, stays silent after a failed resource, and hides no bug."""
 
+import asyncio
 import subprocess
 import sys
+from contextlib import suppress
 
 import pulumi
 import pytest
@@ -37,10 +39,22 @@ except pulumi.RunError as error:
 def test_only_a_refusal_is_printed(error, cause, raised, printed, monkeypatch: pytest.MonkeyPatch) -> None:
     errors: list[str] = []
     monkeypatch.setattr(pulumi.log, "error", errors.append)
-    monkeypatch.setattr(stack, "wait_for_rpcs", stack.wait_for_rpcs)  # restores it after the test
-    with pytest.raises(raised), exit_on_error():
-        raise error from cause
-    assert errors == printed
+    cleaned_up = []
+
+    async def wait_for_rpcs() -> None:
+        cleaned_up.append(True)
+
+    async def run_like_the_oldest_sdk() -> None:
+        """It skips its cleanup if the program raises SystemExit."""
+        with suppress(Exception), exit_on_error():
+            raise error from cause
+        await stack.wait_for_rpcs()
+        raise error
+
+    monkeypatch.setattr(stack, "wait_for_rpcs", wait_for_rpcs)
+    with pytest.raises(raised):
+        asyncio.run(run_like_the_oldest_sdk())
+    assert (errors, cleaned_up) == (printed, [True])
 
 
 @pytest.mark.slow

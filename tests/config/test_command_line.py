@@ -22,8 +22,8 @@ def error_of(change: dict, secrets=()) -> str:
         ("client_networks[0]", "10.0.0.0/8", "--path 'etcd-cluster:client_networks[0]' 10.0.0.0/8"),
         ("members.m1.proxy_command", "nc $h", "--path etcd-cluster:members.m1.proxy_command 'nc $h'"),
         ("release.url", "https://mirror/etcd?HUSH", "--path etcd-cluster:release.url"),
-        ("ssh.private_key", "HUSH", "--secret --path 'etcd-cluster:ssh.private_key'"),
-        ("clients.app.password", "HUSH", "--secret --path 'etcd-cluster:clients.app.password'"),
+        ("ssh.private_key", "HUSH", "--secret --path etcd-cluster:ssh.private_key"),
+        ("clients.app.password", "HUSH", "--secret --path etcd-cluster:clients.app.password"),
         ("backup.store", "s3:HUSH", "--path etcd-cluster:backup.store"),
     ],
 )

@@ -13,7 +13,7 @@ from tests.environments.histories import RUNS, START, after, run
 @pytest.mark.parametrize(
     ("name", "outputs", "reason"),
     [
-        ("staging", {}, "staging has no cluster; run 'pulumi up' for staging"),
+        ("staging", {}, "staging has no cluster; run 'pulumi up --stack staging'"),
         ("staging", {"cluster_id": "c"}, "an earlier version of this program changed it last"),
         ("staging.json", {}, "the file staging.json does not have a valid output healthy_since"),
         ("staging.json", {"healthy_since": {"release": "3.6.16"}}, "does not have a valid output"),

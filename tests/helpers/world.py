@@ -24,6 +24,7 @@ class World(Minors):
     cut: int | None = None
     changes: int = 0
     loses_large_packets: bool = False
+    translated_source = ""  # the address from which connections on `cut_routes` arrive
     cut_routes: set[tuple[str, str]] = field(default_factory=set)  # the first cannot connect to the second
     done: list[tuple[str, str]] = field(default_factory=list)
 
@@ -47,9 +48,14 @@ class World(Minors):
         if script.name == "try_packets":
             return "".join(f"{goal} 1500\n" for goal in script.values["TARGETS"].split() if self.loses_large_packets)
         if script.name == "try_links":
-            dead = [to for to, other in self.machines.items() if (name, to) in self.cut_routes or not other.running]
+            closed = script.values["CLOSED"]
+            stopped = [to for to, other in self.machines.items() if not other.running]
+            dead = [to for to in stopped if f"{etcd(to).address}/" not in closed]
+            dead += [to for source, to in self.cut_routes if source == name]
             addresses = {etcd(to).address for to in dead}
             return "\n".join(goal for goal in script.values["TARGETS"].split() if goal.split("/")[0] in addresses)
+        if script.name == "watch_sources":
+            return self.translated_source
         if script.name == "inspect":
             return ""
         if script.name in {"observe", "health", "received"}:

@@ -1,6 +1,7 @@
 """Hosts that lack files which only `pulumi up` installs."""
 
-from etcd_cluster.advice.fixes import UP, Mount, SetKey
+from etcd_cluster.advice.fixes import Mount, fix_text
+from etcd_cluster.common.invocation import SUBJECT, Subject
 from etcd_cluster.plan.members.membership import plan_joins
 from etcd_cluster.plan.planner import plan
 from etcd_cluster.plan.steps import Refusal, RemoveMember, Roll
@@ -22,7 +23,9 @@ def test_a_member_is_not_removed_before_its_host_can_start_it_again() -> None:
     for refused in (plan(reinstalled(seen, "m2"), wanted), plan_joins(reinstalled(seen, "m2"), wanted, "m2")):
         assert isinstance(refused, Refusal)
         assert f"the host of m2 lacks {RELEASE}" in refused.words
-        assert [fix_option.actions for fix_option in refused.fix] == [(SetKey(key="probe", value="true"), UP), (UP,)]
+        for probe in ("true", "false", ""):
+            SUBJECT.set(Subject(read_value=lambda _, value=probe: value))
+            assert ("probe true" in fix_text(refused.fix), "If" in fix_text(refused.fix)) == (probe != "true", False)
     assert isinstance(plan(changed(seen, "m2", **WITHOUT_MEMBER), wanted)[0], RemoveMember)
 
 

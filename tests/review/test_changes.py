@@ -10,9 +10,10 @@ import pytest
 from pydantic import SecretStr
 
 from etcd_cluster.config.late import parse_arguments
+from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.schema import Configuration
-from etcd_cluster.config.schema_walk import Place, bare_type, is_model, key_path, variants
+from etcd_cluster.config.schema_walk import bare_type, is_model, variants
 from etcd_cluster.config.values import UNSET, Values, configured_values, model_values
 from etcd_cluster.environments.edits import Edit, applied_values, configuration_record, find_edits, recorded_values
 from etcd_cluster.etcd.effects import Effect

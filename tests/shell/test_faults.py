@@ -18,7 +18,7 @@ from tests.helpers.directory import Place
 
 SCRIPTS = "".join(library.script_text("for_commands", path) for path in sorted(FOLDER.rglob("*.sh")))
 CALL = re.compile(r"\bfault \d+ (\w+)(.*)")
-OWN_VALUES = {"typed", "again"}  # Fault fills these in, not the script
+OWN_VALUES = {"up", "typed", "again"}  # Fault fills these in, not the script
 
 
 def value_names(kind: str) -> frozenset[str]:

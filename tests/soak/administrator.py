@@ -14,6 +14,7 @@ from pydantic import TypeAdapter
 
 from etcd_cluster.advice import fixes
 from etcd_cluster.advice.fixes import Action, Fix, FixOption
+from etcd_cluster.config.namespace import Place
 from tests.soak.events import VERSIONS, release
 from tests.soak.findings import FindingError
 from tests.soak.hosts import BALLAST
@@ -211,7 +212,7 @@ class Administrator:
         match action:
             case fixes.SetKey(key=key, value=value):
                 _set(site.config, key, _typed(key, value))
-                site.is_moving &= key != "adopt"  # the data stay where they are
+                site.is_moving &= key != ("adopt",)  # the data stay where they are
             case fixes.RaiseKey(key=key):
                 _set(site.config, key, _raised(_get(site.config, key) or 0))
             case fixes.RemoveKey(key=key):
@@ -235,7 +236,7 @@ class Administrator:
         """The values that the advice names count, and not those that he remembers."""
         config = self._reverted(action.keys)
         for named in action.values:
-            if named.key == "release.version":
+            if named.key == ("release", "version"):
                 config["release"] |= release(named.value)
             else:
                 _set(config, named.key, named.value)
@@ -246,7 +247,7 @@ class Administrator:
         for name in names:
             site.members[name] = deepcopy(site.known_members[name])
 
-    def _reverted(self, keys: Iterable[str]) -> dict[str, Any]:
+    def _reverted(self, keys: Iterable[Place]) -> dict[str, Any]:
         """The configuration before the last change of these keys. Hosts that were replaced stay replaced."""
         site = self.site
         for previous in (site.applied, site.settled):
@@ -269,9 +270,9 @@ def _advice(status: Outcome) -> str:
     return yaml.safe_dump(status.json["verdict"]) if "verdict" in status.json else status.text
 
 
-def _typed(key: str, value: str) -> Any:
+def _typed(key: Place, value: str) -> Any:
     """An ID stays a text, also if it has only digits."""
-    is_number = key.endswith(".rebuild") or key.startswith("ports.")
+    is_number = key[-1] == "rebuild" or key[0] == "ports"
     return yaml.safe_load(value) if is_number or value in {"true", "false"} else value
 
 
@@ -280,15 +281,15 @@ def _raised(value: int | str) -> int | str:
     return value + 1 if isinstance(value, int) else re.sub(r"\d+", lambda size: str(2 * int(size[0])), value)
 
 
-def _get(config: Any, key: str) -> Any:
-    for part in key.split("."):
+def _get(config: Any, key: Place) -> Any:
+    for part in key:
         config = (config or {}).get(part)
     return config
 
 
-def _set(config: dict[str, Any], key: str, value: Any) -> None:
+def _set(config: dict[str, Any], key: Place, value: Any) -> None:
     """None removes the key."""
-    *parents, last = key.split(".")
+    *parents, last = key
     for part in parents:
         config = config.setdefault(part, {})
     config[last] = value

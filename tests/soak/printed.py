@@ -28,7 +28,10 @@ TEXTS = {
     "pulumi": r"(?:in the project directory, )?run ['«]pulumi (?!config)(?P<arguments>[^'»]+)['»]",
     "command": r"in the project directory, run «etcd-cluster (?P<arguments>[^»]+) --stack (?P<stack>[^ »]+)»",
     "on_host": rf"on {MEMBERS}, run as root «(?P<command>[^»]+)»",
-    "move_away": rf"on {MEMBERS}, move these files aside as root «[^»]+ \(for f in (?P<paths>[^;]+); [^»]+»",
+    "move_away": (
+        rf"on {MEMBERS}, move these files aside as root "
+        r"«(?:mv --backup=numbered|[^»]+ \(for f in) (?P<paths>[^;»]+?)(?: /root/|; [^»]+)»"
+    ),
     "bring_back": rf"make the hosts? of {MEMBERS} reachable",
     "switch_off": rf"keep the hosts? of {MEMBERS} switched off until a reinstallation",
     "free_space": rf"on (?P<member>m\d), free up space in the file system of (?P<path>{PATH})",
@@ -46,7 +49,7 @@ TEXTS = {
     "wait": r"wait until (?P<until>[^,]+)",
 }
 LISTS = {"members": r"m\d", "paths": PATH, "arguments": r"\S+", "keys": r"`([\w.]+)`"}
-PULUMI_STACK = re.compile(r"^( +pulumi .*) --stack \S+", re.MULTILINE)
+PULUMI_STACK = re.compile(r"(\bpulumi [^\n]*?) --stack [\w./-]+")
 NEXT_COMMAND = re.compile(r"» &&\n +(.+?)(?= &&$|$)", re.MULTILINE)
 THEN = re.compile(r"»\n *Then (?=run (?:'pulumi up'|the command))")
 PREVIOUS_VALUE = re.compile(r'(?P<key>[\w.]+) was "(?P<value>[^"]*)"')

@@ -59,7 +59,9 @@ def test_a_failed_script_is_reported_with_its_exit_code_and_error_output() -> No
 
 def test_a_script_that_is_too_slow_is_reported_with_its_time_limit() -> None:
     async def use(hosts: Connections) -> None:
-        with pytest.raises(UnreachableError, match="m1: the host is unreachable: 'observe' did not end within 0 s"):
+        with pytest.raises(
+            UnreachableError, match="is slow: the SSH login worked, but 'observe' did not end within 0 s"
+        ):
             await hosts.run("m1", Script("observe"), seconds=0)
 
     with_host(use)

@@ -216,9 +216,10 @@ def test_a_missing_login_gets_its_fix(locked: Stack) -> None:
         ("test.json.attrs", lambda _: "", "empty .json.attrs file"),
         ("test.json", lambda text: json.dumps(json.loads(text) | {"version": 99}), "a newer Pulumi CLI"),
         ("test.json", lambda text: text.replace('"passphrase"', '"cloud"'), "the stack's secrets provider"),
-        ("test.json", lambda text: text[:100], "Check the stack's files"),
+        ("test.json", lambda text: f"x{text}", "Check the stack's files"),
+        ("test.json", lambda _: "", "STACK.json.bak"),
     ],
-    ids=["killed run", "newer pulumi", "secrets provider", "damaged"],
+    ids=["killed run", "newer pulumi", "secrets provider", "damaged", "full disk"],
 )
 def test_a_state_that_pulumi_cannot_open_gets_its_fix(locked: Stack, name: str, change, fix: str) -> None:
     file = locked.directory.parent / "backend/.pulumi/stacks/test" / name

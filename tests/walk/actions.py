@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 
 from etcd_cluster.advice import fixes
+from etcd_cluster.config.namespace import Place, key_path
 from tests.walk.accounts import change_users
 from tests.walk.client_hosts import start
 from tests.walk.commands import UP, Line
@@ -92,7 +93,7 @@ def _task(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:
 
 
 def _is_of_clients(action: fixes.Action) -> bool:
-    is_key = getattr(action, "key", "").startswith("clients.")
+    is_key = key_path(getattr(action, "key", ())).startswith("clients.")
     is_on_client_host = isinstance(action, fixes.OnHost) and action.members[0] in CLIENT_HOSTS
     return (
         is_key
@@ -139,7 +140,7 @@ def _client_work(world: World, action: fixes.Action) -> list[Work] | None:
         case fixes.SetKey():
             return [partial(_set, world, switch_to=action.value)]
         case fixes.RemoveKey():
-            return [partial(_remove_client_host, world, action.key.rpartition(".")[2])]
+            return [partial(_remove_client_host, world, action.key[-1])]
         case _:
             return _access_work(world, action)
 
@@ -332,14 +333,14 @@ def _write_members(world: World) -> list[Work] | None:
 
 
 def _with_adoption_key(now: Configuration, action: fixes.SetKey | fixes.RemoveKey) -> Configuration:
-    if action.key == "adopt":
+    if action.key == ("adopt",):
         return now._replace(adopt=getattr(action, "value", ""))
-    return now._replace(replace=True) if action.key == "adopted_certificates" else now._replace(revoke=True)
+    return now._replace(replace=True) if action.key == ("adopted_certificates",) else now._replace(revoke=True)
 
 
 def _edit(world: World, action: fixes.Action) -> Work | None:
     now = world.configuration
-    is_of_adoption = getattr(action, "key", "") in ADOPTION_KEYS
+    is_of_adoption = key_path(getattr(action, "key", ())) in ADOPTION_KEYS
     edited = (
         _with_adoption_key(now, action)
         if is_of_adoption
@@ -351,7 +352,7 @@ def _edit(world: World, action: fixes.Action) -> Work | None:
 def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration | None:
     """The administrator writes the value that the advice names, and not the one that he remembers."""
     named = (getattr(action, "values", ()) or [action])[-1]
-    match isinstance(named, fixes.SetKey) and named.key.split("."):
+    match isinstance(named, fixes.SetKey) and named.key:
         case ["members", name, "rebuild"]:
             return now.with_member(now.member(name)._replace(rebuild=int(named.value))) if now.member(name) else now
         case ["members", name, "host_key"]:
@@ -365,7 +366,7 @@ def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration
 
 
 def _edited(now: Configuration, previous: Configuration | None, action: fixes.Action) -> Configuration | None:
-    match action, getattr(action, "key", "").split("."):
+    match action, getattr(action, "key", ()):
         case fixes.RaiseKey(), ["members", name, "rebuild"]:
             member = now.member(name)  # `status` does not know that it was just removed
             return now.with_member(member._replace(rebuild=member.rebuild + 1)) if member else now
@@ -387,14 +388,14 @@ def _edited(now: Configuration, previous: Configuration | None, action: fixes.Ac
         case fixes.RevertKeys(), _:
             reverted = previous and _reverted(now, previous, action.keys)
             # The release may have been restored by an earlier advice, and only the stack does not know it yet.
-            return None if reverted == now and action.keys != ("release",) else reverted
+            return None if reverted == now and action.keys != (("release",),) else reverted
         case _:
             raise NotImplementedError(f"tests/walk/actions.py cannot {action}")
 
 
-def _reverted(now: Configuration, previous: Configuration, keys: tuple[str, ...]) -> Configuration:
+def _reverted(now: Configuration, previous: Configuration, keys: tuple[Place, ...]) -> Configuration:
     for key in keys:
-        match key.split("."):
+        match key:
             case ["release"]:
                 now = now._replace(version=previous.version, downgrade=previous.downgrade)
             case ["image" | "machine", *_]:

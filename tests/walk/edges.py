@@ -86,7 +86,7 @@ def _passed_preflight(desired, member: str | None, **_: object) -> list[object]:
 
 
 def _process(*words: str) -> SimpleNamespace:
-    return SimpleNamespace(cmdline=lambda: words, create_time=float, terminal=lambda: None)
+    return SimpleNamespace(cmdline=lambda: words, create_time=float, terminal=lambda: None, cwd=str)
 
 
 @contextmanager
@@ -121,7 +121,7 @@ STAND_INS = {
     "etcd_cluster.cli.restore.prepare:read_on_host": _contents,
     "etcd_cluster.stack.export:export_stack": lambda *_, **__: runs[-1].world.stack.exported(),
     "etcd_cluster.stack.current_config:read_without_secrets": lambda *_, **__: written(runs[-1].world.configuration),
-    "etcd_cluster.components.stack.protection:own_name": lambda: STACK,
+    "etcd_cluster.components.stack.neighbours:own_name": lambda: STACK,
     "etcd_cluster.components.engine.messages:RefusedRunError": lambda refusal: refusal,
     "etcd_cluster.cli.preflight.checks:run_preflight": _passed_preflight,
     "etcd_cluster.cli.report.command:_pulumi_output": lambda *_: "",

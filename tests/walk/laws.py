@@ -6,7 +6,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.advice.fixes import DESTROY as DESTROY_ACTION
+from etcd_cluster.advice.fixes import UP, Command, ReplaceHosts, fix_option
 from etcd_cluster.cli.shared.catalog import load_command
 from etcd_cluster.plan.steps import WaitHealthy
 from etcd_cluster.stack.clusters import find_cluster
@@ -46,6 +47,7 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
         no_client_is_locked_out,
         a_content_status_means_ready_api_servers,
         a_revoked_ca_stays_revoked,
+        destructive_advice_needs_proof,
     ):
         for words in law(before, after, outcome):
             raise BrokenLawError(f"{words}\n{outcome.progress}")
@@ -80,6 +82,18 @@ def a_command_that_only_reads_changes_nothing(before: World, after: World, outco
     only_reads = name != "pulumi" and not load_command(name).changes_cluster
     if (only_reads or "--dry-run" in outcome.line) and (before.machines, before.nodes) != (after.machines, after.nodes):
         yield "law 1: the command only reads, and has changed a host"
+
+
+def destructive_advice_needs_proof(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """A host that is switched off may have the newest data, so bringing it back comes first."""
+    configured = [after.machines[member.name] for member in after.configuration.members]
+    is_unseen = any(machine.power != "on" and machine.data for machine in configured)
+    if not is_unseen or not outcome.fix or outcome.line[0] not in {"pulumi", "status"} or after.is_restoring:
+        return
+    first = outcome.fix[0].actions[0]
+    is_restore = isinstance(first, Command) and first.arguments[0] == "restore"
+    if is_restore or first == DESTROY_ACTION or isinstance(first, ReplaceHosts):
+        yield f"law 3: a host with data was not reached, but the first advice is: {outcome.fix[0]}"
 
 
 def source_of(line: tuple[str, ...]) -> str:

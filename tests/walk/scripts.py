@@ -44,6 +44,7 @@ READING = {
     "raft_log",
     "try_links",
     "try_packets",
+    "watch_sources",
 }
 FAILED = 66
 DATA = "/opt/etcd/data"
@@ -161,7 +162,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         """The model has no connections, no single keys, and no v2 data."""
 
     _connections = _clients = _disconnect = _fail_handshake = _try_packets = _nothing
-    _check_v2store = _find_keys = _is_busy = _try_links = _logs = _clock = _nothing
+    _check_v2store = _find_keys = _is_busy = _try_links = _watch_sources = _logs = _clock = _nothing
 
     def _keys(self) -> None:
         """`keys` and `restore-keys` get only as far as this script."""

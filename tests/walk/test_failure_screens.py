@@ -7,12 +7,15 @@ import sys
 import pytest
 
 from etcd_cluster.advice import errors, fixes
+from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import AGAIN, UP, fix_option, mount_fix, rebuild_action
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.cli.shared import ending as command_ending
+from etcd_cluster.cli.shared.catalog import load_command
+from etcd_cluster.cli.shared.ending import CommandRun, failure_screen
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.common.invocation import PULUMI_UP, SUBJECT, TYPED_COMMAND, Subject
+from etcd_cluster.common.invocation import SUBJECT, TYPED_COMMAND, Subject, quoted_pulumi
 from etcd_cluster.observe.wait import not_healthy_error
 from etcd_cluster.stack.pulumi_run import PulumiRun
 from tests.walk.commands import command, ending
@@ -40,7 +43,7 @@ ORDER = ("pulumi up ", "members healthy", "the cause", "the evidence", "the fix"
 @pytest.fixture(autouse=True)
 def _started_by_pulumi(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(command_ending, "current_run", lambda: PulumiRun(engine="127.0.0.1:1"))
-    previous = TYPED_COMMAND.set(lambda: PULUMI_UP)
+    previous = TYPED_COMMAND.set(lambda: quoted_pulumi("up"))
     yield
     TYPED_COMMAND.reset(previous)
 
@@ -66,7 +69,7 @@ def test_each_kind_of_error_is_printed_in_the_same_order(kind, monkeypatch: pyte
 
     monkeypatch.setattr("etcd_cluster.cli.converge.command.converge", fail)
     screen = last_message(world, monkeypatch)
-    parts = re.findall("|".join(ORDER), screen.replace(PULUMI_UP, ""))
+    parts = re.findall("|".join(ORDER), re.sub("'pulumi up[^']*'", "", screen))
     assert parts == [part for part in ORDER if part in parts]
     assert {"pulumi up ", "the cause", *(ORDER[-2:] if error.fix else ())} <= {*parts}
     assert ("members healthy" in parts) == (error.exit_code == 1)
@@ -122,7 +125,7 @@ def test_several_members_share_one_fix_that_ends_with_one_run() -> None:
         "  2. For m2: add memory.",
         "  3. In the project directory, run:",
         "       pulumi up",
-        "If the disk is lost, on m1, mount an empty file system at /data, then run 'pulumi up'.",
+        "If the disk is lost, on m1, mount an empty file system at /data, then run 'pulumi up --stack s'.",
     ]
 
 
@@ -135,3 +138,12 @@ def test_a_program_gets_the_argument_and_its_value() -> None:
 def test_a_name_with_dots_is_one_part_of_the_key() -> None:
     advice = str(fix_option(fixes.RemoveMembers(members=("db.example",))))
     assert advice.endswith("""pulumi config rm --path 'etcd-cluster:members["db.example"]'""")
+
+
+def test_a_refusal_after_a_step_says_that_the_run_stopped_and_what_it_has_done() -> None:
+    run, error = CommandRun(), RefusalError("m2 is unreachable")
+    error.state = "c: 2 of 3 members healthy"
+    with run.note_step("restart m1"):
+        pass
+    screen = failure_screen(load_command("converge"), run, error)
+    assert screen.startswith("converge stopped. Already done: restart m1.\nc: 2 of 3 members healthy\nCause: m2")

@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 
 import pulumi
 
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.disks import warn_of_apparmor
@@ -54,7 +55,7 @@ async def refuse_shared_mac(uri: str, prefix: str, member: str, mac: str) -> Non
                 "A member cannot be renamed: "
                 f"if {member} is the same member, restore the name {other}.\n"
                 f"If {member} replaces {other}, remove {other} from the configuration "
-                f"and run 'pulumi up', then add {member} and run it again"
+                f"and run {quoted_pulumi('up')}, then add {member} and run it again"
             )
 
 
@@ -79,7 +80,7 @@ async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, m
                 f"the VM {name} of another stack runs on {uri} with the MAC address {mac}, "
                 f"so no VM is created for {member}.\n"
                 f"Write another `address` for {member}, and another `mac` if it has one.\n"
-                f"{shut_down}Then run 'pulumi up' again"
+                f"{shut_down}Then run {quoted_pulumi('up')} again"
             )
 
 

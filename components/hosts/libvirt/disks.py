@@ -12,6 +12,7 @@ from xml.etree import ElementTree
 import pulumi
 import pulumi_libvirt as libvirt
 
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.engine import messages
 from etcd_cluster.hypervisors.facts import parsing_virsh
 from etcd_cluster.hypervisors.virsh import virsh
@@ -79,5 +80,5 @@ async def warn_of_apparmor(uri: str, member: str) -> None:
         messages.warn(
             f"xsltproc is not on PATH, so AppArmor on {uri} can deny the VM of {member} its disks. "
             "If the VM fails with 'Permission denied', install xsltproc on this machine "
-            "and run 'pulumi up' again"
+            f"and run {quoted_pulumi('up')} again"
         )

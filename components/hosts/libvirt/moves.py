@@ -10,7 +10,6 @@ from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack.vms import VOLUME, hypervisor_of
 from etcd_cluster.state.recorded import HYPERVISOR
@@ -44,11 +43,11 @@ def _problem(member: str, spec: ClusterSpec, memory: Memory) -> tuple[str, SetKe
     if previous != name and uri != wanted.uri:
         return (
             f"{member} cannot move to {name}, because its data volume stays on {previous}.",
-            SetKey(key=key_path(("members", member, "hypervisor")), value=previous),
+            SetKey(key=("members", member, "hypervisor"), value=previous),
         )
     if previous == name and pool != wanted.pool and memory.is_bootstrapped:
         return (
             f"another pool deletes all VMs on {name} at once, with their data.",
-            SetKey(key=key_path(("hypervisors", name, "pool")), value=pool),
+            SetKey(key=("hypervisors", name, "pool"), value=pool),
         )
     return None

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 
 import pulumi
 
-from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.invocation import manual_page, pulumi_line, quoted_pulumi
 from etcd_cluster.common.text_layout import paragraphs, with_commands
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.moves import refuse_moved_volumes
@@ -20,12 +20,6 @@ from etcd_cluster.hypervisors.preflight import HypervisorReport, check_hyperviso
 from etcd_cluster.hypervisors.programs import check_programs
 from etcd_cluster.hypervisors.virsh import connection_error, connection_problem, is_over_ssh
 from etcd_cluster.preflight.finding import Finding, Level, finding_text, group_by_fix, problem_lines
-
-IF_FIRST_RUN_FAILS = with_commands(
-    "If this first run fails, 'pulumi up' continues it. To abandon it, run 'pulumi destroy'. "
-    "For each data volume that it reports, run this in the project directory",
-    "pulumi state unprotect URN",
-)
 
 
 async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
@@ -50,7 +44,7 @@ async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
     for line in report.reservations:
         messages.inform(line)
     if spec.machine.protect_data and not (memory.is_bootstrapped or pulumi.runtime.is_dry_run()):
-        messages.inform(IF_FIRST_RUN_FAILS)
+        messages.inform(_first_run_text())
 
 
 async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
@@ -80,3 +74,12 @@ def _lines(findings: Iterable[Finding], level: Level) -> list[str]:
         )
         for group in group_by_fix(finding for finding in findings if finding.level == level)
     ]
+
+
+def _first_run_text() -> str:
+    return with_commands(
+        f"If this first run fails, {quoted_pulumi('up')} continues it. "
+        f"To abandon it, run {quoted_pulumi('destroy')}. "
+        "For each data volume that it reports, run this in the project directory",
+        pulumi_line("state", "unprotect", "URN"),
+    )

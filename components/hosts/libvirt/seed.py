@@ -8,6 +8,7 @@ from pathlib import Path
 import pulumi
 import pulumi_libvirt as libvirt
 
+from etcd_cluster.common.invocation import pulumi_line
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.uploads import volume_source
@@ -18,9 +19,7 @@ from etcd_cluster.local.processes import run_detached
 from etcd_cluster.state.recorded import Resources
 
 FOLDER = Path(".cache/seeds")  # relative, because the state outlives a checkout
-SAFE_REFRESH = (
-    "pulumi refresh --target '**libvirt:index/domain**' --target '**libvirt:index/volume**'"
-)
+ONLY_VMS = ("--target", "**libvirt:index/domain**", "--target", "**libvirt:index/volume**")
 DIGITS = 8
 
 
@@ -134,5 +133,8 @@ def warn_of_refresh(members: list[str]) -> None:
     messages.warn(
         f"A plain 'pulumi refresh' can hang, because {', '.join(previous)} {verb} "
         "a seed from an earlier release.\n"
-        + with_commands("Until these VMs are rebuilt, run in the project directory", SAFE_REFRESH)
+        + with_commands(
+            "Until these VMs are rebuilt, run in the project directory",
+            pulumi_line("refresh", *ONLY_VMS),
+        )
     )

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import pulumi
 
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.units import size_text
 from etcd_cluster.components.engine import messages
 from etcd_cluster.hypervisors.facts import parse_values
@@ -59,7 +60,7 @@ async def watch_upload(uri: str, pool: str, volume: str, size: int) -> None:
         pulumi.log.info(progress, ephemeral=True)
     messages.warn(
         f"the volume {volume} on {uri} has not grown for {STALLED * SECONDS} s. If the pool {pool} "
-        "is full, press Ctrl-C twice, free up space, and run 'pulumi up' again"
+        f"is full, press Ctrl-C twice, free up space, and run {quoted_pulumi('up')} again"
     )
 
 

@@ -102,7 +102,7 @@ check_store() {
   same_store || is_new_host ||
     fail "the backup store of the configuration cannot be used, so the backups of this host were \
 not changed. Correct 'backup' in the configuration, or remove it until the store works, \
-then run 'pulumi up' again"
+then run the command again"
   note "${ERROR_PREFIX}warning: this host cannot use the backup store now. \
 The member does not need it, so 'pulumi up' continues"
 }
@@ -141,12 +141,12 @@ is_complete "$destination" || install_restic
 for unit in "$units"/etcd-{backup,drill}.{service,timer}; do
   [ ! -e "$unit" ] || is_ours "$unit" ||
     fail "$unit exists, but this program did not create it: move it away, \
-then run 'pulumi up' again"
+then run the command again"
 done
 [ -e "$backup/bin/check" ] || [[ "$(readlink "$backup/restic")" == "${destination%/*}"/* ]] ||
   [ -z "$(find "$backup" -mindepth 1 ! -path "$backup/bin*" -print -quit 2>/dev/null)" ] ||
   fail "$backup exists, but this program did not create it: move it away, \
-then run 'pulumi up' again"
+then run the command again"
 begin_staging "$backup"
 unpack_bundle <<<"$plain$SCRIPTS$(base64 -d <<<"$secrets")"
 ln -s "$destination/restic" "$STAGING/restic"

@@ -34,12 +34,12 @@ fi
 prepare_volume() {
   [ -b "$device" ] ||
     fail "the data volume $device does not exist. Check the disks of the VM, \
-then run 'pulumi up' again"
+then run the command again"
   # Only an empty device is formatted.
   if ! blkid -p "$device" >/dev/null 2>&1; then
     [ -z "$(wipefs --noheadings "$device")" ] ||
       fail "$device is not empty, but has no file system. If you do not need its content, \
-erase it with wipefs, then run 'pulumi up' again"
+erase it with wipefs, then run the command again"
     mkfs.ext4 -q -m 0 -L etcd-data "$device"
   fi
   # A replaced volume has no file system yet. Without nofail, the machine would then boot into a

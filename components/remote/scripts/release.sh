@@ -40,7 +40,7 @@ fetch_archive() {
     archive=$uploaded
     [ -f "$archive" ] ||
       fail "the uploaded file $archive does not exist any more. Set probe to true if it is false, \
-then run 'pulumi up' again"
+then run the command again"
   else
     archive=$STAGING/archive
     download "$archive"
@@ -98,6 +98,9 @@ nothing was changed"
 
 read_url
 if ! is_complete "$destination"; then
+  noexec=$(noexec_mount "$destination")
+  [ -z "$noexec" ] || fail "$noexec is mounted with noexec, so etcd cannot run from it. \
+Mount it without that option, also in /etc/fstab, then run the command again"
   begin_staging "$destination"
   mkdir "$STAGING/unpacked"
   fetch_archive

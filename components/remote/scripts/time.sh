@@ -31,7 +31,7 @@ To fix this:
   1. On this host, add the line 'sourcedir ${TIME_SOURCES%/*}' to that file.
   2. On this host, run as root:
        systemctl restart ${unit%.service}
-  3. Run 'pulumi up' again.
+  3. Run the command again.
 Or remove 'time' from the configuration."
 }
 
@@ -47,7 +47,7 @@ require_sources() { # SERVERS
 To fix this:
   1. On this host, run as root:
        systemctl restart ${unit%.service}
-  2. Run 'pulumi up' again."
+  2. Run the command again."
   done
 }
 

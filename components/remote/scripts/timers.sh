@@ -60,7 +60,7 @@ update_timer() { # UNIT DIRECTORY BUNDLE
     remove_timer "$1" "$2"
   elif is_foreign "$1" "$2"; then
     fail "$FOREIGN exists, but this program did not create it: move it away, \
-then run 'pulumi up' again"
+then run the command again"
   else
     list_timer "$@"
     if [ -n "$MISSING" ] || [ "$(<"$2/.bundle")" != "$3" ]; then install_timer "$@"; fi

@@ -6,6 +6,7 @@ from math import ceil
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
 from etcd_cluster.common.lines import values_by_word
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.client_hosts.read import observe_client
@@ -61,7 +62,7 @@ async def try_client_port(
 async def run_check(target: ClientTarget, seconds: float, hosts: Hosts) -> str:
     """Run the client's `check` command once, and return its failure, or "" if it passes."""
     failure = await _run_command(target, target.client.check, seconds, hosts)
-    return failure and f"{client_key(target.client.name)}.check {failure}"
+    return failure and f"{key_path(client_key(target.client.name))}.check {failure}"
 
 
 async def record_result(target: ClientTarget, hosts: Hosts, *, has_failed: bool) -> None:
@@ -73,7 +74,7 @@ async def reload_client(target: ClientTarget, hosts: Hosts) -> None:
     """Run the client's `reload` command once. Raise ClientFailedError if it fails."""
     client = target.client
     if failure := await _run_command(target, client.reload, client.timeout, hosts):
-        raise ClientFailedError(f"{client_key(client.name)}.reload {failure}")
+        raise ClientFailedError(f"{key_path(client_key(client.name))}.reload {failure}")
 
 
 async def wait_until_working(

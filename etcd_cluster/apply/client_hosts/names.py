@@ -5,7 +5,6 @@ from collections.abc import Collection, Sequence
 from etcd_cluster.advice.errors import ClientUpdateError
 from etcd_cluster.advice.fixes import UP, ByHand, RemoveKey, fix_option
 from etcd_cluster.apply.client_hosts.checks import try_client_port
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.client_hosts.hosts import ClientTarget
@@ -67,4 +66,4 @@ def name_fault(member: Member, answer: str, members: Sequence[Member]) -> str:
 
 
 def _remove_name(member: Member) -> RemoveKey:
-    return RemoveKey(key=key_path(("members", member.name, "endpoint_name")))
+    return RemoveKey(key=("members", member.name, "endpoint_name"))

@@ -13,6 +13,7 @@ from etcd_cluster.apply.client_hosts import checks
 from etcd_cluster.apply.client_hosts.checks import ClientFailedError
 from etcd_cluster.apply.client_hosts.kubeadm_config import update_kubeadm_config
 from etcd_cluster.apply.client_hosts.names import require_names
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.plan.client_hosts.problems import (
@@ -252,13 +253,17 @@ class _ClientChange:
         client = self.target.client
         fix_options = list(repair_options(self.target, self.desired))
         if not self.target.is_kubeadm:
-            correct = ByHand(task="correct_client", words=f"correct {client_key(client.name)}")
+            correct = ByHand(
+                task="correct_client", words=f"correct {key_path(client_key(client.name))}"
+            )
             fix_options.append(
                 fix_option(correct, UP, when="its owner, reload, check or timeout is wrong")
             )
         elif self.step.reload and client.timeout < RESTART_SECONDS:
             edit = SetKey(key=client_key(client.name, "timeout"), value=f"{RESTART_SECONDS}s")
-            wait_longer = ByHand(task="correct_client", words=f"increase {edit.key}", edit=edit)
+            wait_longer = ByHand(
+                task="correct_client", words=f"increase {key_path(edit.key)}", edit=edit
+            )
             fix_options.append(
                 fix_option(wait_longer, UP, when="the restart has only taken longer")
             )

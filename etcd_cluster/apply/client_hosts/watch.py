@@ -133,7 +133,7 @@ def _fix_options(
     target: ClientTarget, done: Collection[Step], desired: Desired
 ) -> Iterator[FixOption]:
     if any(isinstance(step, EnableAuthentication) for step in done):  # removing the key keeps it on
-        disable = SetKey(key="authentication", value="false")
+        disable = SetKey(key=("authentication",), value="false")
         yield fix_option(disable, UP, when="all clients may use all keys again for now")
     elif not desired.revokes_clients:
         note = ""

@@ -7,7 +7,7 @@ from collections.abc import Collection, Sequence
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import UP, SetKey, fix_option
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.observe.roster import observe_roster
 from etcd_cluster.plan.members.departures import refuse_departed
 from etcd_cluster.plan.planner import refuse_foreign, refuse_replaced
@@ -69,11 +69,7 @@ def _silent_members(observation: Observation, replaced: Collection[str]) -> list
     """Return the removed or replaced members whose old hosts do not respond to SSH at all."""
     given_up = [host for host in observation.unreachable if host.name in replaced]
     given_up += observation.departed.unreachable if observation.departed else ()
-    return [
-        host.name
-        for host in given_up
-        if not (host.refused or host.has_other_host_key or host.has_run_script)
-    ]
+    return [host.name for host in given_up if not (host.has_answered or host.has_other_host_key)]
 
 
 async def _check_successor(successor: DesiredMember, roster: Desired) -> None:
@@ -84,10 +80,10 @@ async def _check_successor(successor: DesiredMember, roster: Desired) -> None:
     is_same_place = copy_with(successor.host, host_key=previous.host.host_key) == previous.host
     if is_same_place and observation.has_other_host_key(name):
         raise RefusalError(
-            f"members.{name}.host_key is not a key of this host, "
+            f"{key_path(('members', name, 'host_key'))} is not a key of this host, "
             "which still answers with the key of the last run.",
             fix_option(
-                SetKey(key=key_path(("members", name, "host_key")), value=previous.host.host_key),
+                SetKey(key=("members", name, "host_key"), value=previous.host.host_key),
                 UP,
             ),
         )

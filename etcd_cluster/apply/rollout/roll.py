@@ -125,7 +125,9 @@ async def _roll_back(
         else:
             heading, *issues = after.parts
             parts = (*cause, f"After the rollback, {heading}", *issues)
-            error = NotHealthyError(parts, *after.fix, issues=after.issues)
+            # Previous files can add errors that hide the cause, such as those of old certificates.
+            best = failure if any(issue.fix for issue in failure.issues) else after
+            error = NotHealthyError(parts, *best.fix, issues=best.issues)
             is_unhealthy = name in after.unhealthy
             result = "but is still not healthy" if is_unhealthy else "and is healthy again"
     else:

@@ -19,8 +19,8 @@ from etcd_cluster.state.observed import Observation
 HAS_V2_DATA = 67  # exit code of check_v2store.sh
 REMOVE_V2 = "remove the v2 data as etcd's guide 'Upgrade etcd from v3.5 to v3.6' describes"
 SHORTEN_RAFT_LOG = fix_option(
-    RevertKeys(keys=("release",)),
-    SetKey(key="settings.snapshot_count", value="10000"),
+    RevertKeys(keys=(("release",),)),
+    SetKey(key=("settings", "snapshot_count"), value="10000"),
     UP,
     note="Then the check needs less memory, and you can upgrade again.",
 )
@@ -59,7 +59,7 @@ async def _refuse_v2_data(names: list[str], hosts: Hosts) -> None:
             fix_option(
                 ByHand(task="remove_v2_data", words=REMOVE_V2, members=(error.name,)), AGAIN
             ),
-            fix_option(RevertKeys(keys=("release",)), UP, when="you still need this data"),
+            fix_option(RevertKeys(keys=(("release",),)), UP, when="you still need this data"),
         ) from None
 
 

@@ -21,7 +21,7 @@ from etcd_cluster.cli.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.common.command import Answer, CommandOptions
-from etcd_cluster.common.invocation import CLUSTER_OPTION
+from etcd_cluster.common.invocation import CLUSTER_OPTION, quoted_pulumi
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.environments.edits import recorded_values
 from etcd_cluster.local.progress import print_progress
@@ -114,7 +114,8 @@ def _require_files(flags: Mapping[str, str]) -> None:
         if flag in flags and not os.access(flags[flag], os.R_OK):
             raise OperationError(
                 f"{flags[flag]} is missing or not readable.\n"
-                "Change to the project directory. If the file is missing there, run 'pulumi up' "
+                "Change to the project directory. If the file is missing there, "
+                f"run {quoted_pulumi('up')} "
                 "for this stack, which writes it.\n"
                 "Or run etcdctl as root on the host of a member, where it needs no flags."
             )

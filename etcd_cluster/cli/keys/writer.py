@@ -69,7 +69,9 @@ class KeyWriter:
                 size = roomy_size_text(len(writes[0].key + (writes[0].value or b"")))
                 raise OperationError(
                     f"the value of {printable_key(writes[0].key)} is larger than etcd accepts.",
-                    fix_option(RaiseKey(key="settings.max_request_bytes", value=size), UP, AGAIN),
+                    fix_option(
+                        RaiseKey(key=("settings", "max_request_bytes"), value=size), UP, AGAIN
+                    ),
                 ) from None
             revision = None
         if revision is None:

@@ -130,7 +130,7 @@ def _stage_issue(host: ObservedHost, desired: Desired) -> HealthIssue:
         return issue_of(host, Cause(words=words, evidence=evidence(host)))
     state = "installed, but has not been started" if host.installed else "not installed"
     # Other resources install and start etcd. Until then, its journal is empty.
-    longer = RaiseKey(key="limits.step", value=f"{2 * desired.limits.step:.0f}s")
+    longer = RaiseKey(key=("limits", "step"), value=f"{2 * desired.limits.step:.0f}s")
     fix = (fix_option(longer, when="the run has no other error"),)
     return HealthIssue(member=host.name, words=f"etcd is {state} yet", fix=fix)
 

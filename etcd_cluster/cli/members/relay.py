@@ -16,6 +16,7 @@ from etcd_cluster.cli.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.common.command import Answer, CommandOptions
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.record import Record
 from etcd_cluster.common.text_layout import escape_controls
 from etcd_cluster.local.terminal import is_terminal
@@ -79,7 +80,9 @@ def relay(options: RelayOptions, _stdin: str) -> Answer:
     try:
         request = RelayRequest.model_validate_json("" if is_terminal() else sys.stdin.read())
     except ValidationError:  # its message can contain secrets
-        raise InvalidInputError("standard input has no valid request. Run 'pulumi up'") from None
+        raise InvalidInputError(
+            f"standard input has no valid request. Run {quoted_pulumi('up')}"
+        ) from None
     asyncio.run(_relay(request, options.arguments))
     return NO_RESULT
 

@@ -18,6 +18,7 @@ from etcd_cluster.cli.shared.declaration import (
 )
 from etcd_cluster.cli.shared.diagnostics import warn
 from etcd_cluster.common.command import Answer, CommandOptions
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.hypervisors import domains, reservations
 from etcd_cluster.hypervisors.read import read_network
@@ -43,7 +44,9 @@ def change_address(options: VmAddressOptions, _stdin: str) -> Answer:
     """Reserve or free the VM IP address that the JSON on stdin describes, and return that JSON."""
     vm = _parse("" if is_terminal() else sys.stdin.read())
     if vm is None:
-        raise InvalidInputError("only Pulumi has the input of this command. Run 'pulumi up'")
+        raise InvalidInputError(
+            f"only Pulumi has the input of this command. Run {quoted_pulumi('up')}"
+        )
     asyncio.run(_reserve(vm) if options.verb == "reserve" else _free(vm))
     return Answer(vm.as_json())
 

@@ -9,7 +9,7 @@ from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.apply.client_hosts.waits import started_api_servers, wait_for_api_servers
 from etcd_cluster.apply.reconcile import Planner, follow_plan
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.invocation import manual_page, quoted_pulumi
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.client_hosts.read import with_client_hosts
@@ -189,7 +189,8 @@ def _stopped_client_notes(
 
 def _unreachable_note(names: Sequence[str]) -> str:
     return (
-        f"These hosts are unreachable: {', '.join(names)}. When they are back, run 'pulumi up'. "
+        f"These hosts are unreachable: {', '.join(names)}. When they are back, "
+        f"run {quoted_pulumi('up')}. "
         f"It starts an API server whose manifest is at {kubeadm.STOPPED_MANIFEST}. "
         "Restart an API server that has run during the restore."
     )

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from etcd_cluster.cli.restore.client_hosts import OTHER_COMPONENTS, DeclaredServers
 from etcd_cluster.cli.restore.result import PREVIOUS_DATA, RESTART_KUBERNETES
 from etcd_cluster.cli.shared.consent import Question
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.plan.restore.patroni import PatroniSigns
 from etcd_cluster.plan.restore.planner import LEAST_BUMP
 from etcd_cluster.plan.restore.steps import Snapshot
@@ -153,7 +154,8 @@ class Proposal:
         if self.shares_store:
             yield (
                 "Warning: if the cluster of this backup still runs, both clusters will write into "
-                "one store. For a rehearsal, first set backup.read_only and run 'pulumi up'."
+                "one store. For a rehearsal, "
+                f"first set backup.read_only and run {quoted_pulumi('up')}."
             )
 
     def _content_lines(self) -> Iterator[str]:

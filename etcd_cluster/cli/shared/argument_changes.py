@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 
 from etcd_cluster.advice.fixes import Action, ByHand, RemoveKey, SetKey
+from etcd_cluster.config.namespace import parse_key_path
 from etcd_cluster.environments.config_changes import promoted_values
 from etcd_cluster.environments.profiles import effective_values, profile_value
 from etcd_cluster.environments.values import (
@@ -30,9 +31,9 @@ def argument_changes(
         if not key.startswith(SETTINGS):
             continue
         if key in wanted:
-            actions.append(SetKey(key=key, value=wanted[key]))
+            actions.append(SetKey(key=parse_key_path(key), value=wanted[key]))
         elif not _is_of_profile(key, running):
-            actions.append(RemoveKey(key=key))
+            actions.append(RemoveKey(key=parse_key_path(key)))
     if image and any(key.startswith("image.") for key in keys):
         actions.append(ByHand(task="copy_image", words="copy `image` from the other cluster"))
     return actions
@@ -40,9 +41,9 @@ def argument_changes(
 
 def _release_changes(other_running: Mapping[str, str]) -> list[Action]:
     version = release_version(other_running[RELEASE])
-    actions: list[Action] = [SetKey(key="release.version", value=version)]
+    actions: list[Action] = [SetKey(key=("release", "version"), value=version)]
     if sha256 := other_running.get(RELEASE_SHA256):
-        actions.append(SetKey(key=RELEASE_SHA256, value=sha256))
+        actions.append(SetKey(key=("release", "sha256"), value=sha256))
     words = "write the directory, archive or url of this release"
     return [*actions, ByHand(task="set_release_source", words=words)]
 

@@ -11,6 +11,7 @@ from contextlib import suppress
 from etcd_cluster.advice import fixes
 from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.cli.shared.diagnostics import warn
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.config.values import UNSET
 from etcd_cluster.environments.edits import recorded_values
@@ -20,8 +21,6 @@ from etcd_cluster.stack.clusters import RecordedCluster
 from etcd_cluster.stack.deletions import read_public_keys
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.recorded import HYPERVISOR, Resources, of_type
-
-AGAIN = "then run 'pulumi destroy' again"
 
 
 def read_state(stack: str) -> Resources:
@@ -81,11 +80,14 @@ async def _require_hypervisors(cluster: RecordedCluster) -> None:
         elif error:  # the provider needs no virsh, and may still connect
             warn_not_checked(f"the hypervisor {name} answers", str(error))
     if problems:
-        end = "Then run 'pulumi destroy' again. Nothing was deleted."
+        end = f"Then run {quoted_pulumi('destroy')} again. Nothing was deleted."
         raise RefusalError("\n".join([*problems, end]))
 
 
 def warn_not_checked(question: str, reason: str) -> None:
     """Warn that a check of the hypervisors could not run."""
-    fix = f"If a VM cannot be deleted, make its hypervisor reachable, {AGAIN}"
+    fix = (
+        "If a VM cannot be deleted, make its hypervisor reachable, "
+        f"then run {quoted_pulumi('destroy')} again"
+    )
     warn(paragraphs([f"not checked whether {question}: {reason}", fix]))

@@ -3,6 +3,7 @@
 from dataclasses import dataclass, replace
 
 from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.values import configured_values
@@ -41,7 +42,7 @@ class WaitingEdits:
             return []
         return [
             f"pending configuration edits: {', '.join(self.keys)}",
-            "'pulumi preview' shows their plan, and 'pulumi up' applies them.",
+            f"{quoted_pulumi('preview')} shows their plan, and {quoted_pulumi('up')} applies them.",
         ]
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError, StoppedError
@@ -27,12 +27,14 @@ class CommandRun:
     desired: "Desired | None" = None  # None until the command has read a cluster
     is_typed: bool = False  # run by a user rather than by Pulumi
     has_steps: bool = False  # at least one step has started
+    done: list[str] = field(default_factory=list)  # the finished steps
 
     @contextmanager
-    def note_step(self, _: str) -> Iterator[None]:
-        """Record that a step has started."""
+    def note_step(self, action: str) -> Iterator[None]:
+        """Record that a step has started, and that it has finished."""
         self.has_steps = True
         yield
+        self.done.append(action)
 
 
 _RUN: ContextVar[CommandRun | None] = ContextVar("run", default=None)
@@ -79,7 +81,12 @@ def failure_screen(command: Subcommand[Any], run: CommandRun, error: OperationEr
         from etcd_cluster.cli.shared import verdict  # noqa: PLC0415
 
         state, pointer = verdict.state_after_failure(run.desired, error)
-    ending = f"{current_run().command or command.name} {ENDINGS.get(error.exit_code, 'failed')}"
+    verb = ENDINGS.get(error.exit_code, "failed")
+    if isinstance(error, RefusalError) and run.has_steps:
+        verb = "stopped"
+    if run.done and state and not error.outcome:
+        error.outcome = f"Already done: {'; '.join(dict.fromkeys(run.done))}."
+    ending = f"{current_run().command or command.name} {verb}"
     if not state and not error.outcome:
         return f"{ending}: {error}"
     outcome = f"{ending}. {error.outcome}"

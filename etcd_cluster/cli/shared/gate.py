@@ -8,7 +8,7 @@ import asyncio
 from collections.abc import Callable
 
 from etcd_cluster.advice.errors import RefusalError, ScriptError
-from etcd_cluster.advice.fixes import UP, Again, OnHost, RemoveMembers, fix_option
+from etcd_cluster.advice.fixes import DESTROY, UP, Again, OnHost, RemoveMembers, fix_option
 from etcd_cluster.cli.shared.catalog import load_command
 from etcd_cluster.cli.shared.consent import is_unattended, no_terminal_refusal
 from etcd_cluster.cli.shared.declaration import Consent, MemberOptions, Scope, Unfinished
@@ -29,7 +29,7 @@ from etcd_cluster.stack import export
 from etcd_cluster.stack.lock import change_under_lock, lock_name
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.state.destroy import destroy_command, destroy_refusal
+from etcd_cluster.state.destroy import destroy_refusal
 from etcd_cluster.state.member_list import listed_entry
 from etcd_cluster.state.observed import Observation
 
@@ -97,7 +97,7 @@ class Gate:
     def _refuse_during_destroy(self, desired: Desired) -> None:
         stage = desired.last_run.destroy if desired.last_run else ""
         if stage and Unfinished.DESTROY not in self._command.allowed_during:
-            raise destroy_refusal(desired.cluster, desired.stack, stage)
+            raise destroy_refusal(desired.cluster, stage)
 
     async def _refusal(self, observation: Observation, desired: Desired) -> RefusalError | None:
         allowed = self._command.allowed_during
@@ -169,7 +169,7 @@ def _refuse_typed_uninstall(
         f"and {name} {reason}.",
         fix_option(RemoveMembers(members=(name,)), UP, when="you want to remove this member"),
         fix_option(
-            destroy_command(desired.stack),
+            DESTROY,
             when="you want to remove the whole cluster",
             loses_data=True,
         ),

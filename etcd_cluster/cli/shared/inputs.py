@@ -8,11 +8,13 @@ from etcd_cluster.advice.fixes import rebuild_action
 from etcd_cluster.cli.shared.declaration import Options
 from etcd_cluster.cli.shared.ending import note_cluster
 from etcd_cluster.common.command import CommandOptions
-from etcd_cluster.common.invocation import SUBJECT, Subject
+from etcd_cluster.common.invocation import SUBJECT
 from etcd_cluster.common.names import known_spelling
+from etcd_cluster.config.namespace import Place
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.stack import export
 from etcd_cluster.stack.previous_output import previous_output
+from etcd_cluster.stack.stack_files import stack_subject
 from etcd_cluster.state.desired import UNDECIDED, Desired
 from etcd_cluster.state.recorded import RolloutOutput
 from etcd_cluster.state.subject import cluster_to_name, is_in_program
@@ -35,7 +37,8 @@ def read_input(options: Options, stdin: str) -> tuple[Options, Desired]:
         _check_cluster(desired, options.cluster)
     name = cluster_to_name(desired, has_neighbours=has_neighbours)
     read_value = partial(_configured_value, desired)
-    SUBJECT.set(Subject(name, options.stack or desired.stack, is_in_program(desired), read_value))
+    subject = stack_subject(options.stack or desired.stack)._replace(cluster_option=name)
+    SUBJECT.set(subject._replace(is_in_program=is_in_program(desired), read_value=read_value))
     note_cluster(options, desired)
     return options.with_member_names(partial(_member_name, desired)), desired
 
@@ -47,7 +50,7 @@ def print_place(options: CommandOptions, desired: Desired) -> None:
         print_progress(f"stack {options.stack}, cluster {desired.cluster}: {hosts}")
 
 
-def _configured_value(desired: Desired, key: str) -> str:
+def _configured_value(desired: Desired, key: Place) -> str:
     """Return the value of a configuration key, or "" if this command cannot read it."""
     for member in desired.members:
         # Only an input with file sets has `rebuild`, and only for existing hosts.

@@ -10,7 +10,6 @@ from collections.abc import Iterator
 from etcd_cluster.advice.fixes import UP, ByHand, Fix, FixOption, RemoveKey, SetKey, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.text_layout import with_commands
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.plan.accounts.changes import plan_deletion
 from etcd_cluster.plan.accounts.steps import TakeRights
 from etcd_cluster.plan.refusals import comma_list, refusal
@@ -58,9 +57,7 @@ def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | No
     needed = _needed_users(observed, desired)
     if not needed:
         return None
-    removals = [
-        RemoveKey(key=key_path(("clients", name, "gateway"))) for name in desired.gateway_users
-    ]
+    removals = [RemoveKey(key=("clients", name, "gateway")) for name in desired.gateway_users]
     fix_options = [
         *_release_options(needed, desired),
         fix_option(*removals, UP, when="the gateway can wait until the phase 'sign'"),
@@ -95,12 +92,12 @@ def gateway_fix(observed: ObservedAccounts | None, desired: Desired) -> Fix:
     if observed is None or not open_users(observed, desired):
         return ()
     if desired.authentication is None:
-        return (fix_option(SetKey(key="authentication", value="true"), UP),)
+        return (fix_option(SetKey(key=("authentication",), value="true"), UP),)
     needed = _needed_users(observed, desired)
     if not (needed and desired.adopt):
         return (fix_option(UP),)
     note = "Give every client its new files first. Repeat the run until the phase 'done'."
-    replace = fix_option(SetKey(key="adopted_certificates", value="replace"), UP, note=note)
+    replace = fix_option(SetKey(key=("adopted_certificates",), value="replace"), UP, note=note)
     return (replace, *_release_options(needed, desired))
 
 

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator, Mapping
 
 from etcd_cluster.advice.fixes import AGAIN, UP, ByHand, SetKey, Wait, fix_option
-from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.types import CLIENT_NAME, CLIENT_NAME_FORM
 from etcd_cluster.plan.accounts.gateway import refuse_gateway
 from etcd_cluster.plan.refusals import comma_list, refusal
@@ -14,7 +14,7 @@ from etcd_cluster.state.adoption.former_etcd import FormerEtcd
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
 
-TURN_OFF = SetKey(key="authentication", value="false")
+TURN_OFF = SetKey(key=("authentication",), value="false")
 
 
 def refuse_former_accounts(
@@ -27,7 +27,7 @@ def refuse_former_accounts(
         return refusal(
             "authentication is enabled in this cluster, "
             f"but the configuration has no key `authentication` ({PAGE}).",
-            fix_option(SetKey(key="authentication", value="true"), name_clients, UP),
+            fix_option(SetKey(key=("authentication",), value="true"), name_clients, UP),
             fix_option(TURN_OFF, UP, when="every client may use all keys"),
         )
     observed = observation.authentication

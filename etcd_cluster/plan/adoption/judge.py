@@ -70,7 +70,7 @@ def _refuse_large_database(
     return refusal(
         f"the database has {size // SIZES['MiB']} MiB and no limit. "
         f"After the takeover, etcd refuses all writes at {format_size(spec.settings.quota)}.",
-        fix_option(SetKey(key="settings.quota", value=quota), UP),
+        fix_option(SetKey(key=("settings", "quota"), value=quota), UP),
     )
 
 
@@ -78,7 +78,7 @@ def _refuse_lower_limits(spec: ClusterSpec, name: str, former: FormerEtcd) -> Re
     lowered = lowered_limits(former.process.options, spec.etcd_settings)
     if not lowered:
         return None
-    actions = [SetKey(key=f"settings.{key}", value=str(value)) for key, value in lowered.items()]
+    actions = [SetKey(key=("settings", key), value=str(value)) for key, value in lowered.items()]
     return refusal(
         f"{name} runs with higher limits than the configuration has, "
         "so etcd could refuse writes after its takeover.",
@@ -92,12 +92,12 @@ def _refuse_tls(spec: ClusterSpec, name: str, former: FormerEtcd) -> Refusal | N
     if settings.cipher_suites and has_rsa:
         return refusal(
             f"{name} has a certificate with an RSA key, which settings.cipher_suites excludes.",
-            fix_option(RemoveKey(key="settings.cipher_suites"), UP, note=LATER),
+            fix_option(RemoveKey(key=("settings", "cipher_suites")), UP, note=LATER),
         )
     if settings.tls_min_version == "TLS1.3" and minor_version(former.version) == OLDEST_MINOR:
         return refusal(
             f"{name} runs etcd {OLDEST_MINOR}, which may not support TLS 1.3.",
-            fix_option(RemoveKey(key="settings.tls_min_version"), UP, note=LATER),
+            fix_option(RemoveKey(key=("settings", "tls_min_version")), UP, note=LATER),
         )
     return None
 
@@ -114,6 +114,6 @@ def _refuse_lost_backups(spec: ClusterSpec, backups: FormerBackups) -> Refusal |
         return refusal(
             f"the backup store has this cluster's backups under the name {backups.cluster}, "
             f"so a cluster with the name {spec.name} would not find them.",
-            fix_option(SetKey(key="name", value=backups.cluster), UP),
+            fix_option(SetKey(key=("name",), value=backups.cluster), UP),
         )
     return None

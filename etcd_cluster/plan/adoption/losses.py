@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 from etcd_cluster.advice.fixes import UP, Action, ByHand, fix_option, set_key_actions
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.quantities import format_size
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.members import LOOPBACK, Member
 from etcd_cluster.plan.adoption import settings
@@ -89,7 +90,7 @@ def _refuse(spec: ClusterSpec, found: Iterable[Loss]) -> Refusal | None:
         *map(str, losses.values()),
     ]
     decide = ByHand(task="keep_or_give_up", words="keep the features that clients need")
-    waive = set_key_actions("adopt_without", [*waived, *losses])[len(waived) :]
+    waive = set_key_actions(("adopt_without",), [*waived, *losses])[len(waived) :]
     return refusal(
         "\n".join(lines),
         fix_option(decide, UP),
@@ -130,9 +131,9 @@ def _metrics_losses(spec: ClusterSpec, former: FormerEtcd, member: Member) -> It
             continue
         changes: list[Action] = []
         if urlsplit(url).port != member.ports.metrics:
-            changes += set_key_actions("ports.metrics", urlsplit(url).port)
+            changes += set_key_actions(("ports", "metrics"), urlsplit(url).port)
         if not is_local and spec.settings.metrics_listen != "member":
-            changes += set_key_actions("settings.metrics_listen", "member")
+            changes += set_key_actions(("settings", "metrics_listen"), "member")
             changes.append(_by_hand("write the networks of your scrapers into `metrics_networks`"))
         if changes:
             yield Loss(url, "a URL for metrics", tuple(changes))
@@ -155,8 +156,8 @@ def _name_losses(
         holders = {owner} if owner else spec.members.keys() - lacking
         if any(has_name(_next_names(spec, member), name) for member in holders):
             continue
-        key = f"members.{min(holders)}.names" if len(holders) == 1 else "certificates.names"
-        to_keep = (_by_hand(f"add it to {key}"),) if is_valid_name(name) else ()
+        key = ("members", min(holders)) if len(holders) == 1 else ("certificates",)
+        to_keep = (_by_hand(f"add it to {key_path(key)}.names"),) if is_valid_name(name) else ()
         yield Loss(name, "a name in the server certificate, until the phase 'sign'", to_keep)
 
 
@@ -178,11 +179,11 @@ def _option_losses(spec: ClusterSpec, options: Options) -> Iterator[Loss]:
         if name in expressed:
             key, value = expressed[name]
             if key in differing and key not in settled:
-                yield Loss(name, "an option of etcd", set_key_actions(f"settings.{key}", value))
+                yield Loss(name, "an option of etcd", set_key_actions(("settings", key), value))
         elif name in extra:
             key, text = extra[name]
             if key not in spec.settings.extra:
-                to_keep = set_key_actions(f"settings.extra.{key}", text)
+                to_keep = set_key_actions(("settings", "extra", key), text)
                 yield Loss(name, "an option of etcd", to_keep)
         elif name == settings.QUOTA and settings.has_no_quota(options):
             quota = format_size(spec.settings.quota)

@@ -9,7 +9,7 @@ from datetime import datetime
 
 from etcd_cluster.advice.fixes import SKIP_CLIENT_CHECK
 from etcd_cluster.advice.problems import problem_with_fix
-from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.invocation import manual_page, quoted_pulumi
 from etcd_cluster.state.authorities import Phase, Rotation
 
 PAGE = manual_page("adoption")
@@ -53,7 +53,7 @@ def describe_adoption_phase(now: Rotation, quiet: str) -> str:
     `now` must be later than the first phase, `trust`. `quiet` is the setting `limits.quiet` as
     text: how long the first member is tested to find clients that lack their new certificates.
     """
-    again = "After this run, run 'pulumi up' again for the next phase"
+    again = f"After this run, run {quoted_pulumi('up')} again for the next phase"
     match now.phase:
         case "check":
             effect = (
@@ -92,7 +92,7 @@ def former_certificates_warning(expires: datetime, folder: str, *, by_hand: bool
         "and this program cannot renew it. "
         "Before the phase 'sign', no member can be added, or rebuilt on a new or reinstalled host. "
         f'To continue, {files}set adopted_certificates to "replace", '
-        f"then run 'pulumi up' ({PAGE})"
+        f"then run {quoted_pulumi('up')} ({PAGE})"
     )
 
 
@@ -106,7 +106,8 @@ def adoption_verdict(obstacles: Collection[str], accepted: Collection[str], fold
         lines = "".join(f"\n  - {line}" for line in obstacles)
         problem = (
             f"the check failed, so all members keep their former certificates:{lines}\n"
-            f"The new files are in {folder}. Then run 'pulumi up', which repeats the check"
+            f"The new files are in {folder}. Then run {quoted_pulumi('up')}, "
+            "which repeats the check"
         )
         return problem_with_fix(problem, [SKIP_CLIENT_CHECK])
     clients = ", ".join(sorted(accepted)) or "none"

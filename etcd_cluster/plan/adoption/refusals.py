@@ -64,8 +64,8 @@ ONLY_TAKEN_OVER = (
     "and only the hosts that were taken over have such a certificate"
 )
 OWN_CERTIFICATES = (
-    SetKey(key="adopted_certificates", value="replace"),
-    SetKey(key="certificates.authority.revoke_former", value="now"),
+    SetKey(key=("adopted_certificates",), value="replace"),
+    SetKey(key=("certificates", "authority", "revoke_former"), value="now"),
 )
 ONLY_NEW_FILES = "Then members refuse every client that does not have its new files."
 Formers = Mapping[str, FormerEtcd]
@@ -148,7 +148,7 @@ def adoption_options(theirs: Observation, desired: Desired) -> Fix:
     )
     if desired.known_cluster or obstacle or len(theirs.cluster_ids) != 1:
         return ()
-    adopt = SetKey(key="adopt", value=theirs.cluster_ids[0])
+    adopt = SetKey(key=("adopt",), value=theirs.cluster_ids[0])
     note = f"This stack then takes over the members while they run ({PAGE})."
     return (fix_option(adopt, UP, when="you have no copy", note=note),)
 
@@ -183,7 +183,7 @@ def _refuse_pause(desired: Desired) -> Refusal | None:
         return None
     note = "A member that is not healthy is given back, and that ends the run."
     return refusal(
-        "a takeover cannot pause.", fix_option(RemoveKey(key="pause_after"), UP, note=note)
+        "a takeover cannot pause.", fix_option(RemoveKey(key=("pause_after",)), UP, note=note)
     )
 
 
@@ -230,7 +230,7 @@ def _refuse_nothing(observation: Observation, desired: Desired, formers: Formers
         WRONG_HOSTS,
         fix_option(start, UP, when="the cluster is on these hosts"),
         OTHER_MEMBERS,
-        fix_option(RemoveKey(key="adopt"), UP, when="you need a new, empty cluster"),
+        fix_option(RemoveKey(key=("adopt",)), UP, when="you need a new, empty cluster"),
     )
 
 
@@ -249,7 +249,7 @@ def _refuse_other_cluster(desired: Desired, formers: Formers) -> Refusal | None:
     [cluster_id, *more] = {former.cluster_id for former in others.values()}
     if more or any(former.cluster_id == desired.adopt for former in formers.values()):
         return refusal(problem, WRONG_HOSTS)
-    adopt = fix_option(SetKey(key="adopt", value=cluster_id), UP, when="you mean that cluster")
+    adopt = fix_option(SetKey(key=("adopt",), value=cluster_id), UP, when="you mean that cluster")
     return refusal(problem, WRONG_HOSTS, adopt)
 
 

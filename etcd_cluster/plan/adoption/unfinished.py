@@ -1,12 +1,11 @@
 """Refuses other changes while a stack has adopted only a part of a cluster. Pure."""
 
-from etcd_cluster.advice.fixes import UP, OnHost, fix_option
+from etcd_cluster.advice.fixes import DESTROY, UP, OnHost, fix_option
 from etcd_cluster.etcd import paths
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.adoption.stages import former_etcds, own_takeover, unfinished_takeover
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.state.destroy import destroy_command
 from etcd_cluster.state.observed import Observation
 
 GIVE_BACK = f"bash {paths.ROOT}/former/give-back"
@@ -37,7 +36,7 @@ def adoption_refusal(observation: Observation, desired: Desired) -> Refusal:
         fix_option(UP, when="you want to finish the adoption"),
         fix_option(
             *give_back,
-            destroy_command(desired.stack),
+            DESTROY,
             when="you want to keep the cluster without this stack",
         ),
     )

@@ -208,7 +208,7 @@ def repair_options(target: ClientTarget, desired: Desired) -> Iterator[FixOption
         yield fix_option(_restart_action(target), UP, when=IS_DENIED)
         yield fix_option(grant, UP, when="it is still denied after a restart")
     elif desired.authentication is None and desired.root_tools:  # the key was removed
-        yield fix_option(grant, SetKey(key="authentication", value="true"), UP, when=IS_DENIED)
+        yield fix_option(grant, SetKey(key=("authentication",), value="true"), UP, when=IS_DENIED)
     yield fix_option(repair_action(target, "client"), UP)
 
 
@@ -270,7 +270,7 @@ def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal
         f"{comma_list(leaving)} cannot leave: {problem.name} knows no other member, "
         f"and cannot get new endpoints now.\n{problem.headline}",
         *problem.fix,
-        fix_option(RevertKeys(keys=("members",)), UP, when="the change of members can wait"),
+        fix_option(RevertKeys(keys=(("members",),)), UP, when="the change of members can wait"),
     )
 
 

@@ -65,7 +65,7 @@ def _notices(kind: Notice, texts: Iterable[str]) -> Iterator[ClusterFinding]:
 def _destroy_findings(desired: Desired) -> Iterator[ClusterFinding]:
     if desired.last_run and (stage := desired.last_run.destroy):
         words = destroy_problem(desired.cluster, stage)
-        fix = options_to_end_destroy(desired.stack, stage)
+        fix = options_to_end_destroy(stage)
         yield ClusterFinding(kind="unfinished_destroy", words=words, fix=fix)
 
 

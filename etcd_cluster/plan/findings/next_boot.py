@@ -23,7 +23,7 @@ def changed_files(observation: Observation) -> Iterator[ClusterFinding]:
             continue
         files_were = "these files were" if len(inspection.changed) > 1 else "this file was"
         words = f"{files_were} changed on the host: {', '.join(inspection.changed)}"
-        fix = changed_files_fix(name, inspection.changed)
+        fix = changed_files_fix(name, inspection)
         if not is_fix_of_cause(fix, host, observation):
             yield member_finding("changed_files", (name,), words, fix)
 
@@ -43,7 +43,8 @@ def _problems(
     if host.disabled:
         units = ", ".join(host.disabled)
         yield "disabled", f"the next boot does not start {units}", (fix_option(UP),)
-    if files := (host.wrong_owner_of,) if host.has_wrong_owner else inspection.unreadable:
+    files = (host.wrong_owner_of,) if host.has_wrong_owner else inspection.unreadable
+    if files and not host.noexec:  # that has its own cause and fix
         words = f"etcd cannot start again: the user etcd cannot open {describe_missing(files)}"
         yield "unreadable_files", words, (_access_option(host, inspection),)
     if place := inspection.passing_mount:
@@ -56,7 +57,7 @@ def _problems(
         ports = " and ".join(map(str, inspection.passing_ports))
         words = f"firewalld opens port {ports} only until the next boot or reload"
         keep = OnHost(members=(host.name,), command="firewall-cmd --runtime-to-permanent")
-        leave_to_us = fix_option(SetKey(key="open_firewall", value="true"), UP)
+        leave_to_us = fix_option(SetKey(key=("open_firewall",), value="true"), UP)
         yield (
             "passing_rule",
             words,

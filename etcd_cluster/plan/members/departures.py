@@ -6,9 +6,9 @@ restore is in progress.
 
 from collections.abc import Collection
 
-from etcd_cluster.advice.fixes import AGAIN, UP, Action, BringBack, fix_option
+from etcd_cluster.advice.fixes import AGAIN, DESTROY, UP, Action, BringBack, fix_option
 from etcd_cluster.plan.questions import restoring_members
-from etcd_cluster.plan.refusals import DATA, DESTROY, IDENTITY, comma_list, refusal, set_aside
+from etcd_cluster.plan.refusals import DATA, IDENTITY, comma_list, refusal, set_aside
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_fixes import add_again_action, set_back_action

@@ -121,7 +121,7 @@ def refuse_moved(observation: Observation, desired: Desired) -> Refusal | None:
         original = find_entry(observation.member_list, url)
         if original and original.name != name and original.name in desired.names:
             return refusals.copy_of_member(name, original.name)
-    return refusals.moved_members(listed_urls) if listed_urls else None
+    return refusals.moved_members(listed_urls, desired) if listed_urls else None
 
 
 def refuse_renamed(observation: Observation, desired: Desired) -> Refusal | None:

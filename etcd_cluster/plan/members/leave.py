@@ -1,6 +1,7 @@
 """Plans how a member leaves a running cluster. Pure."""
 
 from etcd_cluster.advice.health_issue import HealthIssue
+from etcd_cluster.plan.links import refuse_translated_links
 from etcd_cluster.plan.members import membership_refusals
 from etcd_cluster.plan.questions import (
     quorum_of,
@@ -121,6 +122,10 @@ def _refuse_removal(
         refusal = refuse_other_minor(observation, desired, name, notes.returning)
         if refusal:
             return refusal
+    # A new VM gets the same address, and so the same source NAT.
+    is_rebuilt = name in notes.returning and desired.target(name).data_volume
+    if is_rebuilt and (refusal := refuse_translated_links(name, observation)):
+        return refusal
     if entry.learner:
         return None
     return _refuse_weak_leave(observation, desired, name, notes)

@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterable, Mapping
 
 from etcd_cluster.advice.fixes import (
     AGAIN,
+    DESTROY,
     UP,
     ByHand,
     ChangeRelease,
@@ -21,7 +22,7 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.names import group_by_text
 from etcd_cluster.etcd.versions import Version
 from etcd_cluster.plan.questions import quorum_of
-from etcd_cluster.plan.refusals import DESTROY, PREVIOUS_MEMBERS, after_repair, comma_list, refusal
+from etcd_cluster.plan.refusals import PREVIOUS_MEMBERS, after_repair, comma_list, refusal
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.desired import DesiredMember
 from etcd_cluster.state.health import repair_action

@@ -30,7 +30,7 @@ def refuse_rebuild_of_only_member(observation: Observation, desired: Desired) ->
     if others or name not in observation.reached or not is_rebuild_due(observation[name], desired):
         return None
     set_back = SetKey(
-        key=f"members.{name}.rebuild", value=str(last_rebuild(observation[name], desired))
+        key=("members", name, "rebuild"), value=str(last_rebuild(observation[name], desired))
     )
     return refusal(
         f"{name} cannot be rebuilt: it is the only member, so no other one has its data.",

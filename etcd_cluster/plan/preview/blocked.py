@@ -63,7 +63,7 @@ def _refuse_new_address(
         for entry in observation.member_list
         if entry.name in staying and entry.peer_url != desired.member(entry.name).peer_url
     }
-    return refusals.moved_members(listed_urls) if listed_urls else None
+    return refusals.moved_members(listed_urls, desired) if listed_urls else None
 
 
 def _refuse_other_minors(

@@ -41,7 +41,7 @@ from etcd_cluster.state.health import health_issues, repair_action
 from etcd_cluster.state.links import repair_links_action
 from etcd_cluster.state.member_list import listed_entry, matches_entry
 from etcd_cluster.state.observed import Observation
-from etcd_cluster.state.unreachable import bring_back_option, replace_lost_fix
+from etcd_cluster.state.unreachable import bring_back_option, options_if_still_away
 
 Explain = Callable[[Step], Step]
 
@@ -166,7 +166,7 @@ def _preview_unreachable(
     else:
         fix = (
             bring_back_option(observation, desired, unreachable),
-            *replace_lost_fix(desired, unreachable),
+            *options_if_still_away(observation, desired, unreachable),
         )
     reasons = group_by_text(
         (name, observation.unreachable_host(name).reason) for name in unreachable

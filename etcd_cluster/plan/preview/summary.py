@@ -60,6 +60,8 @@ def health_summary(observation: Observation, desired: Desired) -> str:
     ):
         return "the hosts have an etcd that this stack does not run"
     if not observation.has_member_files and not observation.has_quorum:
+        if observation.unreachable and desired.known_cluster:
+            return "its state is unknown, because not every host was read"
         if observation.unreachable:
             return "no cluster was found, but not every host was read"
         if desired.known_cluster:
@@ -77,7 +79,10 @@ def health_summary(observation: Observation, desired: Desired) -> str:
         for one, other in broken_pairs(observation.broken_links)
     ]
     parts += [f"learner {name}" for name in sorted(learners)]
-    leaders = names_of(host for host in observation.hosts_with_quorum if host.is_leader)
+    leader_ids = {host.status.leader for host in observation.hosts_with_quorum if host.status}
+    leaders = names_of(host for host in observation.hosts_with_quorum if host.is_leader) or [
+        entry.name for entry in observation.member_list if entry.id in leader_ids
+    ]
     parts.append(f"leader {leaders[0]}" if leaders else "no leader")
     if versions := {status.version for status in observation.statuses.values()}:
         parts.append(f"etcd {' and '.join(sorted(versions))}")

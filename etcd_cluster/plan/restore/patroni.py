@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from etcd_cluster.advice.fixes import AGAIN, Again, ByHand, fix_option
-from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.invocation import manual_page, quoted_pulumi
 from etcd_cluster.common.text_layout import numbered_steps, with_commands
 from etcd_cluster.plan.refusals import refusal
 from etcd_cluster.plan.steps import Refusal
@@ -77,7 +77,8 @@ def start_lines(scopes: Sequence[str], *, is_restored: bool) -> Iterator[str]:
             yield f"  etcdctl del {shlex.quote(f'{scope}config')}"
     heading = (
         "Patroni: the first host that starts becomes the primary. "
-        "Do not run 'pulumi up' yet, because it can start Patroni. Start it in this order"
+        f"Do not run {quoted_pulumi('up')} yet, because it can start Patroni. "
+        "Start it in this order"
     )
     steps = [
         with_commands("on every host, run", "pg_controldata DATA_DIR"),

@@ -63,9 +63,9 @@ def larger_quota_actions(size: int, desired: Desired) -> list[Action]:
     """Return the actions that give all members enough quota for a database of this size."""
     actions: list[Action] = []
     if size >= NEAR_QUOTA * desired.preflight.quota:  # otherwise it only needs a rollout
-        actions.append(SetKey(key="settings.quota", value=roomy_size_text(size)))
+        actions.append(SetKey(key=("settings", "quota"), value=roomy_size_text(size)))
     if desired.pause_after:
-        actions.append(RemoveKey(key="pause_after"))
+        actions.append(RemoveKey(key=("pause_after",)))
     return [*actions, UP]
 
 

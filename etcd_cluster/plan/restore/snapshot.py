@@ -69,7 +69,7 @@ def refuse_distant_minors(desired: Desired) -> Refusal | None:
     return refusal(
         f"the members would start with etcd {comma_list(versions)}, "
         "which cannot be in one cluster.",
-        upload_option(RevertKeys(keys=("release",))),
+        upload_option(RevertKeys(keys=(("release",),))),
     )
 
 

@@ -49,7 +49,7 @@ def refuse_release(observation: Observation, desired: Desired) -> Refusal | None
 def _options_around(obstacle: Obstacle, wanted: Version, running: Collection[Version]) -> Fix:
     previous = max(set(running) - {wanted}, default=wanted)
     revert = RevertKeys(
-        keys=("release",), values=(SetKey(key="release.version", value=str(previous)),)
+        keys=(("release",),), values=(SetKey(key=("release", "version"), value=str(previous)),)
     )
     afterwards = f"Change to {wanted} after that."
     if obstacle.first:
@@ -58,7 +58,7 @@ def _options_around(obstacle: Obstacle, wanted: Version, running: Collection[Ver
             fix_option(revert, UP, when="you want no change"),
         )
     if obstacle.downgrade:
-        allow = SetKey(key="release.downgrade", value=wanted.minor)
+        allow = SetKey(key=("release", "downgrade"), value=wanted.minor)
         return (
             fix_option(allow, UP, when="you want etcd to downgrade the data"),
             fix_option(revert, UP, when="you do not"),

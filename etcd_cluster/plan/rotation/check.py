@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from etcd_cluster.advice.fixes import SKIP_CLIENT_CHECK
 from etcd_cluster.advice.problems import problem_with_fix
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.state.rejections import Rejection, client_name
 
 RefusedClient = tuple[str, str]  # a client, and the reason
@@ -134,7 +135,7 @@ def failure_text(cluster: str, generation: int, lines: Iterable[str], folder: st
         f"keep the CAs of generation {generation - 1}:{indented}\n"
         f"The new files are in {folder}. "
         "For API servers, the output kubeadm_external_etcd names their places. "
-        "Then run 'pulumi up', which repeats the check"
+        f"Then run {quoted_pulumi('up')}, which repeats the check"
     )
     return problem_with_fix(problem, [SKIP_CLIENT_CHECK])
 

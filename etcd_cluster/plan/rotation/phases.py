@@ -5,6 +5,8 @@ in which every member was healthy, in a process started with the trust bundles o
 """
 
 from etcd_cluster.advice.fixes import GENERATION_KEY, UP, fix_option, generation_action
+from etcd_cluster.common.invocation import quoted_pulumi
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.authorities import Rotation
 
@@ -62,7 +64,8 @@ def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
 
 def _refuse_return_to_revoked(current: int, wanted: int) -> Refusal:
     problem = (
-        f"{GENERATION_KEY}: {wanted} is not possible, because a run has begun to revoke the "
+        f"{key_path(GENERATION_KEY)}: {wanted} is not possible, "
+        "because a run has begun to revoke the "
         f"certificates of generation {current - 1}. Members would accept a stolen key again."
     )
     note = "This finishes the revocation, and updates the hosts of all clients."
@@ -85,7 +88,10 @@ def _refuse_generation(last: Rotation, wanted: int) -> Refusal:
         fix_option(generation_action(generation), UP, when=f"you want to {purpose}")
         for generation, purpose in purposes.items()
     )
-    problem = f"{GENERATION_KEY}: {wanted} is not possible, because {reason} generation {current}."
+    problem = (
+        f"{key_path(GENERATION_KEY)}: {wanted} is not possible, "
+        f"because {reason} generation {current}."
+    )
     return Refusal(problem=problem, fix=fix)
 
 
@@ -102,7 +108,7 @@ def describe_phase(last: Rotation, now: Rotation, quiet: str, *, by_hand: bool =
         return text
     has_new_client_files = now.trust("client").signs > last.trust("client").signs
     files = "give every client its new files, then " if has_new_client_files and by_hand else ""
-    return f"{text}. After this run, {files}run 'pulumi up' again for the next phase"
+    return f"{text}. After this run, {files}run {quoted_pulumi('up')} again for the next phase"
 
 
 def _effect_of_phase(last: Rotation, now: Rotation, quiet: str) -> str:

@@ -7,7 +7,6 @@ from etcd_cluster.advice.errors import InvalidInputError
 from etcd_cluster.common.command import Answer
 from etcd_cluster.config.logins import Ssh
 from etcd_cluster.config.namespace import set_secret_command
-from etcd_cluster.config.schema_walk import key_path
 from etcd_cluster.project.init import members
 from etcd_cluster.project.init.addresses import choose_addresses
 from etcd_cluster.project.init.existing_stack import ExistingStack, read_stack
@@ -49,8 +48,8 @@ def member_lines(request: InitRequest) -> Answer:
         declared[name] = members.member_keys(host, address, choices)
         password = survey.passwords.get(host.destination, survey.sudo_password)
         if host.destination.user != "root" and password != ssh.sudo_password:
-            key = key_path(("ssh", "sudo_passwords", name))
-            tell(f"Store the password of {name}:\n  {set_secret_command(key)}")
+            command = set_secret_command("ssh", "sudo_passwords", name)
+            tell(f"Store the password of {name}:\n  {command}")
     tell(_advice(stack, declared, survey))
     declared = members.without_common(declared, stack.common)
     if request.json:

@@ -8,8 +8,8 @@ from dataclasses import replace
 from functools import partial
 
 from etcd_cluster.common.command import Answer
-from etcd_cluster.common.invocation import SUBJECT, Subject
-from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.common.invocation import SUBJECT
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.project.init import backend, installation, report
 from etcd_cluster.project.init.backend import NewStack
@@ -21,6 +21,7 @@ from etcd_cluster.project.init.request import DEFAULT_STACK, InitRequest
 from etcd_cluster.project.init.stack_file import stack_text
 from etcd_cluster.project.init.vms.proposal import propose_vm_stack, requested_hypervisors
 from etcd_cluster.stack.selected_stack import VARIABLE
+from etcd_cluster.stack.stack_files import stack_subject
 
 HAS_ERRORS = 4  # exit code: the stack is written, but `pulumi up` would refuse its hosts
 
@@ -28,7 +29,7 @@ HAS_ERRORS = 4  # exit code: the stack is written, but `pulumi up` would refuse 
 def create_stack(request: InitRequest) -> Answer:
     """Write a new Pulumi stack and project, and return a report with the next commands to run."""
     stack = request.stack or os.environ.get(VARIABLE) or DEFAULT_STACK
-    SUBJECT.set(Subject(stack=stack))
+    SUBJECT.set(stack_subject(stack))
     if request.is_for_vms:
         propose = partial(propose_vm_stack, request, stack, requested_hypervisors(request))
     else:

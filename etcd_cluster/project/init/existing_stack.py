@@ -8,6 +8,7 @@ from pathlib import Path
 
 from etcd_cluster.advice.errors import InvalidInputError
 from etcd_cluster.common.config_model import Malformed
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.config.addresses import Address, parse_address
 from etcd_cluster.config.host_keys import parse_host_key
 from etcd_cluster.config.hosts import HypervisorSpec
@@ -35,7 +36,10 @@ class ExistingStack:
     @property
     def members_advice(self) -> str:
         """The instruction that says where to paste the entries of new members."""
-        return f"Add these lines to {NAMESPACE}:members in {self.file}. Then run 'pulumi up'."
+        return (
+            f"Add these lines to {NAMESPACE}:members in {self.file}. "
+            f"Then run {quoted_pulumi('up')}."
+        )
 
     def size_advice(self, added: int) -> list[str]:
         """Return a warning line if `added` more members make the member count even, else []."""

@@ -12,7 +12,7 @@ from pathlib import Path
 import yaml
 
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
-from etcd_cluster.common.invocation import PROGRAM
+from etcd_cluster.common.invocation import PROGRAM, quoted_pulumi
 from etcd_cluster.config.json_schema import SCHEMA_FILE, schema_text
 from etcd_cluster.project import own_package
 from etcd_cluster.project.init import backend, installation
@@ -74,7 +74,8 @@ def plan_folder(stack: str) -> ProjectFolder:
     if os.path.lexists(folder.stack_file):
         raise RefusalError(
             f"this folder has a stack {stack} already: {folder.stack_file}.\n"
-            "To create its cluster, run 'pulumi up'. For another cluster, add --stack NAME.\n"
+            f"To create its cluster, run {quoted_pulumi('up')}. For another cluster, "
+            "add --stack NAME.\n"
             f"For more members, run in this folder:\n  {PROGRAM} init --add HOST\n"
             "If the stack has no cluster, this command removes the stack and its file:\n"
             f"  pulumi stack rm {shlex.quote(stack)}"

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 
 from pydantic import SecretStr
 
-from etcd_cluster.config.schema_walk import Place
+from etcd_cluster.config.namespace import Place
 from etcd_cluster.config.types import LABEL
 from etcd_cluster.project.init.identities import LoginKey
 from etcd_cluster.project.init.members import Keys

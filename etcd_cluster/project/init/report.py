@@ -1,16 +1,15 @@
 """Formats the final report of `init`. Pure."""
 
 import json
-import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from etcd_cluster.advice.fixes import AGAIN, UP
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.common.invocation import manual_page, pulumi_line
 from etcd_cluster.common.text_layout import WIDTH, paragraphs, with_commands, wrap_text
 from etcd_cluster.common.urls import hide_url_secrets
-from etcd_cluster.config.namespace import set_secret_command
+from etcd_cluster.config.namespace import NAMESPACE, set_secret_command
 from etcd_cluster.plan.adoption.look import describe_formers
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.preflight.finding import Finding, finding_text, group_by_fix, problem_lines
@@ -229,16 +228,14 @@ def _next_text(result: InitResult) -> str:
 
 
 def _next_commands(result: InitResult) -> list[str]:
-    quoted_option = "" if result.is_selected else f" --stack {shlex.quote(result.stack)}"
     commands = [EXPORT_PASSPHRASE] if result.needs_export else []
     if result.is_loopback_proxied:
         commands.append(BYPASS_PROXY)
     if result.needs_install:
         commands.append("pulumi install")
     if result.store_login:
-        commands.append(f"{set_secret_command('backup.credentials', quoted_option)} < FILE")
+        commands.append(f"{set_secret_command('backup', 'credentials')} < FILE")
     if cluster := result.proposal.cluster:
-        quoted_id = shlex.quote(cluster.cluster_id)
-        adopt = f"pulumi config set{quoted_option} etcd-cluster:adopt {quoted_id}"
-        return [*commands, adopt, f"pulumi preview{quoted_option}"]
-    return [*commands, f"pulumi up --suppress-outputs{quoted_option}"]
+        adopt = pulumi_line("config", "set", f"{NAMESPACE}:adopt", cluster.cluster_id)
+        return [*commands, adopt, pulumi_line("preview")]
+    return [*commands, pulumi_line("up", "--suppress-outputs")]

@@ -15,7 +15,7 @@ from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.project.init.members import Keys
 
 SCHEMA_LINK = f"# yaml-language-server: $schema=./{SCHEMA_FILE}\n"
-HEADING = f"# After each edit, run 'pulumi up'. {manual_page('configuration')} has every key.\n"
+HEADING = f"# 'pulumi up' applies each edit. {manual_page('configuration')} has every key.\n"
 KUBERNETES_SETTINGS = {"watch_progress_notify_interval": "5s"}
 LONG_VALIDITY = {"leaf": {"validity": format_duration(AuthorityLifetime().validity)}}
 COMMENTS = {

@@ -11,6 +11,7 @@ from typing import Literal
 from pydantic import AwareDatetime, BaseModel, ConfigDict, Field, TypeAdapter, ValidationError
 
 from etcd_cluster.advice.fixes import Fix
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.names import group_by_text
 from etcd_cluster.common.quantities import format_duration
 from etcd_cluster.common.text_layout import with_commands
@@ -26,7 +27,7 @@ OTHER_ENDED = timedelta(days=1)  # minimum time without a backup until a cluster
 READ_ONLY = (
     "backup.read_only is set, so this cluster makes no backups. "
     "If it needs them, set a backup.store that no other cluster uses, remove backup.read_only, "
-    "and run 'pulumi up'"
+    "and run {up}"
 )
 UNREADABLE = with_commands(
     "the host does not report its backups. To see the reason, run as root on the host",
@@ -169,7 +170,8 @@ def summarize_backups(
         *_problem_warnings(reports, now),
     ]
     if all(report.read_only for report in reports.values()):
-        warnings = [READ_ONLY]  # no timer runs, so other warnings would never clear
+        # No timer runs, so other warnings would never clear.
+        warnings = [READ_ONLY.format(up=quoted_pulumi("up"))]
     elif drill:
         warnings += _drill_warnings(drill_host, drill, now)
     else:
@@ -249,7 +251,8 @@ def _shared_store_warnings(reports: Reports, now: datetime) -> Iterator[str]:
             f"the store is shared: another cluster with this name, {other.cluster_id}, "
             f"made a backup {_age_text(other.time, now)} ago. If both clusters run, "
             "set backup.read_only or another backup.store in the stack that came later, "
-            f"and run 'pulumi up' for it. This warning ends {format_duration(ended)} "
+            f"and run {quoted_pulumi('up', stack='ITS_STACK')}. "
+            f"This warning ends {format_duration(ended)} "
             "after the last backup of the other cluster"
         )
 

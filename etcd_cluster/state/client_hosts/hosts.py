@@ -15,7 +15,7 @@ from pydantic import ConfigDict, Field
 
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.record import Record
-from etcd_cluster.config.schema_walk import key_path
+from etcd_cluster.config.namespace import Place
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, KEY, PASSWORD
 from etcd_cluster.state.desired import (
@@ -47,9 +47,9 @@ def client_and_host(name: str) -> tuple[str, str]:
     return client, host
 
 
-def client_key(client: str, *below: str) -> str:
-    """Return the path of a client's configuration key, for `pulumi config set --path`."""
-    return key_path(("clients", client, *below))
+def client_key(client: str, *below: str) -> Place:
+    """Return a configuration key of a client."""
+    return ("clients", client, *below)
 
 
 def text_digest(text: str) -> str:
@@ -75,7 +75,7 @@ class ClientTarget:
         return client_host_name(self.client.name, self.host.name)
 
     @property
-    def key(self) -> str:
+    def key(self) -> Place:
         """The configuration key of this host."""
         return client_key(self.client.name, "hosts", self.host.name)
 

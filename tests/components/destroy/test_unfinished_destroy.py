@@ -5,6 +5,7 @@ from contextlib import nullcontext
 import pulumi
 import pytest
 
+from etcd_cluster.common.invocation import SUBJECT, Subject
 from etcd_cluster.components.hosts.ssh import first_rebuild
 from etcd_cluster.components.stack import protection
 from etcd_cluster.config.parse import parse
@@ -28,7 +29,7 @@ WITHOUT_KEY = {"urn::c-hosts": {}, "urn::c-peer-authority-g1": {"type": "etcd:pk
 )
 def test_the_program_is_refused_without_the_key_of_a_ca(resources, verb: str, is_refused: bool, monkeypatch) -> None:
     monkeypatch.setattr(protection, "current_run", lambda: PulumiRun(words=frozenset({verb})))
-    monkeypatch.setattr(protection, "own_name", lambda: "acme/p/production")
+    SUBJECT.set(Subject(stack="acme/p/production"))
     way_out = "pulumi destroy --stack acme/production"
     with pytest.raises(pulumi.RunError, match=way_out) if is_refused else nullcontext():
         protection.refuse_after_destroy(memory(LAST, resources))

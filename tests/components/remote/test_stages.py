@@ -12,7 +12,7 @@ from etcd_cluster.shell import library
 
 FAILED = "The installation on the host of m2 failed while setting up backups.\n"
 HINT = "If the cause is not clear, check that /opt/etcd and /etc are writable and not full.\n"
-NEXT_STEP = "Fix the cause, then run 'pulumi up' again.\n"
+NEXT_STEP = "Fix the cause, then run the command again.\n"
 
 
 def install(folder: Path, monkeypatch: pytest.MonkeyPatch, second_stage: str) -> subprocess.CompletedProcess[str]:

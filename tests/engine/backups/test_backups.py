@@ -277,7 +277,7 @@ def refuse_a_destroy_without_the_required_last_backup(stack: Stack, machines: Ma
         machines.run(member, "systemctl start --no-block etcd")
     assert refused.code != 0
     assert "test has no last backup: no member answers." in refused.text
-    assert "Fix the cause, then run 'pulumi destroy' again." in one_line(refused.text)
+    assert f"Fix the cause, then run 'pulumi destroy --stack {stack.name}' again." in one_line(refused.text)
     assert "test-rollout deleting" not in refused.text
     machines.run("m1", "timeout 60 sh -c 'until etcdctl endpoint health; do sleep 1; done' 2>&1")
 

@@ -114,7 +114,7 @@ def test_hosts_that_are_named_by_address_become_a_cluster(user: User, machines: 
     assert list(user.folder.iterdir()) == []
 
     printed = user.succeed(f"{init} --yes --open-firewall")
-    assert printed.endswith("\n  pulumi up --suppress-outputs\n")
+    assert printed.endswith(f"\n  pulumi up --suppress-outputs --stack {user.stack}\n")
     assert list(user.config("members")) == ["m1", "m2", "m3"]
     assert "delivery" not in user.config("release")
     assert (user.folder / "requirements.txt").read_text().startswith("./wheels/etcd_cluster-")

@@ -86,7 +86,7 @@ def test_up_names_the_edited_file_that_keeps_etcd_from_starting(cluster: Stack, 
     failed = cluster.failed_up()
     assert "test needs attention: m2 is unhealthy" in failed
     assert "Remove the cause" not in failed
-    advice = r"you do not need these changes, on m2, move these files aside as root:\n.* \(for f in (\S+/etcd.yml); do"
+    advice = r"you do not need these changes, on m2, move these files aside as root:\n +mv \S+ (\S+/etcd.yml) /root/"
     [file] = set(re.findall(advice, failed))
     machines.run("m2", f"mv {file} /root/")
     assert "Now: 3 of 3 members healthy" in cluster.up()

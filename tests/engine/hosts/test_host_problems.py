@@ -37,7 +37,7 @@ def test_read_only_directory_is_reported_by_the_preflight_or_else_by_install(
     failed = stack.failed_up().partition("Diagnostics:")[2]
     assert re.search(
         r"(?s)The installation on the host of m1 failed while preparing the user etcd"
-        r".*/opt/etcd and /etc are writable.*then run 'pulumi up' again",
+        r".*/opt/etcd and /etc are writable.*then run the command again",
         failed,
     ), failed
 

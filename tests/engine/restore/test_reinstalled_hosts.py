@@ -21,7 +21,7 @@ def save_a_snapshot(machines: Machines, file: Path) -> None:
 
 def install_etcd_as_advised(stack: Stack, machines: Machines) -> str:
     """Returns the command for the restore, which the refusal of this run prints."""
-    assert re.search(r"run:\n +pulumi up *$", stack.attempt_operation("status").stdout, re.MULTILINE)
+    assert re.search(r"run:\n +pulumi up --stack \S+ *$", stack.attempt_operation("status").stdout, re.MULTILINE)
     previewed = stack.run("up", "--yes")
     assert previewed.code != 0, previewed.text
     advice = "If all data of the members is lost for good, in the project directory, run: pulumi up --skip-preview"

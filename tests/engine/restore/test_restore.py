@@ -294,7 +294,7 @@ def bring_back_two_reinstalled_hosts(stack: Stack, machines: Machines) -> None:
     [command] = set(RESTORE_COMMAND.findall(stack.run("preview").text))
     assert command.endswith(f"etcd-cluster restore --from m1 --stack {stack.name}")
     done = run_printed(stack, command)  # only the configuration file has the new key
-    assert "The cluster does not have m2, m4 now.\nIn the project directory, run:\n  pulumi up\n" in done.stdout
+    assert "The cluster does not have m2, m4 now.\nIn the project directory, run:\n  pulumi up --stack " in done.stdout
     stack.up()
     assert voters(machines) == ["m1", "m2", "m4"]
     assert value(machines, "before") == "reinstallation"

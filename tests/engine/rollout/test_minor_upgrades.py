@@ -94,7 +94,7 @@ def assert_complete(machines: Machines, version: str) -> None:
 
 def refuse_to_skip_a_minor_version(machines: Machines, cluster: Stack) -> None:
     set_release(cluster, LAST)
-    assert "Change to the latest release of 3.6, then run 'pulumi up'." in refusal(cluster)
+    assert "Change to the latest release of 3.6, then run 'pulumi up --stack " in refusal(cluster)
     assert versions(machines) == [FIRST] * 3
 
 

@@ -63,6 +63,6 @@ def test_the_printed_fix_brings_back_a_missing_admin_key(cluster: Stack) -> None
     failed = cluster.attempt_operation("etcdctl", "get", "a")
     assert failed.returncode == 1
     assert "admin/client.key is missing" in failed.stderr
-    assert "run 'pulumi up'" in failed.stderr
+    assert "run 'pulumi up --stack " in failed.stderr
     cluster.up()
     cluster.operation("etcdctl", "get", "a")

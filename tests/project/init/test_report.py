@@ -4,6 +4,9 @@ import json
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
+
+from etcd_cluster.common.invocation import SUBJECT, Subject
 from etcd_cluster.preflight.finding import Finding
 from etcd_cluster.project.init.folder import ProjectFolder
 from etcd_cluster.project.init.identities import AGENT
@@ -33,9 +36,14 @@ RESULT = InitResult(
 )
 COMMANDS = [
     "pulumi install",
-    "pulumi config set --stack prod --secret --path 'etcd-cluster:backup.credentials' < FILE",
+    "pulumi config set --secret --path etcd-cluster:backup.credentials --stack prod < FILE",
     "pulumi up --suppress-outputs --stack prod",
 ]
+
+
+@pytest.fixture(autouse=True)
+def _for_prod() -> None:
+    SUBJECT.set(Subject(stack="prod"))
 
 
 def test_each_advice_is_printed_once_and_its_command_stays_on_one_line() -> None:

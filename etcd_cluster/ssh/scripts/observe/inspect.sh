@@ -50,6 +50,11 @@ is_untouched() { # bin|settings|ssl
   fi
 }
 
+print_changed() { # FILE
+  echo "changed $1"
+  [[ -e "$1" ]] || echo "deleted $1"
+}
+
 print_changed_files() {
   local store directory file
   for store in bin settings ssl; do
@@ -57,15 +62,15 @@ print_changed_files() {
     sha256sum /dev/null &>/dev/null || echo "unchecked checksums 'sha256sum' fails"
     directory=$(readlink -f "$file_set/$store" || echo "$file_set/$store")
     if [[ ! -e "$directory/.sums" ]]; then
-      echo "changed $directory/.sums"
+      print_changed "$directory/.sums"
     else
-      changed_files "$directory" | while IFS= read -r file; do echo "changed $directory/$file"; done
+      changed_files "$directory" | while IFS= read -r file; do print_changed "$directory/$file"; done
     fi
   done
   cat "$file_set/settings/etcd.yml" "$ROOT/initial.yml" 2>/dev/null | cmp -s - "$file_set/cfg/etcd.yml" ||
-    echo "changed $file_set/cfg/etcd.yml"
+    print_changed "$file_set/cfg/etcd.yml"
   # shellcheck disable=SC2153  # one of the PLACES of script.py
-  cmp -s "$file_set/settings/etcd.service" "$UNIT" || echo "changed $UNIT"
+  cmp -s "$file_set/settings/etcd.service" "$UNIT" || print_changed "$UNIT"
   [[ ! -d "$UNIT.d" ]] || find "$UNIT.d" -type f ! -name revision.conf -printf 'changed %p\n'
 }
 

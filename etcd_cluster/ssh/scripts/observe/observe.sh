@@ -249,6 +249,7 @@ if [[ "$unit" != *SubState=running* && "$unit" != *LoadState=not-found* ]]; then
     if [[ -d "$place" && ! -w "$place" ]]; then report read_only "$place"; fi
   done
 fi
+[[ -z "$current" || -x "$ETCDCTL" ]] || report noexec "$(noexec_mount "$ROOT/releases")"
 report current "$current"$'\n'"$release"
 report settings "${settings_link##*/}"
 report credentials "${certificates##*/}"

@@ -2,7 +2,7 @@
 # Prints those of the TARGETS, each ADDRESS/PORT, to which this host cannot connect. Changes
 # nothing. It opens new connections, as etcd does after a restart: a firewall may pass only those
 # that are open. With HANDSHAKE, it also prints targets that are slow or reject the certificate.
-# PLANE is peer or client.
+# PLANE is peer or client. The targets in CLOSED need not listen yet.
 
 # etcd logs a warning for each connection that ends without a handshake.
 shake_hands() { # TARGET
@@ -19,7 +19,14 @@ open_connection() { # TARGET
 }
 
 can_connect() { # TARGET
-  if [[ -n "$HANDSHAKE" ]] && type -P openssl; then shake_hands "$1"; else open_connection "$1"; fi
+  local error
+  if [[ " ${CLOSED:-} " == *" $1 "* ]]; then
+    error=$(LC_ALL=C open_connection "$1" 2>&1) || [[ "$error" == *"Connection refused"* ]]
+  elif [[ -n "$HANDSHAKE" ]] && type -P openssl; then
+    shake_hands "$1"
+  else
+    open_connection "$1"
+  fi
 }
 
 for target in $TARGETS; do

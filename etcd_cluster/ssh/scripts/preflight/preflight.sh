@@ -12,6 +12,7 @@ source "$LIBRARY/login.sh"
 source "$LIBRARY/packages.sh"
 source "$LIBRARY/packets.sh"
 source "$LIBRARY/sandbox_trials.sh"
+source "$LIBRARY/stores.sh"
 source "$LIBRARY/units.sh"
 source "$LIBRARY/unpack.sh"
 
@@ -177,6 +178,7 @@ facts() {
   print_free_space upload "$(login_home)"
   print_free_space release "$ROOT/releases"
   read_only_directories
+  report noexec "$(noexec_mount "$ROOT/releases")"
   directory
   # No `wait`: bash 4.4 knows only the latest process substitution.
   if [[ -z "$running" ]]; then cat <&4; fi
