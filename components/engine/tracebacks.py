@@ -7,7 +7,7 @@ from contextlib import contextmanager, suppress
 
 from etcd_cluster.common.sdk_parts import SdkPart
 
-FRAMES = 2  # the line that creates the resource, and its caller
+FRAMES = 1  # the line that creates the resource
 
 
 @contextmanager

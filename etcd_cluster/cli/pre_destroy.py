@@ -41,6 +41,7 @@ from etcd_cluster.stack.client_directories import (
 )
 from etcd_cluster.stack.clusters import RecordedCluster, recorded_clusters
 from etcd_cluster.stack.folders import Folders
+from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.stack_files import stack_subject
 from etcd_cluster.stack.vms import recorded_domains
 from etcd_cluster.state.authorities import Rotation
@@ -72,10 +73,11 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
     if refusal := version.version_refusal(options.name, options.recorded_by):
         raise refusal
     _import_later_commands()
-    SUBJECT.set(stack_subject(options.name))
+    SUBJECT.set(stack_subject(current_run().stack))  # the recorded name can be outdated
     files = _read_input()
     cluster = _read_cluster(options.name, files)
     if cluster:
+        SUBJECT.set(stack_subject(current_run().stack or options.name))
         asyncio.run(check_cluster(options.name, cluster))
         asyncio.run(_refuse_during_adoption(options, cluster))
         asyncio.run(_warn_of_leftovers(cluster))

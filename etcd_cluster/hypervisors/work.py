@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember
-from etcd_cluster.config.namespace import Place
+from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.hypervisors.facts import DhcpHost, HypervisorFacts, VirtualNetwork
 from etcd_cluster.hypervisors.reservations import own_reservation
@@ -77,4 +77,5 @@ class HypervisorWork:
 
     def choice_advice(self, key: str, names: Collection[str]) -> str:
         """Return advice to set the hypervisor's `key` to one of `names`, or "" if it is empty."""
-        return f"Or set {self.key}.{key} to {' or '.join(sorted(names))}" if names else ""
+        path = key_path(self.key(key))
+        return f"Or set {path} to {' or '.join(sorted(names))}" if names else ""

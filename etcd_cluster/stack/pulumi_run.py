@@ -15,7 +15,7 @@ from itertools import chain, count, pairwise
 from pathlib import Path
 from typing import Any
 
-from etcd_cluster.common.invocation import quoted_pulumi
+from etcd_cluster.common.invocation import SUBJECT, quoted_pulumi
 from etcd_cluster.common.sdk_parts import SdkPart
 
 # Starts the commands of the Pulumi program. Its last argument is the address of the engine.
@@ -36,6 +36,7 @@ class PulumiRun:
     started_at: float = 0
     words: frozenset[str] = frozenset()  # its command-line arguments, without any `=VALUE`
     has_terminal: bool = False
+    stack: str = ""  # the value of --stack
     config_file: Path | None = None  # the value of --config-file
 
     @property
@@ -58,7 +59,10 @@ class PulumiRun:
     @property
     def typed_command(self) -> str:
         """The command to name in advice of the form "run ... again"."""
-        return quoted_pulumi(self.command.split()[1]) if self.command else "the command"
+        if not self.command:
+            return "the command"
+        stack = "" if SUBJECT.get().stack else self.stack
+        return quoted_pulumi("destroy" if self.is_destroy else "up", stack=stack)
 
     def report(
         self, message: str, severity: str, urn: str = "", *, ephemeral: bool = False
@@ -118,19 +122,21 @@ def current_run() -> PulumiRun:
             if Path(program).name == PLUGIN and arguments and ADDRESS.fullmatch(arguments[-1]):
                 engine = arguments[-1]
             elif Path(program).name == "pulumi":
+                file = _option_value(arguments, "--config-file")
                 return PulumiRun(
                     engine=engine,
                     started_at=process.create_time(),
                     words=frozenset(word.partition("=")[0] for word in arguments),
                     has_terminal=process.terminal() is not None,
-                    config_file=_config_file(arguments, process.cwd),
+                    stack=_option_value(arguments, "--stack", "-s"),
+                    config_file=Path(process.cwd(), file) if file else None,
                 )
     return PulumiRun(engine=engine)
 
 
-def _config_file(arguments: list[str], read_cwd: Callable[[], str]) -> Path | None:
+def _option_value(arguments: list[str], *names: str) -> str:
+    """Return the last value of the option with one of these names, or ""."""
     words = chain.from_iterable(
-        word.split("=", 1) if word[:2] == "--" else [word] for word in arguments
+        word.split("=", 1) if word.startswith("-") else [word] for word in arguments
     )
-    files = [value for option, value in pairwise(words) if option == "--config-file"]
-    return Path(read_cwd(), files[-1]) if files else None
+    return ["", *(value for option, value in pairwise(words) if option in names)][-1]

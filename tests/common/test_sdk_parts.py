@@ -95,7 +95,7 @@ def test_a_resource_without_its_private_attribute_does_not_count_as_unprotected(
 def test_traces_are_short_if_the_sdk_ignores_the_limit_of_python(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(resource, "_get_stack_trace", lambda: source_pb2.StackTrace(frames=[{}] * 26))
     with short_stack_traces():
-        assert (len(resource._get_stack_trace().frames), hasattr(sys, "tracebacklimit")) == (2, False)
+        assert (len(resource._get_stack_trace().frames), hasattr(sys, "tracebacklimit")) == (1, False)
     assert len(resource._get_stack_trace().frames) == 26
 
 

@@ -10,6 +10,7 @@ COMMAND = re.compile(r" +(etcd-cluster|pulumi|virsh|systemctl|etcdctl|kubectl|pa
 POOR_ADVICE = re.compile(
     r"\b[Rr]epair (m\d|these errors|that|this|it on|\S+ on )|[Ii]ncrement `"
     r"|\b[Ss]et `?[a-z_]+\.[a-z_.]+`? to (true|false|\d|\")|\b([Ss]et|[Ww]rite) `[a-z_.]+: "
+    r"|\('\w+', '|<bound method"  # a configuration key that was not formatted
     r"|file set [0-9a-f]{16}|(?s:\n  1\. (?!.*\n  2\. ))"
 )
 

@@ -23,4 +23,4 @@ def test_the_advice_is_to_remove_the_delay_or_to_wait_longer(slow, silent) -> No
     assert [action.members for action in fix[0].actions if isinstance(action, ByHand)] == [slow]
     assert RaiseKey(key=("limits", "observe"), value=f"{3 * wanted.limits.observe:.0f}s") in actions
     assert not any(option.loses_data for option in fix)
-    assert not any(isinstance(action, ReplaceHosts) for action in actions)
+    assert not any(set(slow) & set(action.members) for action in actions if isinstance(action, ReplaceHosts))

@@ -377,7 +377,7 @@ def _edited(now: Configuration, previous: Configuration | None, action: fixes.Ac
         case fixes.SetKey(), ["authentication"]:
             return now._replace(authentication=action.value == "true")
         case fixes.SetKey(), ["probe"]:
-            return None  # it is never false
+            return now  # it is never false
         case fixes.SetKey(), ["release", "downgrade"]:
             return now._replace(downgrade=action.value)
         case fixes.RemoveMembers(), _:

@@ -86,7 +86,7 @@ def _passed_preflight(desired, member: str | None, **_: object) -> list[object]:
 
 
 def _process(*words: str) -> SimpleNamespace:
-    return SimpleNamespace(cmdline=lambda: words, create_time=float, terminal=lambda: None, cwd=str)
+    return SimpleNamespace(cmdline=lambda: words, create_time=float, terminal=lambda: None)
 
 
 @contextmanager

@@ -162,7 +162,7 @@ async def _wait_until_passed(
             return
         has_passed = not failure
         if failure and hosts.clock() >= end:
-            key = client_key(target.client.name, "timeout")
+            key = key_path(client_key(target.client.name, "timeout"))
             raise ClientFailedError(f"after {key}, {limit:g} s: {failure}")
         if failure and hosts.clock() >= report_at:
             print_progress(f"waiting: {target.name}: {failure.splitlines()[0]}")

@@ -89,7 +89,7 @@ def _choose_member(
         raise RefusalError(
             f"the host of {typed} makes no backups yet",
             fix_option(UP, AGAIN),
-            fix_option(other, when="another member can make it"),
+            fix_option(other),
         )
     return typed
 

@@ -12,6 +12,7 @@ from etcd_cluster.cli.shared.diagnostics import show_step
 from etcd_cluster.cli.shared.gate import Gate
 from etcd_cluster.cli.shared.inputs import read_input
 from etcd_cluster.common.command import Answer, CommandOptions
+from etcd_cluster.common.invocation import SUBJECT
 from etcd_cluster.local.progress import STEP_DISPLAYS, print_progress
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.interface import Hosts
@@ -41,6 +42,7 @@ class HostsAction(ABC, Generic[Options]):
         options, desired = read_input(options, stdin)
         if self.runs_on_delete and not options.stack:
             desired = with_current_stack(desired)
+            SUBJECT.set(SUBJECT.get()._replace(stack=desired.stack))
 
         def run() -> Answer:
             return asyncio.run(self._refresh_and_run(options, desired))

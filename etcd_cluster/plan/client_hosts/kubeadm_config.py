@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from etcd_cluster.advice.fixes import UP, ByHand, Fix, RemoveKey, SetKey, fix_option
 from etcd_cluster.common.text_layout import with_commands
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.plan.client_hosts.problems import ClientProblem
 from etcd_cluster.plan.client_hosts.steps import UpdateClient, UpdateKubeadmConfig
@@ -127,7 +128,9 @@ def config_problem(node: ComparedConfig) -> ClientProblem | None:
     if client.update_kubeadm_config or node.is_early or not node.difference:
         return None
     enable = SetKey(key=client_key(client.name, "update_kubeadm_config"), value="true")
-    allow = ByHand(task="allow_kubeadm_config", words=f"set {enable.key} to true", edit=enable)
+    allow = ByHand(
+        task="allow_kubeadm_config", words=f"set {key_path(enable.key)} to true", edit=enable
+    )
     edit = ByHand(task="edit_kubeadm_config", words=_edit_text(node.endpoints, node.paths))
     return ClientProblem(
         name=kubeadm.CONFIG_MAP,

@@ -21,6 +21,7 @@ from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.record import Record
 from etcd_cluster.common.text_layout import with_period
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.etcd.firewall import excludes
 from etcd_cluster.plan.refusals import comma_list, refusal
@@ -202,7 +203,7 @@ def repair_options(target: ClientTarget, desired: Desired) -> Iterator[FixOption
     """Yield the fix options for a client that cannot use etcd, the most likely cause first."""
     if _is_outside_networks(target, desired):
         yield allow_host_option(target, desired)
-    access = client_key(target.client.name, "access")
+    access = key_path(client_key(target.client.name, "access"))
     grant = ByHand(task="correct_access", words=f"correct {access}")
     if desired.authentication:
         yield fix_option(_restart_action(target), UP, when=IS_DENIED)

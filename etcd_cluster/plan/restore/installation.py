@@ -25,20 +25,10 @@ def refuse_restore_without_files(
     actions: list[Action] = []
     if unconfigured := set(lacking).intersection(desired.unconfigured):
         actions.append(add_again_action(unconfigured, desired))
-    fix = (
-        fix_option(
-            SET_PROBE,
-            *actions,
-            UP_WITHOUT_PREVIEW,
-            AGAIN,
-            when="the configuration has `probe: false`",
-        ),
-        upload_option(*actions, when="it does not"),
-    )
-    return refuse_missing_files(observation, lacking, fix)
+    return refuse_missing_files(observation, lacking, (upload_option(SET_PROBE, *actions),))
 
 
-def upload_option(*changes: Action, when: str = "") -> FixOption:
+def upload_option(*changes: Action) -> FixOption:
     """Return the fix option: apply `changes`, install files with `pulumi up`, then retry."""
     note = "Without quorum, Pulumi uploads the files and then refuses to continue."
-    return fix_option(*changes, UP_WITHOUT_PREVIEW, AGAIN, when=when, note=note)
+    return fix_option(*changes, UP_WITHOUT_PREVIEW, AGAIN, note=note)

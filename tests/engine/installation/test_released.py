@@ -273,15 +273,10 @@ def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_it
 
 @pytest.mark.usefixtures("the_lab")
 @pytest.mark.parametrize(
-    ("commit", "updated"),
-    [
-        # The installations lose advice that fits only a bucket.
-        pytest.param(SEVENTH, {f"test-{name}-install" for name in NAMES}, marks=pytest.mark.soak, id="0.7.0"),
-        pytest.param(EIGHTH, set(), id="0.8.0"),
-    ],
+    "commit", [pytest.param(SEVENTH, marks=pytest.mark.soak, id="0.7.0"), pytest.param(EIGHTH, id="0.8.0")]
 )
 def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_backup(
-    commit: str, updated: set[str], tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+    commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     lab("restic")
     settings = {"heartbeat_interval": "200ms", "election_timeout": "2s"}  # the preflight records the heartbeat
@@ -298,7 +293,8 @@ def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_bac
         stack.operation("status")
         preview = stack.pulumi("preview")
         assert not re.search("(restart|remove) m|to (create|replace|delete)", preview)
-        expected = {"test-client-files", *updated}  # the first records the version of the program
+        # The first records the version of the program. The installations get other messages, and a check for noexec.
+        expected = {"test-client-files", *(f"test-{name}-install" for name in NAMES)}
         assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == expected
         stack.up()
         stack.pulumi("preview", "--expect-no-changes")
