@@ -69,7 +69,7 @@ def test_each_kind_of_error_is_printed_in_the_same_order(kind, monkeypatch: pyte
 
     monkeypatch.setattr("etcd_cluster.cli.converge.command.converge", fail)
     screen = last_message(world, monkeypatch)
-    parts = re.findall("|".join(ORDER), re.sub("'pulumi up[^']*'", "", screen))
+    parts = re.findall("|".join(ORDER), screen.replace("pulumi up --stack", ""))
     assert parts == [part for part in ORDER if part in parts]
     assert {"pulumi up ", "the cause", *(ORDER[-2:] if error.fix else ())} <= {*parts}
     assert ("members healthy" in parts) == (error.exit_code == 1)
@@ -125,14 +125,14 @@ def test_several_members_share_one_fix_that_ends_with_one_run() -> None:
         "  2. For m2: add memory.",
         "  3. In the project directory, run:",
         "       pulumi up",
-        "If the disk is lost, on m1, mount an empty file system at /data, then run 'pulumi up --stack s'.",
+        "If the disk is lost, on m1, mount an empty file system at /data, then run 'pulumi up'.",
     ]
 
 
 def test_a_program_gets_the_argument_and_its_value() -> None:
     SUBJECT.set(Subject(stack="s", is_in_program=True, read_value=lambda _: "1"))
     advice = problem_with_fix("", [fix_option(rebuild_action("m1"), UP)])
-    assert advice == "In the program, set the argument `members.m1.rebuild` to 2, then run 'pulumi up'."
+    assert advice == "In the program, set the argument `members.m1.rebuild` to 2, then run 'pulumi up --stack s'."
 
 
 def test_a_name_with_dots_is_one_part_of_the_key() -> None:
@@ -146,4 +146,4 @@ def test_a_refusal_after_a_step_says_that_the_run_stopped_and_what_it_has_done()
     with run.note_step("restart m1"):
         pass
     screen = failure_screen(load_command("converge"), run, error)
-    assert screen.startswith("converge stopped. Already done: restart m1.\nc: 2 of 3 members healthy\nCause: m2")
+    assert screen.startswith("pulumi up stopped. Already done: restart m1.\nc: 2 of 3 members healthy\nCause: m2")

@@ -2,15 +2,7 @@
 
 from dataclasses import dataclass, field
 
-from etcd_cluster.advice.fixes import (
-    REFRESH,
-    UP,
-    Action,
-    Fix,
-    RemoveMembers,
-    ReplaceHosts,
-    fix_option,
-)
+from etcd_cluster.advice.fixes import UP, Fix, Pulumi, RemoveMembers, ReplaceHosts, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.cli.restore.client_hosts import OTHER_COMPONENTS, ClientsAfterRestore
 from etcd_cluster.etcd import paths
@@ -37,7 +29,7 @@ class RestoreResult:
     # Members with their last good file set, which is not the configured one.
     kept: tuple[str, ...] = ()
     unconfigured: tuple[str, ...] = ()  # members that have left the configuration
-    vms: tuple[str, ...] = ()  # the members on VMs of this stack
+    has_vms: bool = False
     has_kubernetes: bool = True  # Kubernetes may be a client
     clients: ClientsAfterRestore = field(default_factory=ClientsAfterRestore)
 
@@ -80,12 +72,16 @@ class RestoreResult:
                 note = "The API servers get their endpoints in that run."
             remove = RemoveMembers(members=still_configured)
             shrink = fix_option(remove, UP, when="the cluster can stay smaller")
-            on_hosts = tuple(name for name in still_configured if name not in self.vms)
-            actions: list[Action] = [ReplaceHosts(members=on_hosts)] if on_hosts else []
-            if on_hosts == still_configured:
-                return (fix_option(*actions, UP, note=note), shrink)
-            when = "their VMs are deleted"
-            return (fix_option(*actions, REFRESH, UP, when=when, note=note), shrink)
+            other_hosts = ReplaceHosts(members=still_configured)
+            if not self.has_vms:
+                return (fix_option(other_hosts, UP, note=note), shrink)
+            return (
+                fix_option(
+                    Pulumi(arguments=("refresh",)), UP, when="their VMs are deleted", note=note
+                ),
+                fix_option(other_hosts, UP, when="they are of kind ssh"),
+                shrink,
+            )
         if self.reinstalled:
             return (fix_option(UP, note="It installs etcd on their hosts, and they join."),)
         if self.lost:
@@ -128,5 +124,5 @@ def restore_result(
         reinstalled=reinstalled,
         kept=kept,
         unconfigured=desired.unconfigured,
-        vms=tuple(target.name for target in desired.members if target.data_volume),
+        has_vms=any(target.data_volume for target in desired.members),
     )
