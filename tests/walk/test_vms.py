@@ -150,5 +150,5 @@ def test_a_restore_says_how_lost_vms_come_back(world: World) -> None:
     world.machines |= {"m1": Machine(power="lost"), "m2": Machine(power="lost")}
     settle(world)
     restored = command(world, "restore", "--yes", "--from", "m3", "--lost", "m1,m2")
-    assert "If their VMs are deleted, in the project directory, run:\n  pulumi refresh\n" in restored.words
+    assert "If their VMs are deleted, in the project directory, run:\n  pulumi refresh --stack s\n" in restored.words
     assert_leads_out(world)
