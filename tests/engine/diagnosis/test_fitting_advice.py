@@ -56,10 +56,10 @@ def test_noexec_is_named(cluster: Stack, machines: Machines) -> None:
             assert "/opt/etcd is mounted with noexec" in one_line(screen)
             assert "chmod" not in screen
         machines.run("m2", *printed_blocks(screens[0], "mount "))
-        cluster.up()
-        cluster.operation("status")
+        assert "3 of 3 members healthy" in cluster.up()
     finally:
-        machines.run("m2", "umount --lazy /opt/etcd")
+        machines.run("m2", "umount --lazy /opt/etcd")  # `status` reports a mount that /etc/fstab lacks
+    cluster.operation("status")
 
 
 @pytest.mark.parametrize("is_running", [True, False])
