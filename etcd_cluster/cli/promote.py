@@ -50,6 +50,7 @@ from etcd_cluster.stack.default_profile import default_profile
 from etcd_cluster.stack.histories import OTHER_STACK_HELP, required_history, whole_history
 from etcd_cluster.stack.other_stacks import read_counterpart, read_own_cluster
 from etcd_cluster.stack.project import configuration_file, read_yaml_mapping
+from etcd_cluster.stack.stack_files import stack_subject
 
 PROMOTED = ("release", "settings")
 ENCRYPTED = re.compile(r"\b((?:secure|encryptedkey|encryptionsalt): +)[^\s,}]+")
@@ -74,6 +75,7 @@ class PromoteOptions(CommandOptions):
 def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
     """Write the --from stack's release and settings to the --to stack's file. Return the diff."""
     stack, source = in_one_organization(options.stack, options.source)
+    SUBJECT.set(stack_subject(stack))  # it may have got the organization of --from
     if stack == source:
         raise InvalidInputError(f"--from and --to name the same stack, {stack}")
     own = _read_own_cluster(stack, options.cluster)
