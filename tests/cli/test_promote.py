@@ -110,3 +110,11 @@ def test_the_difference_shows_no_encrypted_value_beside_a_change(project: Path) 
     (project / "Pulumi.production.yaml").write_text(text)
     printed = answer_of("promote", "--from", "staging.json", "--to", "production").text
     assert "private_key: {secure: [secret]}" in printed
+
+
+def test_the_printed_preview_keeps_the_organization(project: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    (project / "Pulumi.production.yaml").write_text(f"config:\n  etcd-cluster:release: {RELEASE}\n")
+    (project / "Pulumi.acme").mkdir()  # for the stand-in of `pulumi config`
+    (project / "Pulumi.acme/production.yaml").symlink_to(project / "Pulumi.production.yaml")
+    answer_of("promote", "--from", "staging.json", "--to", "acme/production")
+    assert "pulumi preview --stack acme/production" in capsys.readouterr().err

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from etcd_cluster.advice.errors import InvalidInputError
 from etcd_cluster.common.config_model import Malformed
-from etcd_cluster.common.invocation import quoted_pulumi
+from etcd_cluster.common.invocation import SUBJECT, quoted_pulumi
 from etcd_cluster.config.addresses import Address, parse_address
 from etcd_cluster.config.host_keys import parse_host_key
 from etcd_cluster.config.hosts import HypervisorSpec
@@ -19,6 +19,7 @@ from etcd_cluster.project.init.folder import has_project
 from etcd_cluster.project.init.members import Keys
 from etcd_cluster.stack import current_config, project
 from etcd_cluster.stack.selected_stack import read_selected_stack
+from etcd_cluster.stack.stack_files import stack_subject
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -51,10 +52,14 @@ class ExistingStack:
 
 
 def read_stack(name: str) -> ExistingStack:
-    """Read the configuration of the stack `name`, else of the selected stack, if in a project."""
+    """Read the configuration of the stack `name`, else of the selected stack, if in a project.
+
+    Later advice refers to that stack.
+    """
     if not name and not has_project():
         return ExistingStack()
     name = name or read_selected_stack()
+    SUBJECT.set(stack_subject(name))
     file = project.configuration_file(name)
     if not file.is_file():
         raise InvalidInputError(f"this project has no {file.name}. Correct --stack.")

@@ -2,14 +2,18 @@
 
 import re
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
+import yaml
 
 from tests.engine.conftest import Machines, lab
+from tests.engine.helpers.maintenance import PUT, SETTINGS
 from tests.engine.helpers.members import ids, wait_until
 from tests.engine.helpers.screens import paste, shown, status
-from tests.engine.helpers.stack import Stack, wait_for_end
+from tests.engine.helpers.stack import PROJECT, Stack, wait_for_end
 from tests.helpers.blocks import printed_blocks
+from tests.helpers.released import checkout
 from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
@@ -119,6 +123,27 @@ def test_a_host_from_before_a_rotation_keeps_its_first_cause(cluster: Stack, mac
     screen = shown(cluster.failed_up())
     assert "is damaged" in one_line(screen)
     paste(cluster, screen)
+    cluster.operation("status")
+
+
+def test_a_full_database_with_shared_settings_keeps_them(cluster: Stack, machines: Machines, tmp_path: Path) -> None:
+    project = checkout(tmp_path, "HEAD") / "Pulumi.yaml"
+    shared = SETTINGS | {"snapshot_count": 7777}
+    project.write_text(project.read_text() + yaml.safe_dump({"config": {"etcd-cluster:settings": {"value": shared}}}))
+    cluster.configure({"settings": {}})
+    cluster.pulumi("config", "rm", "etcd-cluster:settings")
+    cluster.program = tmp_path
+    try:
+        cluster.up()
+        assert "space exceeded" in machines.run("m1", f"for n in $(seq 40); do {PUT} 2>&1 || break; done")
+        screen = shown(cluster.run("preview").text)
+        assert "pulumi config set" not in screen
+        advice = r"[Cc]opy `etcd-cluster:settings` with all its values from Pulumi.yaml .* `settings.quota` to (\w+)"
+        cluster.configure({"settings": shared | {"quota": re.search(advice, one_line(screen))[1]}})
+        cluster.up()
+    finally:
+        cluster.program = PROJECT
+    machines.run("m1", "etcdctl put a b && grep -q 'snapshot-count: 7777' /opt/etcd/cfg/etcd.yml")
     cluster.operation("status")
 
 
