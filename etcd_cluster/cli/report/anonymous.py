@@ -1,4 +1,4 @@
-"""Removes names, addresses, SSH keys and etcd keys from a bug report. Pure."""
+"""Removes names, addresses, SSH keys and private keys from a bug report. Pure."""
 
 import re
 from collections import Counter
@@ -14,15 +14,9 @@ IPV4 = r"(?<![\d.])(?:\d{1,3}\.){3}\d{1,3}(?![\d.]*\d)"
 IPV6 = r"(?<![\w:.])[0-9a-f]*:[0-9a-f:]*:[0-9a-f:.]*(?![\w:])"
 PRIVATE_KEY = r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----"
 DOMAIN = r"[a-z0-9-]+(?:\.[a-z0-9-]+)*\.[a-z][a-z0-9-]*"
-BEFORE_VALUE = r'\\*"? ?[:=] ?\\*"'  # follows a field name, in JSON or in an etcd request
-VALUE = r'((?:[^"\\]|\\+[^"\\])*)(\\*")'  # the value and its closing quote
 # Pairs of (kind, pattern). The groups are the text before the value, the value, and the text after.
 PATTERNS = (
     ("secret", re.compile(rf"()({PRIVATE_KEY})()", re.DOTALL)),
-    ("etcd-key", re.compile(rf"(\b(?:key|range[_-](?:begin|end)){BEFORE_VALUE}){VALUE}")),
-    ("name", re.compile(rf"(\b(?:user|role|(?:user|role|common)[_-]?name){BEFORE_VALUE}){VALUE}")),
-    ("name", re.compile(rf"(\bname(?=:){BEFORE_VALUE}){VALUE}")),  # of a user or a role
-    ("name", re.compile(r'("(?:user-roles|role-names)":\[)([^\]]+)(\])')),
     ("ssh-key", re.compile(r"(\b(?:ssh|ecdsa)-[\w-]+ )(AAAA[\w+/=]+)()")),
     ("user", re.compile(r"(://)([^/\s\"@]+)(@)")),
     ("host", re.compile(rf"(://(?:[\w.-]+@)?)({DOMAIN})()", re.IGNORECASE)),

@@ -12,6 +12,7 @@ from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.cli.logs import add_lines_option, read_journal
 from etcd_cluster.cli.report.anonymous import Placeholders, anonymize_text
 from etcd_cluster.cli.report.configuration import LEFT_OUT, PrivateWords, harmless_configuration
+from etcd_cluster.cli.report.journal import harmless_journal
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,
     Scope,
@@ -21,6 +22,7 @@ from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.cli.status.model import build_status, observe_for_status
 from etcd_cluster.cli.status.table import wide_table
 from etcd_cluster.common.command import Answer, CommandOptions
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.namespace import NAMESPACE
 from etcd_cluster.config.parse import decode_config
 from etcd_cluster.ssh.interface import Hosts
@@ -58,7 +60,11 @@ async def _read_sections(stack: str, lines: int, desired: Desired, hosts: Hosts)
         asyncio.to_thread(_read_configuration, stack),
         asyncio.to_thread(_pulumi_output, "version"),
     )
-    status = build_status(observation, desired)
+    # The status quotes the journal of an unhealthy member.
+    reduced = [
+        copy_with(host, journal=harmless_journal(host.journal)) for host in observation.hosts
+    ]
+    status = build_status(observation.with_hosts(*reduced), desired)
     accounts = (observation.authentication and observation.authentication.accounts) or Accounts()
     journals = await asyncio.gather(*(_journal_text(name, lines, hosts) for name in desired.names))
     versions = (
@@ -76,7 +82,7 @@ async def _read_sections(stack: str, lines: int, desired: Desired, hosts: Hosts)
 
 async def _journal_text(name: str, lines: int, hosts: Hosts) -> str:
     try:
-        return await read_journal(name, lines, hosts)
+        return harmless_journal(await read_journal(name, lines, hosts))
     except OperationError as error:
         return str(error)
 

@@ -15,14 +15,12 @@ from etcd_cluster.state.accounts import READ, Accounts, ObservedAccounts, Permis
 from etcd_cluster.state.desired import DesiredUser
 from tests.cli.calls import answer_on
 from tests.helpers.generated_observations import confirmed
+from tests.helpers.observations import changed
 from tests.helpers.world import World, world
 
 TEXT = r"""
 2026-12-22T10:00:00+0100 db-7 etcd[12]: {"peer":"https://192.0.2.11:2380","from":"https://[2001:db8::11]:2380","at":"10:00:00"}
-2026-12-22T10:00:01+0100 db-7 etcd[12]: {"request":"put:<key:\"/registry/secrets/shop/card\" value_size:12 >"}
-range key="/registry/secrets/shop/card" of m1, not of m10, on 127.0.0.1:2379; etcd 3.6.16
-{"user-name":"acme1","user-roles":["acme2"],"added-role-name":"acme3","key":"/acme4/","range-end":"/acme40"}
-{"request":"header:<username:\"acme5\" > auth_user_grant_role:<user:\"acme6\" role:\"acme7\" > add:<name:\"acme8\" >"}
+of m1, not of m10, on 127.0.0.1:2379; etcd 3.6.16
 qemu+ssh://alice@hv1.example/system, /home/alice/image, 52:54:00:77:00:11, ssh-ed25519 AAAAC3NzaC1lZDI1
 https://192.0.2.11:2379 -----BEGIN PRIVATE KEY-----
 abc
@@ -32,10 +30,8 @@ sftp:keeper@vault7:/backups sftp:keeper@vault8.example:2222:/backups s3:https://
 """
 PRIVATE = (
     "db-7",
-    "acme",
     "192.0.2.11",
     "2001:db8",
-    "registry",
     "alice",
     "hv1",
     "52:54",
@@ -54,7 +50,6 @@ def test_names_addresses_and_keys_get_the_same_standin_everywhere() -> None:
     text = anonymize_text(TEXT, ["m1", "m10"])
     assert not [word for word in PRIVATE if word in text]
     assert text.count("https://address-1:23") == 2
-    assert text.count("etcd-key-1") == 2
     assert text.count("user-1") == 2
     assert "of name-1, not of name-2, on 127.0.0.1:2379; etcd 3.6.16" in text
     assert '"at":"10:00:00"' in text
@@ -65,7 +60,7 @@ class Talking(World):
 
     async def run(self, name: str, script: Script, seconds: float | None = None) -> str:
         if script.name in {"logs", "inspect", "rejected"}:
-            return f"2026-12-22T10:00:00+0100 {name} etcd[1]: started" if script.name == "logs" else ""
+            return f"2026-12-22T10:00:00+0100 {name} etcd[1]: Started etcd" if script.name == "logs" else ""
         return await super().run(name, script, seconds)
 
 
@@ -83,7 +78,7 @@ def test_a_report_has_versions_configuration_status_and_journals(
     for title in ("Versions", "Configuration", "Status", "Journal of name-"):
         assert f"## {title}" in text
     assert "Pulumi v3" in text
-    assert "etcd[1]: started" in text
+    assert "etcd[1]: Started etcd" in text
     assert not [word for word in ("192.0.2", "m1", "production", "hello") if word in text]
     parts = json.loads(asyncio.run(answer_on(place, place.wanted, "report", "--json")).text)
     assert [*parts][:3] == ["Versions", "Configuration", "Status"]
@@ -146,3 +141,11 @@ def test_status_and_plan_have_no_user_role_or_prefix(report, monkeypatch: pytest
     text = report({"clients": None}, authentication=True, users=(DesiredUser(name="shop", write=("/acme/",)),))
     assert not [word for word in ("shop", "acme", "carol", "auditors", "payroll") if word in text]
     assert "the permission to read text-" in text
+
+
+def test_the_status_quotes_no_key_from_the_journal_of_an_unhealthy_member(report, monkeypatch) -> None:
+    seen = changed(confirmed()[0], "m2", status=None, journal='error: cannot apply: key "/payroll/1"')
+    monkeypatch.setattr("etcd_cluster.cli.report.command.observe_for_status", lambda *_: asyncio.sleep(0, seen))
+    text = report({})
+    assert "cannot apply" in text
+    assert "payroll" not in text
