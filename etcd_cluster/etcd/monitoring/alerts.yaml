@@ -252,6 +252,20 @@ groups:
             {{ $value }} files of the release, the settings or the certificates differ from what 'pulumi up' has
             installed. The next restart may use them.
           runbook: etcd-cluster help alerts#etcdfileschanged
+      - alert: EtcdMetricsMissing
+        expr: >-
+          count by (cluster) (up{job=~".*etcd.*"} == 1) > (count by (cluster) (count by (cluster, member)
+          (etcdcluster_certificate_not_after_timestamp_seconds and on (cluster, member) etcdcluster_alarm)) or 0 * count
+          by (cluster) (up{job=~".*etcd.*"}))
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Metrics about the backups, certificates or alarms of {{ $labels.cluster }} are missing"
+          description: >-
+            Prometheus reaches {{ $value }} members, but does not get these metrics from all of their hosts, so the
+            alerts that need them cannot fire. Check metrics_textfile, and that Prometheus scrapes node_exporter there.
+          runbook: etcd-cluster help alerts#etcdmetricsmissing
       - alert: EtcdMetricsOld
         expr: >-
           time() - node_textfile_mtime_seconds{file=~".*etcd-cluster[.]prom"} > 600

@@ -52,6 +52,11 @@ def drills(**ends: int) -> Series:
     return {DRILL.format(*name.split("_")): f"{end}x60" for name, end in ends.items()}
 
 
+def textfile(member: str, cluster: str = "c") -> Series:
+    labels = f'{{cluster="{cluster}",member="{member}"}}'
+    return one(f"{CERTIFICATE}{labels}", 90 * DAY) | one(f"etcdcluster_alarm{labels}", 0)
+
+
 CASES: dict[str, tuple[list[Series], list[Series]]] = {  # alert -> it fires, it is silent
     "EtcdNoTargets": ([{'up{job="node"}': "1x60"}], [members("0x60")]),
     "EtcdNoQuorum": (
@@ -109,6 +114,16 @@ CASES: dict[str, tuple[list[Series], list[Series]]] = {  # alert -> it fires, it
         [one(CLIENT.format("m1"), NOW + 30 * DAY) | one(CLIENT.format("m2"), DAY)],  # m2 has missed the confirmation
     ),
     "EtcdFilesChanged": ([one("etcdcluster_changed_files", 1)], [{"etcdcluster_changed_files": "0 1x59"}]),
+    "EtcdMetricsMissing": (
+        [
+            members("1x60"),
+            members("1x60", "1x60") | textfile("m1"),
+            members("1x60") | textfile("m1", cluster="other"),
+            members("1x60") | dict([*textfile("m1").items()][:1]),
+            members("1x60") | dict([*textfile("m1").items()][1:]),
+        ],
+        [members("1x60", "0x60") | textfile("m1"), members("0x50 1x9")],
+    ),
     "EtcdMetricsOld": (
         [one('node_textfile_mtime_seconds{file="/x/etcd-cluster.prom"}', NOW - 901)],
         [
