@@ -14,11 +14,13 @@ from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.apply.client_hosts.watch import ClientWatch
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import command_line
+from etcd_cluster.common.stack_names import typed_name
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.neighbours import advice_for_cluster
 from etcd_cluster.components.stack.review import show_review
+from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.observe.accounts import with_accounts
 from etcd_cluster.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.observe.findings import with_inspections
@@ -166,7 +168,12 @@ async def issues_of_stack(stack: str, cluster: str) -> tuple[list[str], str]:
     if not observation.hosts:
         return [], observation.unreachable_text
     fix = f"'{command_line('status', stack)}' shows the fix"
-    return [f"{issue.headline}; {fix}" for issue in health_issues(observation, desired)], ""
+    problems = [issue.headline for issue in health_issues(observation, desired)]
+    wanted = version_numbers(desired.members[0].file_set.version)
+    # A run that failed has recorded no history.
+    if any(version_numbers(one.version) > wanted for one in observation.statuses.values()):
+        problems.append(f"{typed_name(stack)} has not finished its return to an earlier release")
+    return [f"{problem}; {fix}" for problem in problems], ""
 
 
 async def cluster_ids(stack: str, cluster: str) -> tuple[str, ...]:

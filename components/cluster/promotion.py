@@ -28,9 +28,11 @@ from etcd_cluster.environments import gate
 from etcd_cluster.environments.history import (
     OUTPUT,
     History,
+    changed_keys,
     history_from_outputs,
     timestamp,
     with_health_check,
+    with_reverts,
 )
 from etcd_cluster.environments.history_gaps import completed_history
 from etcd_cluster.environments.profiles import effective_history
@@ -55,11 +57,15 @@ def record_history(spec: ClusterSpec, memory: Memory, cluster: BootstrapAndRollo
 
     def outputs_after(rollout: list[Any]) -> pulumi.Input[tuple[History, Mapping[str, str]]]:
         _, waiting, left_out, is_applied = rollout
-        if waiting or left_out or not is_applied:
+        values = comparable_values(spec)
+        is_done = not (waiting or left_out)
+        if not is_done:  # the other stacks must learn at once that a value is taken back
+            values = with_reverts(previous, values)
+        if not (is_applied and (is_done or changed_keys(previous, values))):
             return last.healthy_since or {}, overrides
         now = datetime.now(UTC)
-        history = with_health_check(previous, comparable_values(spec), now)
-        has_changed = effective_history(history) != effective_history(previous)
+        history = with_health_check(previous, values, now)
+        has_changed = is_done and effective_history(history) != effective_history(previous)
         used = {timestamp(now): reason} if has_changed and _is_unused(reason, last) else {}
         recorded = history, {**overrides, **used}
         has_new_time = history != previous

@@ -12,14 +12,19 @@ import pulumi
 import pytest
 
 from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.components.bridge import probe
 from etcd_cluster.components.cluster import promotion
 from etcd_cluster.config.parse import parse
+from etcd_cluster.environments import gate
 from etcd_cluster.environments.history import timestamp
 from etcd_cluster.environments.values import comparable_values
 from etcd_cluster.stack import export
 from tests.components import stacks
 from tests.components.stacks import RELEASE, existing, memory
 from tests.config.fixtures import FakeFiles, base
+from tests.helpers.generated_observations import confirmed
+from tests.helpers.observations import changed
 from tests.helpers.program import Program, run
 from tests.stack import two_clusters
 
@@ -155,6 +160,27 @@ def test_a_value_counts_only_after_a_complete_rollout(rollout: dict[str, Any], n
 def test_a_reason_is_recorded_once_with_the_first_change(outputs: dict[str, Any]) -> None:
     exported = recorded(outputs, promotion={"from": "staging", "override": "x"})
     assert list(exported["promotion_overrides"].values()) == ["x"]
+
+
+@pytest.mark.parametrize("rollout", [{"waiting": ["m2"]}, {"left_out": ["m3"]}], ids=["paused", "a host is off"])
+def test_a_value_stops_counting_as_soon_as_a_rollout_takes_it_back(rollout: dict[str, Any]) -> None:
+    previous = comparable_values(parse(base(), files=FakeFiles()))["release"]
+    releases = {"2026-11-01T08:00:00Z": previous, "2026-12-01T08:00:00Z": "3.6.99-ab"}
+    history = recorded({"healthy_since": {"release": releases}}, rollout)["healthy_since"]
+    change = gate.Change("release", previous, "3.6.99-ab")
+    assert "returned from this value" in gate.reason_to_wait(
+        change, "staging", history, timedelta(0), datetime.now(UTC)
+    )
+    assert list(history) == ["release"], "a new value waits for the end of the rollout"
+
+
+@pytest.mark.parametrize(("running", "waits"), [("3.6.99", True), ("3.6.1", False)])
+def test_a_return_to_an_earlier_release_that_has_failed_is_a_reason_to_wait(monkeypatch, running, waits) -> None:
+    seen, wanted = confirmed()
+    seen = changed(seen, "m2", status=copy_with(seen["m2"].status, version=running))
+    monkeypatch.setattr(probe, "_observe_stack", lambda *_: asyncio.sleep(0, (wanted, seen)))
+    issues, _ = asyncio.run(probe.issues_of_stack("staging", "c"))
+    assert any("staging has not finished its return" in issue for issue in issues) == waits
 
 
 def recorded(last: dict[str, Any], rollout: dict[str, Any] | None = None, **change: Any) -> dict[str, Any]:
