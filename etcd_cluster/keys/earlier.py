@@ -36,14 +36,22 @@ def earlier_option(earlier: Sequence[Backup], choice: Sequence[str], stack: str)
     return fix_option(listing, when=when, note="\n".join(lines))
 
 
-def refuse_time(time: datetime, history: Sequence[Backup]) -> Refusal:
-    """Return the refusal for a `--from` time that is before the oldest backup."""
-    oldest = history[-1]
-    when = f"you want the oldest one, of {_minute(oldest.time)}"
-    return Refusal(
-        problem=f"the backup store has no backup from before {_minute(time)}.",
-        fix=(fix_option(Again(add=("--from", oldest.short_id)), when=when),),
+def refuse_time(time: datetime, history: Sequence[Backup], others: Sequence[Backup]) -> Refusal:
+    """Return the refusal for a `--from` time that is before the oldest backup in `history`.
+
+    `others` are the backups of other clusters with the same name, such as a lost one, newest first.
+    """
+    last_before = {one.cluster_id: one for one in reversed(others) if one.time < time}
+    choices = {f"the backup of the cluster {key}": one for key, one in last_before.items()}
+    choices[f"the oldest one{' of this cluster' if last_before else ''}"] = history[-1]
+    which = "only backups of another cluster with this name" if last_before else "no backup"
+    fix = tuple(
+        fix_option(
+            Again(add=("--from", one.short_id)), when=f"you want {words}, of {_minute(one.time)}"
+        )
+        for words, one in choices.items()
     )
+    return Refusal(problem=f"the backup store has {which} from before {_minute(time)}.", fix=fix)
 
 
 def _minute(time: datetime) -> str:

@@ -167,7 +167,7 @@ async def _choose_snapshot(
         latest = await choose_source(LATEST, desired, observation, hosts)
         typed = next((backup.id for backup in latest.store if backup.time < time), "")
         if not typed:
-            raise refuse_time(time, latest.store).error()
+            raise refuse_time(time, latest.store, latest.others).error()
         if typed == latest.backup:
             return latest
     return await choose_source(typed, desired, observation, hosts, no_checksum=options.no_checksum)

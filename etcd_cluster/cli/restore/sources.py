@@ -65,6 +65,7 @@ class SnapshotSource:
     backup: str = ""  # its ID in the store
     store: tuple[Backup, ...] = ()  # the backups of the same history, most recent first
     beside: tuple[Backup, ...] = ()  # the newest backup of each other history in the store
+    others: tuple[Backup, ...] = ()  # all backups of those histories, most recent first
     other_cluster: bool = False  # the backup is from neither this cluster nor a predecessor
     login: str = field(default="", repr=False)  # store credentials; empty: each host's own
     member: str = ""  # the member that has just saved it
@@ -169,14 +170,16 @@ async def _from_store(
         backup = _latest_backup(histories, desired, observation)
     else:
         backup = _backup_by_id(typed, backups, desired)
+    history = dict.fromkeys(histories.history_of(backup))
     return SnapshotSource(
         words=f"backup {backup.short_id}, which {backup.member} made at {_time_text(backup.time)}",
         sha256=backup.sha256,
         revision=backup.revision or 0,
         newest=max(other.revision or 0 for other in backups),
         backup=backup.id,
-        store=tuple(histories.history_of(backup)),
+        store=tuple(history),
         beside=histories.newest_beside(backup),
+        others=tuple(one for one in backups if one not in history),
         other_cluster=backup.cluster_id in histories.others,
         login=login,
         size=backup.size or 0,
