@@ -235,3 +235,15 @@ def test_a_run_that_changes_the_host_comes_first(host: Drilled) -> None:
         == "a run is changing this host: pulumi up on laptop. Run the drill again when that run has finished\n"
     )
     assert host.state()["drill"] is None
+
+
+@pytest.mark.slow
+def test_a_good_earlier_backup_does_not_end_the_warning_about_the_newest_one(host: Drilled) -> None:
+    host.has(stored(1, timedelta(hours=9)), stored(2, timedelta(hours=1), revision=60))
+    host.record(count=4)
+    assert host.drill().returncode == 1
+    host.record()
+    assert json.loads(host.drill("00000001").stdout)["ended"] == "passed"
+    assert (host.state()["drill"]["id"], host.state()["drill"]["ended"]) == ("00000002", "failed")
+    host.drill("00000002")
+    assert host.state()["drill"]["ended"] == "passed"
