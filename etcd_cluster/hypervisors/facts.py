@@ -101,6 +101,7 @@ class HypervisorFacts:
 
     architecture: str
     accelerators: frozenset[str]
+    version: tuple[int, ...] = ()  # of libvirt; empty if it is unknown
     memory: int  # bytes
     available_memory: int
     pools: Mapping[str, StoragePool]
@@ -130,6 +131,12 @@ def parse_capabilities(xml: str) -> tuple[str, frozenset[str]]:
     root = ElementTree.fromstring(xml)  # noqa: S314  written by the hypervisor
     domains = root.iterfind(f"guest/arch[@name='{ARCHITECTURE}']/domain")
     return root.findtext("host/cpu/arch", ""), frozenset(one.get("type", "") for one in domains)
+
+
+def parse_version(printed: str) -> tuple[int, ...]:
+    """Return the major and minor version of libvirt from `version --daemon`, or () without one."""
+    match = re.search(r"^Running against daemon: (\d+)\.(\d+)", printed, re.MULTILINE)
+    return tuple(map(int, match.groups())) if match else ()
 
 
 def parse_memory(printed: str) -> tuple[int, int]:

@@ -14,12 +14,17 @@ from etcd_cluster.hypervisors.work import HypervisorWork
 from etcd_cluster.preflight.finding import Finding, error, warning
 
 LEAST_SPACE = 192 * MIB  # per VM: the etcd binaries and two write-ahead log files
+EMULATION_VERSION = (7, 1)  # of libvirt: emulated VMs use the CPU mode `maximum`
 USUAL_SPACE = 2048 * MIB
 
 
 def check_accelerator(work: HypervisorWork) -> Iterator[Finding]:
     """Check that the hypervisor can run x86-64 VMs with the configured accelerator."""
     facts = work.facts
+    if work.spec.accelerator == "qemu" and () < facts.version < EMULATION_VERSION:
+        has, needs = (".".join(map(str, one)) for one in (facts.version, EMULATION_VERSION))
+        found = f"it has libvirt {has}, but the accelerator qemu needs {needs}"
+        yield error("programs", found, "upgrade libvirt there, or use the accelerator kvm")
     if work.spec.accelerator in facts.accelerators:
         return
     if facts.architecture != ARCHITECTURE:

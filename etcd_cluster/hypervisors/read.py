@@ -9,6 +9,7 @@ from etcd_cluster.hypervisors.facts import HypervisorFacts, VirtualNetwork
 from etcd_cluster.hypervisors.virsh import HypervisorError, VirshCommand, VirshReplies, virsh_batch
 
 CAPABILITIES = ("capabilities",)
+VERSION = ("version", "--daemon")
 MEMORY = ("nodememstats",)
 POOLS = ("pool-list", "--all", "--name")
 NETWORKS = ("net-list", "--all", "--name")
@@ -44,7 +45,7 @@ async def read_network(uri: str, name: str) -> VirtualNetwork | None:
 
 
 async def _read_facts(uri: str, interest: Interest) -> HypervisorFacts:
-    lists = await virsh_batch(uri, [CAPABILITIES, MEMORY, POOLS, NETWORKS, GUESTS])
+    lists = await virsh_batch(uri, [CAPABILITIES, VERSION, MEMORY, POOLS, NETWORKS, GUESTS])
     pools = {name: ("pool-info", "--bytes", "--pool", name) for name in lists.lines(POOLS)}
     guests = [("domiflist", uuid) for uuid in lists.lines(GUESTS)]
     # Not `iface-list`: it can crash libvirtd while an interface goes away (CVE-2024-2496).
@@ -61,6 +62,7 @@ async def _read_facts(uri: str, interest: Interest) -> HypervisorFacts:
     return HypervisorFacts(
         architecture=architecture,
         accelerators=accelerators,
+        version=facts.parse_version(lists.outputs[VERSION]),
         memory=memory,
         available_memory=available_memory,
         pools={

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.poly1305 import Poly1305
 from tests.etcd.backup_host import Host
 
 PROJECT = Path(__file__).parents[2]
-RESTICS = {"0.14": "12", "0.18": "13"}  # with the Debian release that has it
+RESTICS = {"0.14": "12", "0.18": "13", "0.19": "14"}  # with the Debian release that has it
 
 
 @cache

@@ -10,7 +10,7 @@ import pytest
 
 from etcd_cluster.config.parse import parse
 from etcd_cluster.hypervisors.console import console_text
-from etcd_cluster.hypervisors.facts import parse_network
+from etcd_cluster.hypervisors.facts import parse_network, parse_version
 from etcd_cluster.hypervisors.plugin_checks import check_plugin
 from etcd_cluster.hypervisors.reservations import own_reservation, update_commands
 from etcd_cluster.hypervisors.work import HypervisorWork
@@ -149,3 +149,19 @@ def test_each_kind_of_network_works_or_is_reported(parts, on_the_hypervisor, fro
     assert findings({}, with_xml(parts), **three) == on_the_hypervisor
     assert findings({"uri": REMOTE}, with_xml(parts), **three) == from_elsewhere
     assert findings({}, with_xml(parts), REBUILT, **three) == ""
+
+
+@pytest.mark.parametrize(
+    ("accelerator", "version", "found"),
+    [
+        ("qemu", "7.0.0", "error programs"),
+        ("qemu", "7.1.0", ""),
+        ("qemu", "10.0.0", ""),
+        ("qemu", "", ""),
+        ("kvm", "6.0.0", ""),
+    ],
+)
+def test_emulation_needs_a_libvirt_with_the_cpu_mode_maximum(accelerator: str, version: str, found: str) -> None:
+    printed = f"Using library: libvirt 9.0.0\nRunning against daemon: {version}"
+    facts = {"version": parse_version(printed), "accelerators": frozenset({"kvm", "qemu"})}
+    assert findings({"accelerator": accelerator}, facts) == found

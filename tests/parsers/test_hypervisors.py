@@ -15,6 +15,7 @@ pytestmark = pytest.mark.slow
 ANSWERS = {
     "capabilities": "<capabilities>\n<host><cpu><arch>x86_64</arch></cpu></host>\n"
     "<guest><arch name='x86_64'><domain type='kvm'/></arch></guest>\n</capabilities>",
+    "version": "Using library: libvirt 9.0.0\nRunning against daemon: 9.0.0",
     "nodememstats": "total  :  4000 KiB\nfree   :  2000 KiB\ncached :  100 KiB",
     "pool-list": "default",
     "pool-info": "Name:  default\nState:  running\nAvailable:  1000",

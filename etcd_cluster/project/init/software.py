@@ -28,7 +28,7 @@ from etcd_cluster.project.init.members import Keys
 from etcd_cluster.stack.project import read_yaml_mapping
 
 ETCD_VERSION = str(DURABLE_DEFRAGMENTATION["3.6"])
-RESTIC_VERSION = "0.18.0"
+RESTIC_VERSION = "0.19.1"  # earlier ones fail on file systems without chmod, such as CIFS
 VERSION = re.compile(r"(?<![0-9.])[0-9]+\.[0-9]+\.[0-9]+(?![0-9]|\.[0-9])")
 ARCHITECTURE = re.compile("amd64|arm64|ppc64le|s390x|riscv64")
 OTHER_SYSTEM = re.compile("darwin|windows|freebsd")

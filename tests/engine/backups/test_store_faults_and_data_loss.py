@@ -27,7 +27,7 @@ UNITS = "/etc/systemd/system"
 
 @pytest.fixture(scope="module")
 def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
-    lab("restic", "13")
+    lab("restic", "14")
     with made("waysback", 4) as those:
         those.run(STORE, CREATE_USER)
         those.run("m3", READ_ONLY_USR)
@@ -40,7 +40,7 @@ def stack(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Itera
     backup = {
         "store": f"sftp:keeper@{store['address']}:{REPOSITORY}",
         "host_key": store["host_key"],
-        "restic": {"archive": ".cache/restic-13/restic.deb"},
+        "restic": {"archive": ".cache/restic-14/restic.deb"},
     }
     config = replace(machines, machines=tuple(members)).config("test", backup=backup)
     stack = Stack("waysback", tmp_path_factory.mktemp("waysback"), config)

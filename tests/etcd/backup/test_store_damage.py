@@ -11,7 +11,7 @@ import pytest
 from tests.etcd.real_store import RESTICS, RealStore, data, flip_a_bit_at
 
 pytestmark = pytest.mark.engine
-OLDEST, NEWEST = RESTICS
+OLDEST, *_, NEWEST = RESTICS
 with_both_versions = pytest.mark.parametrize("version", [pytest.param(OLDEST, marks=pytest.mark.soak), NEWEST])
 
 PAGES = data(1, 3)

@@ -51,7 +51,7 @@ def test_an_image_with_another_checksum_than_the_published_one_is_refused(typed)
 
 
 def test_without_a_published_checksum_a_url_is_refused_and_a_file_is_pinned_as_not_checked() -> None:
-    with pytest.raises(OperationError, match=r"has no SHA512SUMS or SHA256SUMS with own\.qcow2"):
+    with pytest.raises(OperationError, match=r"has no checksum of own\.qcow2 in its directory"):
         pin_image(f"{FOLDER}/own.qcow2")
     Path(NAME).rename("own.qcow2")
     keys, text = pin_image("own.qcow2")
@@ -62,3 +62,11 @@ def test_without_a_published_checksum_a_url_is_refused_and_a_file_is_pinned_as_n
 def test_another_format_is_refused() -> None:
     with pytest.raises(OperationError, match="is not a qcow2 image"):
         pin_image("SHA512SUMS")
+
+
+@pytest.mark.parametrize("file", ["own.qcow2.CHECKSUM", "CHECKSUM"], ids=["Rocky", "CentOS Stream"])
+def test_the_checksums_of_other_distributions_are_found(internet, tmp_path: Path, file: str) -> None:
+    Path(NAME).rename("own.qcow2")
+    Path(file).write_text(f"# own.qcow2: 8192 bytes\nSHA256 (own.qcow2) = {SHA256}\n")
+    internet.publish(f"{FOLDER}/other", tmp_path / "own.qcow2", tmp_path / file)
+    assert pin_image(f"{FOLDER}/other/own.qcow2").keys["sha256"] == SHA256

@@ -5,7 +5,7 @@ import re
 from http import HTTPStatus
 from pathlib import Path
 from typing import NamedTuple
-from urllib.parse import unquote, urlsplit
+from urllib.parse import quote, unquote, urlsplit
 
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.common.text_layout import paragraphs, sentence
@@ -20,7 +20,6 @@ from etcd_cluster.project.init.members import Keys
 
 # Debian eventually removes its dated directories, so the default cannot point to one of them.
 DEFAULT_IMAGE = f"{DEBIAN}bookworm/latest/debian-12-genericcloud-amd64.qcow2"
-CHECKSUM_FILES = ("SHA512SUMS", CHECKSUMS)
 
 
 class PinnedImage(NamedTuple):
@@ -82,7 +81,9 @@ def _pin_url(url: str) -> PinnedImage:
 
 
 def _published_checksum(url: str, name: str) -> str:
-    for file in CHECKSUM_FILES:
+    # As Debian, Ubuntu, Rocky and CentOS Stream name them.
+    files = ("SHA512SUMS", CHECKSUMS, f"{quote(name)}.CHECKSUM", "CHECKSUM")
+    for file in files:
         try:
             if published := software.download_checksums(url, file).get(name):
                 return published
@@ -90,7 +91,7 @@ def _published_checksum(url: str, name: str) -> str:
             if error.status not in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND):
                 raise
     raise RefusalError(
-        f"the server has no {' or '.join(CHECKSUM_FILES)} with {name} in its directory.\n"
+        f"the server has no checksum of {name} in its directory (tried: {', '.join(files)}).\n"
         "Correct the URL. Or download and check the image yourself, and add --image FILE."
     )
 
