@@ -2,6 +2,7 @@
 # Installs packages with apt or dnf, from the mirrors that the host has.
 
 APT_LOCK_SECONDS=300
+PACKAGE_CONFLICT=3 # the exit code if another package is in the way
 
 # After a boot, the timers of apt can have its locks. DPkg::Lock::Timeout does not apply to all.
 run_apt() { # ARGUMENTS...: prints the messages of apt-get
@@ -19,12 +20,26 @@ run_apt() { # ARGUMENTS...: prints the messages of apt-get
   return "$code"
 }
 
+# apt removes conflicting packages without asking, such as ntpsec for chrony. Only the default time
+# service of the system may be replaced.
+try_with_apt() { # NAME: prints the messages of apt-get, or the packages that it would remove
+  local removed
+  removed=$(run_apt --simulate install "$1" | awk '$1 == "Remv" && $2 != "systemd-timesyncd" { print $2 }') || true
+  if [[ -n "$removed" ]]; then
+    echo "it would remove ${removed//$'\n'/, }"
+    return "$PACKAGE_CONFLICT"
+  fi
+  run_apt install "$1"
+}
+
 install_with_apt() { # NAME
-  local update install
-  if run_apt install "$1" >/dev/null; then return 0; fi
+  local update install code=0
+  if try_with_apt "$1" >/dev/null; then return 0; fi
   # One unreachable mirror is no reason to stop: another one can have the package.
   update=$(run_apt update) || true
-  if install=$(run_apt install "$1"); then return 0; fi
+  install=$(try_with_apt "$1") || code=$?
+  ((code)) || return 0
+  ((code != PACKAGE_CONFLICT)) || { echo "$install" && return "$code"; }
   grep -m 1 -oP '^(E: |W: (?=Failed to fetch))\K.*[^.]' <<<"$update"$'\n'"$install" ||
     echo "apt-get printed no reason"
   return 1

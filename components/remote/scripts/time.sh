@@ -15,8 +15,11 @@ install_chrony() {
   manager=$(package_manager) ||
     fail "chrony is not installed, and this host has neither apt nor dnf. Install chrony, \
 or remove 'time' from the configuration"
-  reason=$(install_package chrony) ||
-    fail "$manager could not install chrony: $reason. Make the package mirror reachable, \
+  reason=$(install_package chrony) && return
+  (($? != PACKAGE_CONFLICT)) ||
+    fail "$manager did not install chrony, because $reason. Remove 'time' from the configuration \
+to keep this host's time service, or install chrony yourself"
+  fail "$manager could not install chrony: $reason. Make the package mirror reachable, \
 install chrony yourself, or remove 'time' from the configuration"
 }
 

@@ -9,7 +9,8 @@ import pytest
 from etcd_cluster.shell import library
 
 LOG = '#!/bin/bash\necho "${0##*/} ${*: -1}" >>"${0%/*}/log"\n'
-APT = f"""{LOG}cd "${{0%/*}}"
+SIMULATION = '[[ $* != *--simulate* ]] || exec grep -s Remv "${0%/*}/removals"\n'
+APT = f"""{LOG.replace("echo", SIMULATION + "echo")}cd "${{0%/*}}"
 if [[ -e locked ]]; then rm locked; echo 'E: Could not get lock /var/lib/apt/lists/lock.' >&2; exit 100; fi
 case $* in
   *update) [[ -e offline ]] && echo "W: Failed to fetch http://mirror.test/InRelease  No route" >&2 || : >lists ;;
@@ -31,7 +32,7 @@ def vm(tmp_path: Path) -> Path:
     for program, text in {"apt-get": APT, "dpkg": LOG, "cloud-init": LOG, "sleep": LOG}.items():
         (tmp_path / program).write_text(text)
         (tmp_path / program).chmod(0o755)
-    for program in ("grep", "rm", "timeout", "uname"):
+    for program in ("awk", "grep", "rm", "timeout", "uname"):
         (tmp_path / program).symlink_to(str(shutil.which(program)))
     return tmp_path
 
@@ -53,6 +54,14 @@ def test_a_vm_installs_nftables_after_cloud_init_and_when_apt_is_not_locked(vm: 
         "apt-get update",
         "apt-get nftables",
     ]
+
+
+@pytest.mark.parametrize(("package", "code"), [("ntpsec", 1), ("systemd-timesyncd", 0)])
+def test_apt_removes_no_package_but_the_default_time_service(vm: Path, package: str, code: int) -> None:
+    (vm / "removals").write_text(f"Remv {package} [1.2]\n")
+    done = install(vm)
+    assert done.returncode == code
+    assert (f"it would remove {package}" in done.stderr) == ("apt-get nftables" not in (vm / "log").read_text()) == code
 
 
 def test_a_vm_whose_image_has_nftables_needs_no_mirror(vm: Path) -> None:
