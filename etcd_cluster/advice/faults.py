@@ -85,9 +85,12 @@ SENTENCES = {
     ),
     "half_a_hosts_block": Sentence(
         "{path} has only one of the lines '{begin}' and '{end}'",
-        f"Delete the rest of this block{_AGAIN}",
+        f"Add the other one, so that they enclose only the entries of the members{_AGAIN}",
     ),
-    "read_only_hosts": Sentence("{path} is mounted read-only", f"Mount it writable{_AGAIN}"),
+    "read_only_file": Sentence(
+        "{path} is read-only or immutable",
+        f"Mount it writable, or remove its attribute with chattr -i{_AGAIN}",
+    ),
     # The hosts of clients
     "no_owner": Sentence("this host has no user {user}"),
     "manifest_changed": Sentence("another program has just changed {path}"),

@@ -73,7 +73,7 @@ class Facts(Strict):
     writes: tuple[float, ...]  # seconds
     rooms: tuple[DiskRoom, ...]
     unsynchronised: bool  # no service synchronises the clock
-    has_read_only_hosts: bool = False  # /etc/hosts is mounted read-only
+    has_read_only_hosts: bool = False  # /etc/hosts is read-only or immutable
     noexec: str = ""  # the mount point of the releases, if it has that option
     read_only: tuple[str, ...] = ()  # directories of the installation that root cannot write to
     can_link_etcdctl: bool = True

@@ -78,8 +78,9 @@ def check_hosts_file(facts: Facts) -> Iterator[Finding]:
     if facts.has_read_only_hosts:
         yield error(
             "system",
-            f"{paths.HOSTS} is mounted read-only",
-            "mount it writable: 'pulumi up' writes the names of the members into this file",
+            f"{paths.HOSTS} is read-only or immutable",
+            "mount it writable, or remove its attribute with chattr -i: "
+            "'pulumi up' writes the names of the members into this file",
         )
 
 

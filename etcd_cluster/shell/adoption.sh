@@ -11,6 +11,7 @@ source "$LIBRARY/files.sh"
 source "$LIBRARY/links.sh"
 source "$LIBRARY/revisions.sh"
 source "$LIBRARY/service.sh"
+source "$LIBRARY/shared_files.sh"
 source "$LIBRARY/sync.sh"
 source "$LIBRARY/units.sh"
 
@@ -79,11 +80,9 @@ stop_former() {
 }
 
 mount_own_disk() { # HOME OPEN_HOME
-  touch "$FSTAB"
-  if ! grep -qF "$1 $ROOT/data " "$FSTAB"; then
-    { awk 1 "$FSTAB" && echo "$1 $ROOT/data none bind,nofail,x-systemd.requires-mounts-for=$DISK 0 0"; } |
-      put_file "$FSTAB"
-  fi
+  local entry="$1 $ROOT/data none bind,nofail,x-systemd.requires-mounts-for=$DISK 0 0"
+  grep -qsF "$1 $ROOT/data " "$FSTAB" ||
+    edit_file "$FSTAB" awk -v added="$entry" '{ print } END { print added }'
   mountpoint -q "$ROOT/data" || mount --no-canonicalize --bind "$2" "$REAL/data"
 }
 

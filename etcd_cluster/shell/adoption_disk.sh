@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The disk of a former etcd's data. `kubeadm reset` empties the data directory of etcd, also when
 # etcd is external. So a disk that is mounted there moves to ROOT/data.
-source "$LIBRARY/files.sh"
+source "$LIBRARY/shared_files.sh"
 source "$LIBRARY/sync.sh"
 
 FSTAB=${HOSTS%/*}/fstab
@@ -18,9 +18,8 @@ is_movable_disk() { # DIRECTORY
 }
 
 move_mount() { # FROM TO
-  local lines
-  lines=$(awk -v from="$1" -v to="$2" '$1 !~ /^#/ && $2 == from { $2 = to } 1' "$FSTAB")
-  put_file "$FSTAB" <<<"$lines"
+  # shellcheck disable=SC2016  # awk's own variables
+  edit_file "$FSTAB" awk -v from="$1" -v to="$2" '$1 !~ /^#/ && $2 == from { $2 = to } 1'
   sync_files "${FSTAB%/*}"
   systemctl daemon-reload
   if mountpoint -q "$1"; then

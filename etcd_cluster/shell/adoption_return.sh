@@ -2,6 +2,7 @@
 # Gives a member back. Needs what adoption.sh and adoption_etcdctl.sh need, and START_SECONDS.
 source "$LIBRARY/adoption.sh"
 source "$LIBRARY/adoption_etcdctl.sh"
+source "$LIBRARY/shared_files.sh"
 
 return_disk() {
   local former
@@ -11,15 +12,18 @@ return_disk() {
   chown -h "$OWNER" "$DATA"
 }
 
+unmount_own_disk() { # HOME
+  if mountpoint -q "$ROOT/data"; then umount "$ROOT/data"; fi
+  # shellcheck disable=SC2016  # awk's own variable
+  edit_file "$FSTAB" awk -v entry="$1 $ROOT/data " '!index($0, entry)'
+}
+
 return_member_data() {
   local home own former member log
   home=$(new_home)
   await_closed_database "$home"
   [[ -z "$MOVES_DISK" ]] || return_disk
-  if [[ -n "$DISK" ]]; then
-    if mountpoint -q "$ROOT/data"; then umount "$ROOT/data"; fi
-    { grep -vF "$home $ROOT/data " "$FSTAB" || true; } | put_file "$FSTAB"
-  fi
+  [[ -z "$DISK" ]] || unmount_own_disk "$home"
   open_directory former "$DATA"
   if [[ "$home" != "$DATA" && -d "$home/member" ]]; then
     open_directory own "$home"

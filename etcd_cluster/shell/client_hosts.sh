@@ -27,12 +27,13 @@ open_place() { # PATH: sets PLACE to the same file, below its open directory
 }
 
 # The kubelet reads every file beside the manifest, unless its name begins with a dot.
-put_manifest() { # MODEL < text: MODEL has the owner and the mode
-  local fresh=${MANIFEST%/*}/.${MANIFEST##*/}.new
+put_manifest() { # MODEL < text: MODEL has the owner and the mode. A link stays a link
+  resolve_path "$MANIFEST"
+  local fresh=${RESOLVED%/*}/.${MANIFEST##*/}.new
   cp --attributes-only --preserve=mode,ownership "$1" "$fresh"
   cat >"$fresh"
   sync_files "$fresh"
-  mv -fT "$fresh" "$MANIFEST"
+  mv -fT "$fresh" "$RESOLVED"
 }
 
 digest_of() { # FILE

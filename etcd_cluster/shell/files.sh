@@ -3,10 +3,14 @@
 source "$LIBRARY/labels.sh"
 
 # It follows no link in the place of FILE or FILE.new. For its directory, see links.sh.
-put_file() { # FILE < content
+put_file() { # FILE [MODEL] < content: it gets the owner and the mode of MODEL, if that exists
   local fresh="$1.new"
   [[ ! -e "$fresh" && ! -L "$fresh" ]] || rm -f "$fresh"
   (umask 022 && exec dd of="$fresh" bs=64K conv=excl,fsync status=none)
+  if [[ -e "${2:-}" ]]; then
+    chown --reference="$2" "$fresh"
+    chmod --reference="$2" "$fresh"
+  fi
   mv -fT "$fresh" "$1"
   [[ "$1" != /etc/* ]] || restore_labels "$1" # there, the label can depend on the name
 }

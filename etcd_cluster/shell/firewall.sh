@@ -43,13 +43,3 @@ has_read_units() {
   known=$(systemctl show -p LoadState -p NeedDaemonReload -p DropInPaths "${FIREWALL_UNIT##*/}" nftables.service)
   [[ "$known" == *LoadState=loaded*LoadState=loaded* && "$known" == *"$AFTER_FLUSH"* && "$known" != *Reload=yes* ]]
 }
-
-replace_hosts_block() { # TEXT: replaces the etcd-cluster block in HOSTS; other lines stay
-  local begin='# BEGIN etcd-cluster' end='# END etcd-cluster'
-  # Some hosts have no such file.
-  if [[ ! -e "$HOSTS" ]]; then put_file "$HOSTS" </dev/null; fi
-  [[ "$(grep -cxF "$begin" "$HOSTS" || true)" == "$(grep -cxF "$end" "$HOSTS" || true)" ]] ||
-    fault 66 half_a_hosts_block path="$HOSTS" begin="$begin" end="$end"
-  { sed "/^$begin\$/,/^$end\$/d" "$HOSTS" && if [[ -n "$1" ]]; then printf '%s\n' "$1"; fi; } |
-    put_hosts
-}

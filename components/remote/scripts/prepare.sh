@@ -43,9 +43,9 @@ erase it with wipefs, then run the command again"
     mkfs.ext4 -q -m 0 -L etcd-data "$device"
   fi
   # A replaced volume has no file system yet. Without nofail, the machine would then boot into a
-  # rescue shell.
+  # rescue shell. The last line of the image's file may lack its newline.
   grep -q ' /opt/etcd/data ' /etc/fstab ||
-    echo "LABEL=etcd-data /opt/etcd/data ext4 noatime,nofail,x-systemd.device-timeout=60s 0 \
+    printf '\n%s\n' "LABEL=etcd-data /opt/etcd/data ext4 noatime,nofail,x-systemd.device-timeout=60s 0 \
 2" >>/etc/fstab
   install -d -m 0755 /opt/etcd/data
   systemctl daemon-reload

@@ -16,6 +16,7 @@ from etcd_cluster.ssh.client_script import client_script
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.client_hosts import hosts as client_hosts
 from tests.helpers.directory import Place
+from tests.helpers.file_forms import FORMS, describe, immutable
 from tests.helpers.world import KilledError
 from tests.ssh.client_hosts.node import CA, NAME, URLS, Node
 from tests.walk.client_hosts import MANIFEST
@@ -187,6 +188,31 @@ def test_an_api_server_that_does_not_start_gets_its_manifest_back(node: Node, ma
         node.update()
     assert (manifest.read_text(), manifest.stat().st_mode & 0o777) == (before, 0o600)
     assert [*manifest.parent.iterdir(), *(node.folder / "pki").iterdir()] == [manifest]
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_a_manifest_keeps_its_form_and_its_other_lines(node: Node, manifest: Path, form: str) -> None:
+    FORMS[form](manifest)
+    before = describe(manifest)
+    if not before.lines:
+        assert not [step for step in node.plan().steps if client_hosts.MANIFEST in step.files]
+        return
+    node.killed_at = "undo"
+    with pytest.raises(KilledError):
+        node.update()
+    written = describe(manifest)
+    assert written._replace(lines=before.lines) == before != written
+    assert [line for line in before.lines if line not in written.lines and "--etcd-" not in line] == []
+    node.killed_at = ""
+    with pytest.raises(OperationError, match="no API server runs"):
+        node.update()
+    assert describe(manifest) == before
+
+
+def test_an_immutable_manifest_is_named_before_any_file_changes(node: Node, manifest: Path) -> None:
+    with immutable(manifest), pytest.raises(OperationError, match="is read-only or immutable"):
+        node.update()
+    assert list(node.folder.glob("pki/*")) == []
 
 
 def test_a_manifest_that_kubeadm_has_written_after_a_killed_run_is_not_replaced_by_an_older_one(

@@ -21,10 +21,10 @@ def test_the_members_are_a_block_in_etc_hosts_that_is_replaced_as_a_whole(place:
     assert place.update_firewall(HOSTS_BLOCK="# BEGIN etcd-cluster\n192.0.2.2 m2\n# END etcd-cluster").returncode == 0
     assert place.hosts.read_text().splitlines() == [
         "127.0.0.1 localhost",
-        "192.0.2.9 mine",
         "# BEGIN etcd-cluster",
         "192.0.2.2 m2",
         "# END etcd-cluster",
+        "192.0.2.9 mine",
     ]
 
 

@@ -51,7 +51,7 @@ save_missing_files() {
 # After such a run, `kubeadm upgrade` may have written the manifest. Then that one is the previous.
 save_manifest() {
   if [[ ! -e "$PENDING/written" || "$(<"$PENDING/written")" != "$OLD_MANIFEST" ]]; then
-    cp -aT "$MANIFEST" "$PENDING/manifest.new"
+    cp -aLT "$MANIFEST" "$PENDING/manifest.new"
     mv -fT "$PENDING/manifest.new" "$PENDING/manifest"
   fi
   [[ -z "$NEW_MANIFEST" ]] || OLD_MANIFEST=$(printf %s "$NEW_MANIFEST" | sha256sum)
@@ -62,6 +62,7 @@ lock
 if [[ -n "$OLD_MANIFEST" ]]; then
   [[ -f "$MANIFEST" && "$(digest_of "$MANIFEST")" == "$OLD_MANIFEST" ]] ||
     fault 65 manifest_changed path="$MANIFEST"
+  [[ -z "$NEW_MANIFEST" || -w "$MANIFEST" ]] || fault 66 read_only_file path="$MANIFEST"
 fi
 enter_stage
 prepare_files

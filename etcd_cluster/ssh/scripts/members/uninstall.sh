@@ -6,10 +6,10 @@
 # back after an adoption may use the same directories.
 # Prints 'failed PART ERROR' for each part that has failed, and 'kept PATH' for data that stay.
 source "$LIBRARY/data.sh"
-source "$LIBRARY/firewall.sh"
 source "$LIBRARY/frozen.sh"
 source "$LIBRARY/host_firewall.sh"
 source "$LIBRARY/hosts_block.sh"
+source "$LIBRARY/hosts_file.sh"
 source "$LIBRARY/locks.sh"
 source "$LIBRARY/login.sh"
 source "$LIBRARY/time_servers.sh"
@@ -88,7 +88,7 @@ remove_files() {
     rm -rf "$ROOT/textfile"
   fi
   [[ -z "$(hosts_block "$ROOT/members")" ]] || rm "$ROOT/members"
-  rm -f "$ROOT"/{endpoints,firewall.nft,firewall.loaded,installed,installed.new,initial.yml,identity.json}
+  rm -f "$ROOT"/{endpoints,firewall.nft,firewall.loaded,installed{,.new,.digest},initial.yml,identity.json}
   rm -f "$ROOT"/rebuild{,.new}
   rm -f "$ROOT"/restore/{etcd.db,prepared.json,begun.json}{,.part,.new}
   [[ ! -e "$ROOT/restore/undo/unit" ]] || rm -rf "$ROOT/restore/undo"

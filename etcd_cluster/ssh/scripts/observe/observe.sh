@@ -81,10 +81,11 @@ report_own_members() {
 # The members, and everything that `update_firewall` wrote. Only the members if /etc/hosts or the
 # loaded table was changed, or if the table would be missing after the next boot or flush.
 firewall_state() {
-  local block loaded endpoints firewall service
+  local block listed loaded endpoints firewall service
   block=$(members_block)
   report peers "$block"
-  [[ "$block" == "$(hosts_block "$HOSTS")" ]] || return 0
+  listed=$(hosts_block "$HOSTS")
+  [[ "$block" == "${listed//"$RESOLVED_ELSEWHERE"/}" ]] || return 0
   read_file loaded "$ROOT/firewall.loaded"
   local at_boot="${FIREWALL_UNIT%/*}/multi-user.target.wants/${FIREWALL_UNIT##*/}"
   [[ -n "$loaded" && -e "$AFTER_FLUSH" && -e "$at_boot" ]] || return 0
@@ -141,9 +142,10 @@ is_failure_unlogged() {
 # Lines from before its identity are those of a previous member.
 print_removal() {
   [[ -e "$ROOT/identity.json" ]] || return 0
-  journalctl -u etcd.service --no-pager -o cat --reverse -n 3000 \
+  # In systemd 239, -n selects the wrong lines if it is combined with --reverse or --since.
+  journalctl -u etcd.service --no-pager -o cat --reverse \
     --since "@$(($(stat -c %Y "$ROOT/identity.json") + 1))" |
-    grep -m 1 'permanently removed from the cluster'
+    head -n 3000 | grep -m 1 'permanently removed from the cluster'
 }
 
 # Whether the files and links that `activate_revision` has made are still there.

@@ -7,11 +7,11 @@ source "$LIBRARY/data.sh"
 source "$LIBRARY/download.sh"
 source "$LIBRARY/files.sh"
 source "$LIBRARY/host_firewall_facts.sh"
-source "$LIBRARY/hosts_file.sh"
 source "$LIBRARY/login.sh"
 source "$LIBRARY/packages.sh"
 source "$LIBRARY/packets.sh"
 source "$LIBRARY/sandbox_trials.sh"
+source "$LIBRARY/shared_files.sh"
 source "$LIBRARY/stores.sh"
 source "$LIBRARY/units.sh"
 source "$LIBRARY/unpack.sh"
@@ -36,7 +36,7 @@ system() {
   report architecture "$(uname -m)"
   report hostname "$(uname -n)"
   report shell "$(login_shell)"
-  if is_hosts_read_only; then report read_only_hosts yes; fi
+  if is_read_only_file "$HOSTS"; then report read_only_hosts yes; fi
   [[ -e "$WRAPPER" || -L "$WRAPPER" || -w "${WRAPPER%/*}" ]] || report no_link yes
   report memory "$(sed -n 's/^MemTotal: *\([0-9]*\) kB/\1/p' /proc/meminfo)"
   { ip -o address show 2>/dev/null || true; } | awk '{ sub("/.*", "", $4); print "address", $4 }'
