@@ -27,6 +27,7 @@ from etcd_cluster.components.hosts.preflight import Preflight
 from etcd_cluster.components.members import recovery_sheet
 from etcd_cluster.components.members.backup import backup_password
 from etcd_cluster.components.members.member import SharedInputs, member_files
+from etcd_cluster.components.members.setup_digest import setup_digest
 from etcd_cluster.components.outputs import next_steps
 from etcd_cluster.components.outputs.cluster_outputs import ClusterParts
 from etcd_cluster.components.pki.copies import record_copies
@@ -35,6 +36,7 @@ from etcd_cluster.components.pki.removed_clients import record_removed_clients
 from etcd_cluster.components.prechecks import PreparedRun
 from etcd_cluster.components.stack import protection
 from etcd_cluster.stack.deletions import note_deletion_allowed
+from etcd_cluster.state.client_copies import ExpiryByClient
 
 
 class ClusterStages:
@@ -89,10 +91,15 @@ class ClusterStages:
         self._backup_password = backup_password(
             self._late, self._hosts.operator.private_key_pem, self._run.adoption.backup_password
         )
+        copies = record_copies(self._spec, self._memory, self.pki)
+        expiry: pulumi.Input[ExpiryByClient] = (
+            copies if self._spec.configuration.metrics_textfile else {}
+        )
         shared = SharedInputs(
             issuers=self.pki.issuers,
             password=self._backup_password,
-            client_expiry=record_copies(self._spec, self._memory, self.pki),
+            client_expiry=expiry,
+            setup_digest=setup_digest(self._late, self._backup_password, expiry),
             uploads=self._run.uploads,
         )
         self._members = member_files(
@@ -155,7 +162,8 @@ class ClusterStages:
             has_cluster=self._memory.is_bootstrapped, cluster_id=self._rollout.cluster_id
         )
         directories = self.write_client_files()
-        recovery_sheet.write_after_gate(self._late, password, self._gate)
+        installed = [files.has_installed for files in self._members.values()]
+        recovery_sheet.write_after_gate(self._late, password, self._gate, after=installed)
         previous_names.clear_previous_folders(self._late, self._client_files, password, self._gate)
         return ClusterParts(
             self._hosts, self.pki, self._members, self._rollout, password, directories

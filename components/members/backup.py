@@ -122,7 +122,7 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
         "EVERY": _interval(backup),
         "KEEP_LAST": str(backup.keep.last),
         "KEEP_WITHIN": f"{backup.keep.within // timedelta(hours=1)}h",
-        "FIRST": "yes" if member.name == min(spec.members) else "no",
+        "TURN": str(sum(name < member.name for name in spec.members)),  # to create the repository
     }
     for key, count in backup.keep.thinning.items():
         settings[f"KEEP_{key.upper()}"] = str(count)

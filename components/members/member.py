@@ -5,6 +5,7 @@ The upload and script resources themselves are created by remote/commands.py.
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from operator import attrgetter
 
 import pulumi
 
@@ -37,7 +38,8 @@ class SharedInputs:
 
     issuers: Issuers
     password: pulumi.Output[str]  # of the backups
-    client_expiry: pulumi.Output[ExpiryByClient]
+    client_expiry: pulumi.Input[ExpiryByClient]  # empty unless the hosts write metrics
+    setup_digest: pulumi.Output[str]
     uploads: Mapping[str, Upload]  # shared, so that each file is verified only once
 
 
@@ -49,6 +51,7 @@ class MemberFiles(Component):
     resources: list[pulumi.Input[pulumi.Resource]]
     installed: HostInstallation
     warnings: InstallWarnings
+    has_installed: pulumi.Output[object]  # resolves when `install` has succeeded or was skipped
 
     def __init__(
         self,
@@ -102,7 +105,7 @@ class MemberFiles(Component):
             settings=settings,
             credentials=credentials.stored,
             backups=backup.backup_installation(late, member, restic, shared.password),
-            client_expiry=shared.client_expiry,
+            shared=shared,
         )
         refuse_csh = pulumi.ResourceHook(f"{name}-shell", installed.refuse_csh)
         self.warnings = InstallWarnings(name, host.name)
@@ -134,6 +137,7 @@ class MemberFiles(Component):
         self.not_after = credentials.not_after
         self.resources = [*uploads, install]
         self.installed = installed
+        self.has_installed = pulumi.Output.from_input(install).apply(attrgetter("id"))
         self.register_outputs({})
 
 
@@ -197,7 +201,7 @@ def install_script(
     settings: SettingsFiles,
     credentials: pulumi.Input[str],
     backups: backup.BackupInstallation,
-    client_expiry: pulumi.Output[ExpiryByClient],
+    shared: SharedInputs,
 ) -> InstallScript:
     """Return the script that installs everything on a host in one SSH session.
 
@@ -211,20 +215,20 @@ def install_script(
     # The URL may have a token. Standard input is in no argument, and is encrypted in the state.
     download_url = "" if etcd.uploaded else str(release.url)
 
-    def text(own_files: Mapping[str, str], expiry: ExpiryByClient) -> str:
+    def text(own_files: Mapping[str, str], expiry: ExpiryByClient, digest: str) -> str:
         return commands.script_text(
             *parts,
             INSTALL_MEMBER=member.name,
+            SETUP_DIGEST=digest,
             BINARY_SUMS="\n".join(checksums),
             SETTINGS_BUNDLE=pack_public(own_files),
             **timers.timer_bundles(spec, member, expiry),
             **backups.variables,
         )
 
-    has_metrics = spec.configuration.metrics_textfile
-    values = pulumi.Output.all(settings, client_expiry if has_metrics else {})
+    values = pulumi.Output.all(settings, shared.client_expiry, shared.setup_digest)
     return InstallScript(
-        text=values.apply(lambda both: text(*both)),
+        text=values.apply(lambda known: text(*known)),
         arguments=[
             host.data_device,
             " ".join(spec.configuration.time.servers),

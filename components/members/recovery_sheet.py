@@ -1,6 +1,8 @@
 """Writes the recovery sheet, which explains how to restore without this tool and its stack."""
 
+import re
 import shlex
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -21,6 +23,7 @@ from etcd_cluster.stack.recovery_files import PAGE
 
 TEMPLATE = Path(__file__).with_suffix(".md")
 SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # its path in the restic repository
+STORE = re.compile(" -r (.+) snapshots ")
 IN_CONFIGURATION = (
     "Set the password above with `pulumi config set --secret --path etcd-cluster:backup.password`"
 )
@@ -28,25 +31,29 @@ AS_ARGUMENT = "Pass the password above as the argument `backup.password`, from a
 
 
 def write_after_gate(
-    late: LateSpec, password: pulumi.Output[str], gate: private_files.WriteGate
+    late: LateSpec,
+    password: pulumi.Output[str],
+    gate: private_files.WriteGate,
+    *,
+    after: Sequence[pulumi.Output[object]],
 ) -> None:
-    """Write the backup recovery sheet now or after the rollout, unless this is a preview.
+    """Write the backup recovery sheet, unless this is a preview or there is no `backup`.
 
-    It does nothing without `backup`.
+    It waits for `after`, the installations on the hosts, because they test the backup store.
     `pulumi destroy` keeps the sheet, because it also keeps the backups.
     """
     if late.spec.backup is None or pulumi.runtime.is_dry_run():
         return
     folder = private_files.cluster_folders(late.spec).recovery
 
-    def replace_page(values: list[str]) -> None:
-        text, plain_password = values
+    def replace_page(values: list[Any]) -> None:
+        text, plain_password, *_ = values
         gate.run(
             partial(write_page, folder, text, plain_password),
             replaces_other_secrets=_has_another_password(folder, plain_password),
         )
 
-    pulumi.Output.all(current_page(late, password), password).apply(replace_page)
+    pulumi.Output.all(current_page(late, password), password, *after).apply(replace_page)
 
 
 def current_page(late: LateSpec, password: pulumi.Output[str]) -> pulumi.Output[str]:
@@ -64,12 +71,15 @@ def current_page(late: LateSpec, password: pulumi.Output[str]) -> pulumi.Output[
 def write_page(folder: Path, text: str, password: str) -> None:
     """Write the recovery sheet into `folder`.
 
-    An existing sheet with a different password is renamed, because it may be the only copy of it.
+    A sheet with another password or store is renamed, because its backups may need it.
     """
     page = folder / PAGE
     if _has_another_password(folder, password):
         archive = page.rename(recovery_files.dated_path(folder, PAGE))
         messages.warn(f"{page} contained another password for backups. That page is now {archive}")
+    elif set(STORE.findall(private_files.read_file(page))) - set(STORE.findall(text)):
+        archive = page.rename(recovery_files.dated_path(folder, PAGE))
+        messages.inform(f"the recovery page for the previous backup store is now {archive}")
     private_files.write_files(folder, {PAGE: text})
 
 

@@ -14,7 +14,7 @@ from etcd_cluster.observe.past import parse_past
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.state.inspection import Inspection, Probe
+from etcd_cluster.state.inspection import HostSetup, Inspection, Probe
 
 
 async def inspect_hosts(
@@ -63,9 +63,15 @@ def parse_inspection(printed: str) -> Inspection:
         passing_ports=tuple(map(int, values["passing_port"])),
         metrics_holder="".join(values["metrics_holder"]),
         store=tuple(values["store"]),
+        setup=next(map(_parse_setup, values["setup"]), None),
         past=parse_past(values["past"], int("".join(values["restarts"]) or 0)),
         failed_probes=_parse_failures(values["unchecked"]),
     )
+
+
+def _parse_setup(line: str) -> HostSetup:
+    time, _, digest = line.partition(" ")
+    return HostSetup(time=int(time), digest=digest)
 
 
 def _parse_failures(lines: list[str]) -> dict[Probe, str]:

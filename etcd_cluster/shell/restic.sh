@@ -89,10 +89,11 @@ locked_restic() { # SECONDS ARGS
 }
 
 # Prints the last error in an output of restic or etcdctl, without the lines that only explain it,
-# and without a stack trace.
+# a stack trace, or the warning of OpenSSH 10.1 about the key exchange, whose lines start with **.
 last_error() {
   sed -E 's/\r$//; /^(Is there a repository|(s3|sftp):[^ ]|\/|$)|signal [a-z]+ received|context canceled/d
     /^(\t|[a-z][[:alnum:]_./(*)-]*\.[[:alnum:]_]+$|unable to create lock in backend$)/d
+    /^(subprocess ssh: )?\*\* /d
     /^(lock was created at |storage ID |the .unlock)/d
     s/.*"message":"(([^"\\]|\\.)*)".*/\1/; s/\\n.*//
     s/^(Fatal|Error|subprocess ssh): //; s/^.*returned error, retrying after [^ ]+ //' |

@@ -22,6 +22,7 @@ Trouble = Literal[
     "passing_mount",
     "passing_rule",
     "unfinished_destroy",
+    "missed_change",
 ]
 Notice = Literal[
     "rejected_client",

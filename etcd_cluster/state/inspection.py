@@ -43,6 +43,13 @@ class RecentPast(Record):
     elections: tuple[float, ...] = ()  # when this member has replaced a lost leader
 
 
+class HostSetup(Record):
+    """The backups, timers and time servers that the last `install` has set up on a host."""
+
+    time: int  # seconds since 1970
+    digest: str
+
+
 class Inspection(Record):
     """The result of inspecting one reachable host."""
 
@@ -66,6 +73,7 @@ class Inspection(Record):
     # Doubts about the backup store. `untried`: no timer has used it since `install`. `unwritable`:
     # its directory is missing or read-only. `former_path`: the host uses the path of release 0.2.0.
     store: tuple[str, ...] = ()
+    setup: HostSetup | None = Field(default=None, exclude=True)  # it depends on a password
     past: RecentPast = RecentPast()
     problem: str = ""  # why the whole inspection failed
     failed_probes: Mapping[Probe, str] = Field(default={})  # why single probes failed

@@ -10,9 +10,11 @@ from etcd_cluster.common.record import Record
 from etcd_cluster.etcd import paths
 
 MISSING_USER = "the user etcd"
+LAST_SETUP = "the last change of its backups, timers or time servers"
 MAX_NAMED = 4  # missing things that a message names
 NAMED_DIRECTORY = re.compile(rf"(?<= )(?:{paths.RELEASES}|{paths.SETTINGS})/[\w.+-]+")
 CREDENTIALS = re.compile("^([0-9a-f]{16})\n==> ", re.MULTILINE)
+SETUP_DIGEST = re.compile("^SETUP_DIGEST=(.+)$", re.MULTILINE)
 SET_PROBE = SetKey(key=("probe",), value="true", may_be_set=True)
 INSTALL_AGAIN = (fix_option(SET_PROBE, UP),)
 
@@ -23,6 +25,7 @@ class Inventory(Record):
     directories: frozenset[str]  # those that have all their files
     missing_files: tuple[str, ...]  # of those in `paths.INSTALLED`
     has_list: bool  # `paths.INSTALLED` exists
+    setup_digest: str = ""
     has_user: bool
     has_member: bool
     token: str  # of the cluster of its recorded member; empty if that is not certain
@@ -37,6 +40,7 @@ class Inventory(Record):
             directories=frozenset(values["store"]),
             missing_files=tuple(values["missing"]),
             has_list=bool(values["list"]),
+            setup_digest="".join(values["digest"]),
             has_user=bool(values["user"]),
             has_member=bool(values["member"]),
             token="".join(values["token"]),
@@ -66,6 +70,9 @@ class Inventory(Record):
             missing.append(str(paths.INSTALLED))
         else:
             missing += self.missing_files
+        # A host has another digest after it was restored from a backup, or after a killed run.
+        if not missing and set(SETUP_DIGEST.findall(stdin)) - {self.setup_digest}:
+            missing.append(LAST_SETUP)
         if not self.has_user:
             missing.append(MISSING_USER)
         return tuple(missing)

@@ -23,7 +23,9 @@ from etcd_cluster.components.cluster.early_check import ExpectedRun
 from etcd_cluster.components.cluster.preview import ADDED_BY_RUN
 from etcd_cluster.components.common.base_component import gather
 from etcd_cluster.components.engine.placeholders import UNKNOWN
+from etcd_cluster.components.remote.shell_input import readable_input
 from etcd_cluster.components.stack.recorded_keys import KEY
+from etcd_cluster.state.inventory import SETUP_DIGEST
 from etcd_cluster.state.recorded import COMPONENT
 from tests.helpers.program import OUTPUTS
 
@@ -89,8 +91,23 @@ class MockedRun:
         return {key: whole[key] for key in whole.keys() - ADDED_BY_RUN}
 
     @property
+    def installed(self) -> list[str]:
+        """The input of `install` for the first member, without the digest of its setup."""
+        return [line for line in _script(self.inputs["c-m1-install"]).splitlines() if not SETUP_DIGEST.match(line)]
+
+    @property
+    def setup_digests(self) -> set[str]:
+        scripts = (_script(inputs) for name, inputs in self.inputs.items() if name.endswith("-install"))
+        return {digest for script in scripts for digest in SETUP_DIGEST.findall(script)}
+
+    @property
     def member(self) -> dict[str, Any]:
         return self.desired["members"][0]
+
+
+def _script(install: dict[str, Any]) -> str:
+    stdin = install["stdin"]["value"]
+    return readable_input(json.loads(stdin)["shell_input"] if stdin.startswith("{") else stdin)
 
 
 async def run_program(config: dict[str, Any], state: dict[str, Any]) -> MockedRun:
@@ -165,6 +182,9 @@ def differences(before: MockedRun, after: MockedRun) -> dict[str, Any]:
         "replaces_vm": before.inputs.get("c-m1-domain") != after.inputs.get("c-m1-domain"),
         "restarts": before.member["revision"]["restart"] != after.member["revision"]["restart"],
         "switches_files": before.member["revision"] != after.member["revision"],
+        "installs": before.installed != after.installed,
+        "changes_setup": before.setup_digests != after.setup_digests,
+        "has_several_setups": len(after.setup_digests) != 1,
         "changes": (before.inputs, before.memory) != (after.inputs, after.memory),
         "mispredicted": mispredictions(before, after),
         "says": "\n".join(sorted(set(before.messages) ^ set(after.messages))),

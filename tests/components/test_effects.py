@@ -29,6 +29,8 @@ ELSEWHERE = {
     "adopt_without": "engine/adoption/test_adoption_gateway_and_names.py",
     "adopted_certificates": "engine/adoption/test_adoption.py",
 }
+# These change where a host gets a file from, but its checksum stays the same.
+SAME_FILES = {"release.url", "backup.restic.url"}
 EDITED = [key for _, edits in EXAMPLES for key in edits]
 
 
@@ -71,6 +73,15 @@ def fitting_effects(key: str, seen: dict[str, Any]) -> set[Effect]:
     return {Effect.RUNS} if seen["says"] else set()
 
 
+def is_visible_on_a_host_that_missed_it(key: str, seen: dict[str, Any]) -> bool:
+    """The plan compares the file set, and `status` the digest of the setup. That changes only with `install`."""
+    if "error" in seen or key in SAME_FILES:
+        return True
+    if seen["has_several_setups"] or (seen["changes_setup"] and not seen["installs"]):
+        return False
+    return not seen["installs"] or seen["switches_files"] or seen["changes_setup"]
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(("given", "edits"), EXAMPLES, ids=["hosts", "backups", "clients", "kubeadm", "gateway", "VMs"])
 def test_each_edit_has_its_declared_effect_and_is_predicted(given: dict[str, Any], edits: dict[str, Any]) -> None:
@@ -78,3 +89,4 @@ def test_each_edit_has_its_declared_effect_and_is_predicted(given: dict[str, Any
     assert not any(seen["nothing"].values())
     assert {key: seen[key] for key in edits if DECLARED[key][0] not in fitting_effects(key, seen[key])} == {}
     assert {key: wrong for key in edits if (wrong := seen[key].get("mispredicted"))} == {}
+    assert [key for key in edits if not is_visible_on_a_host_that_missed_it(key, seen[key])] == []

@@ -103,7 +103,7 @@ class Host:
         path.chmod(0o755)
 
     def settings(self, **values: str) -> None:
-        known = {"CLUSTER": "prod", "MEMBER": "m1", "ENDPOINT": "https://127.0.0.1:2379", "FIRST": "no"}
+        known = {"CLUSTER": "prod", "MEMBER": "m1", "ENDPOINT": "https://127.0.0.1:2379", "TURN": "1"}
         known |= {"EVERY": str(int(INTERVAL.total_seconds())), "KEEP_LAST": "12", "KEEP_WITHIN": "720h"}
         (self.root / "backup/settings").write_text(
             "".join(f"{key}={value}\n" for key, value in (known | values).items())

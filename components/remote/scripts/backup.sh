@@ -64,7 +64,7 @@ same_store() {
 # first host tries the store.
 is_new_host() {
   [ ! -e /opt/etcd/current ] &&
-    { [ -d /opt/etcd/data/member ] || ! grep -q '^FIRST=yes' "$STAGING/settings"; }
+    { [ -d /opt/etcd/data/member ] || ! grep -q '^TURN=0$' "$STAGING/settings"; }
 }
 
 can_list() { ETCD_ROOT=$STAGING "$STAGING/bin/list" </dev/null >/dev/null 2>&1; }

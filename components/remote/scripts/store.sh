@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Installs settings and credentials. Arguments: the directory for the settings, and the parent
 # directory for the credentials. SETTINGS_BUNDLE has the files of the settings. Standard input has
-# the name of the directory for the credentials, then their bundle. Runs last.
+# the name of the directory for the credentials, then their bundle. Runs last, and records
+# SETUP_DIGEST.
 source "$LIBRARY/staging.sh"
 source "$LIBRARY/stores.sh"
 source "$LIBRARY/sync.sh"
@@ -27,3 +28,5 @@ store "$2/$name" 0750 etcd:etcd
 shift 2
 printf '%s\n' "${INSTALLED[@]}" >/opt/etcd/installed.new
 mv -fT /opt/etcd/installed.new /opt/etcd/installed
+(umask 077 && echo "$SETUP_DIGEST" >/opt/etcd/installed.new) # it depends on the backup password
+mv -fT /opt/etcd/installed.new /opt/etcd/installed.digest

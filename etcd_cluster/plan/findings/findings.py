@@ -14,6 +14,7 @@ from etcd_cluster.plan.adoption.kubeadm import reset_warnings
 from etcd_cluster.plan.client_hosts.warnings import client_warnings
 from etcd_cluster.plan.findings.access import access_findings
 from etcd_cluster.plan.findings.certificates import due_certificates
+from etcd_cluster.plan.findings.missed_changes import missed_changes
 from etcd_cluster.plan.findings.next_boot import boot_findings, changed_files
 from etcd_cluster.plan.findings.unchecked import unchecked_findings
 from etcd_cluster.state.client_copies import expiry_warnings
@@ -39,6 +40,7 @@ def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding
         *client_port_findings(observation),
         *unchecked_findings(own),
         *changed_files(own),
+        *missed_changes(own),
         *boot_findings(own),
         *past_findings(own),
         *access_findings(own, desired),

@@ -43,6 +43,7 @@ TROUBLES = {
     "passing_mount": AFTER_BOOT,
     "passing_rule": AFTER_BOOT,
     "unfinished_destroy": "a destroy is not finished",
+    "missed_change": "a host has missed a change",
 }
 
 

@@ -10,8 +10,7 @@ from etcd_cluster.state.observed import Observation
 def refuse_taken_port(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if another process uses the new metrics port on any host.
 
-    etcd would fail to start on that host. If the preview, and so this check, is skipped, the member
-    fails and is rolled back.
+    etcd would fail to start on that host, or the firewall would block the other process.
     """
     holders = [
         f"{inspection.metrics_holder} on {name}"

@@ -65,7 +65,7 @@ def test_the_hosts_of_a_rehearsal_only_read_the_store() -> None:
 
 def test_one_member_creates_the_repository() -> None:
     settings = [plain(spec(store="/srv/backups"), member)["settings"] for member in range(3)]
-    assert [text.splitlines()[-1] for text in settings] == ["FIRST=yes", "FIRST=no", "FIRST=no"]
+    assert [text.splitlines()[-1] for text in settings] == ["TURN=0", "TURN=1", "TURN=2"]
     assert settings[1].splitlines()[:-1] == [
         "CLUSTER=c",
         "MEMBER=m2",

@@ -89,3 +89,12 @@ def test_the_page_of_a_cluster_in_a_program_names_it_and_its_arguments() -> None
     assert "`etcd-cluster restore --cluster events --stack production`" in text
     assert "pulumi config set" not in text
     assert "`etcd-cluster restore --stack production`" in page(S3)
+
+
+def test_the_page_of_the_previous_store_is_kept(tmp_path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    folder = Path(".recovery/prod")
+    for backup in (S3, S3 | {"credentials": "ID:NEW"}, SFTP):
+        recovery_sheet.write_page(folder, page(backup), "pa55")
+    assert [path.read_text() for path in folder.glob("recovery-2*.md")] == [page(S3 | {"credentials": "ID:NEW"})]
+    assert (folder / "recovery.md").read_text() == page(SFTP)

@@ -51,7 +51,7 @@ def install(
     password: str = PASSWORD,
     store: str = "/srv/one",
     restic: bytes = RESTIC,
-    first: str = "yes",
+    turn: int = 0,
     previous: str = "",
     **secret: str,
 ) -> subprocess.CompletedProcess[str]:
@@ -59,7 +59,10 @@ def install(
     upload.write_bytes(restic)
     scripts = {f"units/{unit}": File(content=OURS) for unit in UNITS}
     scripts["bin/check"] = File(content=CHECK.replace("/HOST", str(host)), mode="0755")
-    plain = {"settings": File(content=f"FIRST={first}\n"), "repository": File(content=f"{store}\n", mode="0600")}
+    plain = {
+        "settings": File(content=f"TURN={turn}\n"),
+        "repository": File(content=f"{store}\n", mode="0600"),
+    }
     if previous:
         scripts["bin/list"] = File(content=LIST.replace("/HOST", str(host)), mode="0755")
         plain["former_repository"] = File(content=f"{previous}\n")
@@ -160,12 +163,12 @@ def test_a_known_store_that_is_away_is_only_a_warning(host: Path) -> None:
 
 def test_a_store_that_is_away_does_not_stop_a_member_that_gets_a_new_host(host: Path) -> None:
     (host / "away").touch()
-    assert install(host, first="no").returncode == 0
+    assert install(host, turn=1).returncode == 0
     assert install(host, password="other").returncode == 1, "a new cluster needs a store that works"
     (host / "etcd/data/member").mkdir(parents=True)
     assert install(host, password="other").returncode == 0, "a new VM has the data volume of the previous one"
     (host / "etcd/current").touch()
-    assert install(host, first="no").returncode == 1, "the configuration of a running member is new"
+    assert install(host, turn=1).returncode == 1, "the configuration of a running member is new"
 
 
 def test_restic_can_be_packed_as_its_project_publishes_it(host: Path) -> None:

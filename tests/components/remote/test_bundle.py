@@ -15,7 +15,7 @@ def store(bundle: str, destination: Path, stdin: str) -> subprocess.CompletedPro
     """Unpacks the bundle at the destination, and standard input into `credentials` in the same directory."""
     credentials = destination.parent / "credentials"
     credentials.mkdir(parents=True, exist_ok=True)
-    script = script_text("store.sh", SETTINGS_BUNDLE=bundle)
+    script = script_text("store.sh", SETTINGS_BUNDLE=bundle, SETUP_DIGEST="ab12")
     script = script.replace("chown ", ": chown ")  # the tests may run without root
     script = script.replace("/opt/etcd/", f"{destination.parent}/")
     argv = ["bash", "-s", "--", str(destination), str(credentials)]
@@ -46,7 +46,12 @@ def test_the_shell_unpacks_the_same_files_that_were_packed(tmp_path: Path) -> No
     modes = {name: f"{path.stat().st_mode & 0o7777:04o}" for name, path in found.items()}
     assert modes == {n: f.mode for n, f in files.items()}
     assert (there / "check").stat().st_mode & 0o7777 == 0o755
-    assert sorted(path.name for path in tmp_path.iterdir()) == ["credentials", "installed", "settings"]
+    assert sorted(path.name for path in tmp_path.iterdir()) == [
+        "credentials",
+        "installed",
+        "installed.digest",
+        "settings",
+    ]
 
 
 def test_credentials_get_the_name_from_the_first_line_and_only_their_owner_can_read_keys(tmp_path: Path) -> None:

@@ -52,17 +52,27 @@ def test_hosts_that_missed_a_restore_do_not_make_the_latest_backup(host: Host) -
 
 
 @pytest.mark.slow
-def test_only_one_member_creates_the_repository(host: Host) -> None:
+@pytest.mark.parametrize("turn", [0, 1, 2])
+def test_each_member_creates_the_repository_after_it_has_waited_for_those_before_it(host: Host, turn: int) -> None:
     (host.store / "config").unlink()
-    assert host.run("check").stderr.startswith("the backup store has no repository: ")
-    host.settings(FIRST="yes")
+    host.settings(TURN=str(turn))
+    host.program(host.root / "path/sleep", f'#!/bin/bash\necho "$1" >>{host.root}/slept\n')
+    (host.root / "slept").touch()
     assert host.run("check").returncode == 0
     assert (host.store / "config").exists()
+    assert sum(map(int, (host.root / "slept").read_text().split())) == 45 * turn
+
+
+def test_a_member_uses_the_repository_that_appears_while_it_waits(host: Host) -> None:
+    (host.store / "config").rename(host.root / "config")
+    host.program(host.root / "path/sleep", f"#!/bin/bash\nmv {host.root}/config {host.store}\n")
+    assert host.run("check").returncode == 0
+    assert not host.calls("init")
 
 
 def test_a_cluster_that_only_reads_creates_no_repository(host: Host) -> None:
     (host.store / "config").unlink()
-    host.settings(FIRST="yes", READ_ONLY="yes")
+    host.settings(TURN="0", READ_ONLY="yes")
     assert "with backup.read_only none is created" in host.run("check").stderr
     assert not host.calls("init")
 
@@ -70,7 +80,7 @@ def test_a_cluster_that_only_reads_creates_no_repository(host: Host) -> None:
 @pytest.mark.parametrize(("mount", "created"), [("/", False), ("", False), ("/mnt", True)])
 def test_a_repository_is_created_only_in_a_directory_that_is_mounted(host: Host, mount: str, created: bool) -> None:
     (host.store / "config").unlink()
-    host.settings(FIRST="yes")
+    host.settings(TURN="0")
     (host.root / "backup/repository").write_text("/mnt/backups")
     host.program(host.root / "path/findmnt", f"#!/bin/bash\n[[ -e ${{@: -1}} ]] && echo '{mount}'\n")
     done = host.run("check")

@@ -31,6 +31,10 @@ LOCKED = (
     "lock was created at 2026-12-23 10:00:00 (1m ago)\nstorage ID 4f0c21ab\n"
     "the `unlock` command can be used to remove stale locks"
 )
+POST_QUANTUM = (  # of OpenSSH 10.1
+    "\nsubprocess ssh: ** WARNING: connection is not using a post-quantum key exchange algorithm.\r"
+    "\nsubprocess ssh: ** The server may need to be upgraded. See https://openssh.com/pq.html\r"
+)
 ANSWERS = [
     ("password", "Fatal: wrong password or no key found"),
     ("no_bucket", RETRIED.format("The specified bucket does not exist")),
@@ -39,6 +43,7 @@ ANSWERS = [
     ("damaged_config", TRACE.format("config file has zero size, invalid repository?")),
     ("damaged", "Fatal: ciphertext verification failed"),
     ("host_key", SSH.format("Host key verification failed.")),
+    ("no_repository", OPEN.format("Lstat: file does not exist") + POST_QUANTUM),
     ("no_sftp", SSH.format("subsystem request failed on channel 0")),
     ("proxy_login", GET.format("Proxy Authentication Required")),
     ("proxy", GET.format("proxyconnect tcp: dial tcp 192.0.2.1:3128: connect: connection refused")),
@@ -186,7 +191,7 @@ def test_a_lock_that_sftp_calls_missing_is_a_refusal_only_if_it_stays(host: Host
 
 
 def test_a_new_repository_in_a_bucket_gets_a_warning_about_lifecycle_rules(host: Host) -> None:
-    host.settings(FIRST="yes")
+    host.settings(TURN="0")
     assert "lifecycle" not in host.run("check").stderr
     (host.store / "config").unlink()
     assert "warning: make sure that no lifecycle rule" in host.run("check").stderr

@@ -12,7 +12,7 @@ from etcd_cluster.plan.findings.findings import findings
 from etcd_cluster.plan.planner import plan
 from etcd_cluster.plan.steps import EnableUnits, Refusal, RepairOwner
 from etcd_cluster.state.authorities import Rotation
-from etcd_cluster.state.inspection import Inspection
+from etcd_cluster.state.inspection import HostSetup, Inspection
 from etcd_cluster.state.observed import BrokenLink, Observation
 from tests.helpers.desired_states import desired, with_last_run
 from tests.helpers.generated_observations import confirmed
@@ -170,3 +170,23 @@ def test_a_certificate_is_due_within_its_time_for_renewal(name: str, keys: dict,
         return [(one.kind, one.fix[0].actions[0].action) for one in findings(seen, wanted)]
 
     assert (found(29), found(31)) == ([("due", action)], [])
+
+
+@pytest.mark.parametrize(
+    ("setups", "missed"),
+    [
+        ("a1 a2 a3", []),
+        ("a1 b2 b3", [("m1",)]),
+        ("b3 a1 a2", [("m2", "m3")]),
+        ("-0 -0 -0", []),
+        ("a1 -0 a1", [("m2",)]),
+    ],
+    ids=["all reached", "one was off", "a run has failed", "an earlier release", "off during the upgrade"],
+)
+def test_a_host_whose_setup_is_older_than_the_latest_has_missed_a_change(setups: str, missed: list) -> None:
+    inspections = {
+        f"m{number}": Inspection(setup=HostSetup(digest=digest, time=int(time)))
+        for number, (digest, time) in enumerate(setups.split(), 1)
+    }
+    found = findings(copy_with(HEALTHY, inspections=inspections), DESIRED)
+    assert [finding.members for finding in found if finding.kind == "missed_change"] == missed

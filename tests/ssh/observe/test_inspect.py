@@ -1,5 +1,6 @@
 """inspect.sh and rejected.sh on a directory: programs that fail, and the rules of firewalld."""
 
+import os
 import re
 import shutil
 import socket
@@ -10,7 +11,7 @@ import pytest
 
 from etcd_cluster.observe.inspection import parse_inspection
 from etcd_cluster.plan.findings.unchecked import SUBJECTS
-from etcd_cluster.state.inspection import Probe
+from etcd_cluster.state.inspection import HostSetup, Probe
 from tests.helpers.directory import Place
 
 VALUES = {"PORTS": "2379 2380", "WHOLE": "yes", "ENDPOINT": ""}
@@ -139,6 +140,27 @@ def test_a_new_port_for_metrics_is_taken_only_where_etcd_listens(sound: Place, a
     with socket.create_server((address, 0)) as server:
         printed = sound.run("inspect", METRICS_PORT=str(server.getsockname()[1]), **VALUES).stdout
     assert bool(parse_inspection(printed).metrics_holder) == is_taken
+
+
+@pytest.mark.parametrize("address", ["192.0.2.1", "[2001:db8::1]", "[::]", "*", "0.0.0.0%eth0"])
+def test_a_new_port_for_metrics_is_taken_where_the_firewall_would_block_it(sound: Place, address: str) -> None:
+    write_program(sound, "ss", f"""echo 'LISTEN 0 5 {address}:9100 *:* users:(("exporter",pid=7,fd=3))'""")
+    assert parse_inspection(sound.run("inspect", METRICS_PORT="9100", **VALUES).stdout).metrics_holder == "exporter"
+
+
+def test_the_digest_of_the_last_installation_is_read_with_its_time(sound: Place) -> None:
+    assert parse_inspection(sound.run("inspect", **VALUES).stdout).setup == HostSetup(time=0, digest="none")
+    sound.upload("installed.digest", "ab12\n")
+    os.utime(sound.root / "installed.digest", (7, 7))
+    assert parse_inspection(sound.run("inspect", **VALUES).stdout).setup == HostSetup(time=7, digest="ab12")
+
+
+def test_rejections_are_the_newest_lines_also_with_the_journalctl_of_systemd_239(sound: Place) -> None:
+    line = '{"msg":"rejected connection","remote-addr":"192.0.2.%s:1","error":"x509: %s"}'
+    lines = f"printf '{line}\\n' 1 new 1 new; yes other | head -n 9000; printf '{line}\\n' 2 old"
+    write_program(sound, "journalctl", f'[[ " $* " == *" --reverse "* && " $* " != *" -n "* ]] || exit 1\n{lines}')
+    assert sound.run("rejected").stdout == f"{line % (1, 'new')}\n"
+    assert sound.run("rejected", WHOLE="yes").stdout.count("\n") == 2
 
 
 def test_a_new_port_for_metrics_is_not_checked_without_ss(sound: Place) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.observe.parse import parse_host
-from etcd_cluster.state.inventory import Inventory
+from etcd_cluster.state.inventory import LAST_SETUP, Inventory
 from etcd_cluster.state.observed import Identity, ObservedHost
 from tests.helpers.desired_states import etcd
 from tests.helpers.directory import Place
@@ -84,3 +84,14 @@ def test_a_host_without_a_member_does_not_look_empty_while_its_disk_is_not_mount
         (place.bin / name).write_text(f"#!/bin/sh\n{text}\n")
         (place.bin / name).chmod(0o755)
     assert observed(place).unmounted == str(place.root / "data")
+
+
+@pytest.mark.parametrize(
+    ("recorded", "is_missing"), [("SETUP_DIGEST=ab\n", False), ("SETUP_DIGEST=cd\n", True), ("", False)]
+)
+def test_a_host_with_another_setup_than_the_recorded_one_is_installed_again(
+    place: Place, recorded: str, is_missing: bool
+) -> None:
+    place.upload("installed", "")
+    place.upload("installed.digest", "ab\n")
+    assert (LAST_SETUP in inventory(place).missing("", recorded)) == is_missing

@@ -113,7 +113,8 @@ print_metrics_holder() {
   [[ -n "${METRICS_PORT:-}" ]] || return 0
   ! grep -qs "^listen-metrics-urls: .*:${METRICS_PORT}[,\"]" "$file_set/settings/etcd.yml" || return 0
   sockets=$(ss -Hltnp "sport = :$METRICS_PORT") || echo "unchecked metrics_port 'ss' fails"
-  awk -F'"' '/ (127.0.0.1|0.0.0.0|\*):[0-9]/ && $2 != "etcd" {
+  # etcd needs the port on 127.0.0.1, and the firewall blocks it on all addresses but loopback.
+  awk -F'"' '(/ 127\.0\.0\.1:/ || !/^$| (127\.|\[::1\])/) && $2 != "etcd" {
     print "metrics_holder", ($2 ? $2 : "another program"); exit
   }' <<<"$sockets"
 }
@@ -128,6 +129,11 @@ print_backup_store() {
   elif [[ "$repository" =~ $unescaped ]]; then # see choose_place in remote/scripts/backup.sh
     echo "store former_path"
   fi
+}
+
+print_setup() { # releases before 0.9.0 recorded no digest
+  local file=$ROOT/installed.digest
+  if [[ -s "$file" ]]; then stat -c "setup %Y $(<"$file")" "$file"; else echo "setup 0 none"; fi
 }
 
 print_lock
@@ -146,5 +152,6 @@ print_passing_mount
 print_passing_ports
 print_metrics_holder
 print_backup_store
+print_setup
 print_past
 if [[ "$unit" == *ActiveState=active* ]]; then print_authentication; fi

@@ -19,6 +19,7 @@ for store in "$ROOT"/{releases,settings,credentials}/*; do
 done
 if [[ ! -e "$ROOT/installed" ]]; then exit 0; fi
 echo "list yes"
+[[ ! -e "$ROOT/installed.digest" ]] || echo "digest $(<"$ROOT/installed.digest")"
 while IFS= read -r file; do
   [[ -e "$file" || -L "$file" ]] || echo "missing $file"
 done <"$ROOT/installed"
