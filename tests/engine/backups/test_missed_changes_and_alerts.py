@@ -37,7 +37,7 @@ def cluster(machines: Machines, tmp_path_factory: pytest.TempPathFactory) -> Ite
         allow=["no_backups"],
         limits={"connect": "10s"},
         settings={"metrics_listen": "member"},
-        metrics_networks=[store["address"]],
+        metrics_networks=[f"{store['address']}/32"],
         metrics_textfile="/var/lib/prometheus/node-exporter",
     )
     stack = Stack("missed", tmp_path_factory.mktemp("missed"), config)

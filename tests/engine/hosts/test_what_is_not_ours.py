@@ -27,8 +27,9 @@ def test_only_what_was_installed_changes(machines: Machines, tmp_path: Path) -> 
     config = machines.config("test", allow=["no_backups"], settings={"warning_apply_duration": "1ms"})
     stack = Stack("notours", tmp_path, config)
     stack.secret("ssh.private_key", machines.key)
-    machines.run("m1", "systemctl mask ntpsec.service")
+    machines.run("m1", "systemctl mask ntpsec.service && cp -a /etc/apt/sources.list.d /root")
     packages.install(machines, "m1", "ntpsec")
+    machines.run("m1", "mv /root/sources.list.d /etc/apt")
     packages.serve(machines, "m1", "chrony")
     for name, command in FORMS.items():
         machines.run(name, command)

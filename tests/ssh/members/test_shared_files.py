@@ -37,7 +37,8 @@ def place(tmp_path: Path) -> Place:
 
 def run(place: Place, commands: str) -> subprocess.CompletedProcess[str]:
     parts = "".join(map(library.source_line, ("for_commands", "hosts_file", "adoption_return")))
-    script = f"set -euo pipefail\nHOSTS={place.hosts} ROOT=/opt/etcd LOCK={place.values['LOCK']}\n{library.with_parts(parts)}{commands}"
+    places = f"HOSTS={place.hosts} ROOT=/opt/etcd LOCK={place.values['LOCK']}\n"
+    script = places + library.with_parts(parts) + commands
     return subprocess.run(["bash", "-c", script], capture_output=True, text=True, env=place.environment)
 
 
