@@ -32,7 +32,6 @@ from etcd_cluster.environments.history import (
     history_from_outputs,
     timestamp,
     with_health_check,
-    with_reverts,
 )
 from etcd_cluster.environments.history_gaps import completed_history
 from etcd_cluster.environments.profiles import effective_history
@@ -60,7 +59,7 @@ def record_history(spec: ClusterSpec, memory: Memory, cluster: BootstrapAndRollo
         values = comparable_values(spec)
         is_done = not (waiting or left_out)
         if not is_done:  # the other stacks must learn at once that a value is taken back
-            values = with_reverts(previous, values)
+            values = gate.with_reverts(previous, values)
         if not (is_applied and (is_done or changed_keys(previous, values))):
             return last.healthy_since or {}, overrides
         now = datetime.now(UTC)

@@ -165,6 +165,18 @@ def _next_steps(source: str, healthy_for: timedelta) -> str:
     return text
 
 
+def with_reverts(history: History, values: Mapping[str, str]) -> dict[str, str]:
+    """Return the running values, changed only where `values` returns to one that has proved good.
+
+    A value that was taken back before has to pass a whole rollout again, like a new one.
+    """
+    result = running_values(history)
+    for key in history:
+        if _periods_that_count(periods(history, key), values.get(key, DEFAULT)):
+            result[key] = values.get(key, DEFAULT)
+    return {key: value for key, value in result.items() if value != DEFAULT}
+
+
 def _periods_that_count(all_periods: Sequence[Period], value: str) -> list[Period]:
     return [
         period

@@ -79,14 +79,6 @@ def changed_keys(history: History, values: Mapping[str, str]) -> tuple[str, ...]
     return tuple(key for key in keys if running.get(key) != values.get(key))
 
 
-def with_reverts(history: History, values: Mapping[str, str]) -> dict[str, str]:
-    """Return the running values, changed only where `values` returns to one that ran before."""
-    wanted = {key: values.get(key, DEFAULT) for key in history}
-    reverts = {key: value for key, value in wanted.items() if value in history[key].values()}
-    result = running_values(history) | reverts
-    return {key: value for key, value in result.items() if value != DEFAULT}
-
-
 def with_health_check(history: History, values: Mapping[str, str], now: datetime) -> History:
     """Return `history` with each changed entry of `values` recorded as healthy since `now`."""
     keys = changed_keys(history, values)

@@ -17,7 +17,6 @@ DATA = ROOT / "data"
 CHECK = ROOT / "check"  # -> current/settings/check
 
 INSTALLED = ROOT / "installed"  # the other files that `install` has written, one on each line
-SETUP_DIGEST = ROOT / "installed.digest"  # of the backups, timers and time servers that it set up
 IDENTITY = ROOT / "identity.json"  # cluster ID, member ID, token: written when first healthy
 # The `initial-*` settings: written by apply/, never part of the settings' digest.
 INITIAL = ROOT / "initial.yml"

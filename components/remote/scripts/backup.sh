@@ -98,7 +98,9 @@ Write that path into backup.store"
 # An unreachable store must not block the repair of a member. A new login that is wrong replaces
 # nothing.
 check_store() {
-  ETCD_ROOT=$STAGING "$STAGING/bin/check" </dev/null >/dev/null && return
+  local is_new=""
+  [ -e /opt/etcd/current ] || is_new=yes
+  IS_NEW_HOST=$is_new ETCD_ROOT=$STAGING "$STAGING/bin/check" </dev/null >/dev/null && return
   same_store || is_new_host ||
     fail "the backup store of the configuration cannot be used, so the backups of this host were \
 not changed. Correct 'backup' in the configuration, or remove it until the store works, \

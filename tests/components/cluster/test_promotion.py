@@ -174,6 +174,14 @@ def test_a_value_stops_counting_as_soon_as_a_rollout_takes_it_back(rollout: dict
     assert list(history) == ["release"], "a new value waits for the end of the rollout"
 
 
+def test_a_paused_second_attempt_does_not_start_the_waiting_period() -> None:
+    tried = comparable_values(parse(base(), files=FakeFiles()))["release"]
+    releases = {f"2026-11-0{day}T08:00:00Z": value for day, value in enumerate(["3.6.1-ab", tried, "3.6.1-ab"], 1)}
+    assert recorded({"healthy_since": {"release": releases}}, {"waiting": ["m2"]})["healthy_since"] == {
+        "release": releases
+    }
+
+
 @pytest.mark.parametrize(("running", "waits"), [("3.6.99", True), ("3.6.1", False)])
 def test_a_return_to_an_earlier_release_that_has_failed_is_a_reason_to_wait(monkeypatch, running, waits) -> None:
     seen, wanted = confirmed()

@@ -63,6 +63,15 @@ def test_each_member_creates_the_repository_after_it_has_waited_for_those_before
     assert sum(map(int, (host.root / "slept").read_text().split())) == 45 * turn
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("turn", [0, 1])
+def test_of_new_hosts_only_the_first_creates_the_repository(host: Host, turn: int) -> None:
+    (host.store / "config").unlink()
+    host.settings(TURN=str(turn), IS_NEW_HOST="yes")
+    assert host.run("check").stderr.startswith("the backup store has no repository: ") == bool(turn)
+    assert (host.store / "config").exists() != bool(turn)
+
+
 def test_a_member_uses_the_repository_that_appears_while_it_waits(host: Host) -> None:
     (host.store / "config").rename(host.root / "config")
     host.program(host.root / "path/sleep", f"#!/bin/bash\nmv {host.root}/config {host.store}\n")
