@@ -39,8 +39,9 @@ MAY_IMPORT = {  # package -> the others that it may import. Each imports only th
     "project": BASICS | {"hypervisors", "local", "observe", "plan", "preflight", "shell", "ssh", "stack"},
 }
 MAY_IMPORT |= {
+    "workflows": MAY_IMPORT.keys() - {"project", "shell"},
     "components": (MAY_IMPORT.keys() - {"project"}) | PULUMI,
-    "cli": {*MAY_IMPORT},
+    "cli": MAY_IMPORT.keys() - {"apply", "hypervisors", "shell", "snapshot"} | {"workflows"},
     "operations": {"cli"},
 }
 PURE = ("advice", "state", "plan", "environments", "keys", "review")
@@ -187,7 +188,7 @@ def test_the_inside_of_pulumi_is_used_only_in_its_places() -> None:
 
 
 def test_advice_of_commands_that_pulumi_can_start_asks_what_was_typed() -> None:
-    only_typed = re.compile(r"project\.(init|bundle)|cli\.(init|bundle|maintenance|shared\.arguments)")
+    only_typed = re.compile(r"project\.(init|bundle)|cli\.(init|bundle|shared\.arguments)|(cli|workflows)\.maintenance")
     for module, tree in package_modules().items():
         if not re.match(rf"{PACKAGE}\.(components|config|etcd)\.", module) and not only_typed.search(module):
             docstrings = {id(node.value) for node in ast.walk(tree) if isinstance(node, ast.Expr)}
@@ -202,6 +203,19 @@ def test_what_decides_has_no_effects(folder: str) -> None:
     for path in sources_of(folder):
         effects = {name.split(".")[0] for name in imported(path)} & EFFECTS
         assert not effects, f"{path.relative_to(PROJECT)} imports {effects}"
+
+
+def test_the_command_line_runs_no_script_on_a_host() -> None:
+    """It opens the connections, and passes them to a workflow, or to a function that only observes."""
+    for path in sources_of("cli"):
+        of_ssh = {name for name in imported(path) if name.split(".")[0] == "ssh"}
+        assert of_ssh <= {"ssh.connections", "ssh.interface"}, path.relative_to(PROJECT)
+        assert not re.search(r"run_on_hosts|hosts\.(run|open_session)\(", path.read_text()), path.relative_to(PROJECT)
+
+
+def test_a_workflow_parses_no_arguments_and_asks_no_questions() -> None:
+    for path in sources_of("workflows"):
+        assert not re.search(r"argparse|sys\.stdin|\binput\(", code_of(parsed(path))), path.relative_to(PROJECT)
 
 
 def test_a_layer_is_imported_by_the_name_of_the_package_alone() -> None:

@@ -20,7 +20,7 @@ from tests.helpers.world import world
 
 MODELS = {  # command -> the model that it prints
     "observe": "etcd_cluster.state.observed:Observation",
-    "status": "etcd_cluster.cli.status.model:ClusterStatus",
+    "status": "etcd_cluster.workflows.status.model:ClusterStatus",
     "preflight": "etcd_cluster.preflight.finding:Finding",
     "backups": "etcd_cluster.state.backups.reports:Backup",
     "drill": "etcd_cluster.state.backups.reports:Drill",

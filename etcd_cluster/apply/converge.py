@@ -14,7 +14,7 @@ from etcd_cluster.apply.client_hosts.waits import (
     wait_for_new_machines,
 )
 from etcd_cluster.apply.client_hosts.watch import ClientWatch
-from etcd_cluster.apply.reconcile import Planner, follow_plan
+from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe
@@ -24,7 +24,7 @@ from etcd_cluster.plan.accounts.order import watch_reminders
 from etcd_cluster.plan.client_hosts.kubeadm_config import config_map_reminders
 from etcd_cluster.plan.findings.verdict import judge_cluster, verdict_text
 from etcd_cluster.plan.lost_quorum import restore_options
-from etcd_cluster.plan.planner import plan
+from etcd_cluster.plan.planner import Planner, plan
 from etcd_cluster.plan.preview.summary import (
     pause_message,
 )

@@ -1,6 +1,5 @@
 """The main loop: observe, plan, apply the first step, and repeat until the plan is empty."""
 
-from collections.abc import Callable
 from itertools import count
 
 from etcd_cluster.advice.errors import (
@@ -30,6 +29,7 @@ from etcd_cluster.observe.wait import not_healthy_error
 from etcd_cluster.plan.accounts.reads import begins_unrelated, next_steps
 from etcd_cluster.plan.accounts.steps import AccountStep
 from etcd_cluster.plan.links import needs_links, unless_links_block
+from etcd_cluster.plan.planner import Planner
 from etcd_cluster.plan.preview.summary import (
     describe_cluster,
     describe_steps,
@@ -51,8 +51,6 @@ SURPRISE_PAUSE = 2.0  # seconds until the next observation after such a change
 STEPS_PER_MEMBER = 10
 STEPS_PER_CLIENT = 4
 SPARE_STEPS = 8
-
-Planner = Callable[[Observation, Desired], Plan | Refusal]
 
 
 async def follow_plan(

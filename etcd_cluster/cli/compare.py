@@ -12,7 +12,6 @@ from etcd_cluster.cli.shared.declaration import (
     StackOption,
     Subcommand,
 )
-from etcd_cluster.cli.shared.tables import draw_table
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.stack_names import in_one_organization, is_outputs_file
 from etcd_cluster.common.text_layout import wrap_text
@@ -27,6 +26,7 @@ from etcd_cluster.environments.values import (
     format_pair,
 )
 from etcd_cluster.local.progress import print_progress
+from etcd_cluster.local.tables import draw_table
 from etcd_cluster.stack.clusters import RecordedCluster
 from etcd_cluster.stack.current_config import read_without_secrets
 from etcd_cluster.stack.default_profile import default_profile

@@ -4,24 +4,19 @@ import json
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
-from etcd_cluster.advice.fixes import fix_option
-from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,
     MemberOptions,
     Scope,
     Subcommand,
 )
-from etcd_cluster.cli.shared.diagnostics import warn
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer
 from etcd_cluster.ssh.interface import Hosts
-from etcd_cluster.ssh.script import Script
-from etcd_cluster.state.causes import keep_journal_actions
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.workflows.logs import read_journal
 
 DEFAULT_LINES = 100
-DISCARDED = "discarded\n"  # printed by logs.sh
 
 
 def add_lines_option(parser: ArgumentParser) -> None:
@@ -49,15 +44,6 @@ async def show_logs(options: LogsOptions, _desired: Desired, hosts: Hosts) -> An
     if options.json:
         return Answer(json.dumps(journal.splitlines(), indent=2))
     return Answer(journal.rstrip())
-
-
-async def read_journal(name: str, lines: int, hosts: Hosts) -> str:
-    """Return the last `lines` lines of the member's journal. Warn if journald stores nothing."""
-    printed = await hosts.run(name, Script("logs", {"LINES_ASKED": str(lines)}))
-    if printed.startswith(DISCARDED):
-        problem = f"{name}: the journal gets no new lines, because journald has Storage=none"
-        warn(problem_with_fix(problem, [fix_option(*keep_journal_actions(name))]))
-    return printed.removeprefix(DISCARDED)
 
 
 COMMAND = Subcommand(

@@ -5,25 +5,24 @@ import json
 from collections.abc import Sequence
 
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.apply.reconcile import Planner
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,
     Scope,
     Subcommand,
 )
-from etcd_cluster.cli.shared.edits import read_edits
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.text_layout import wrap_text
 from etcd_cluster.observe.accounts import with_accounts
 from etcd_cluster.observe.client_hosts.read import observe_with_clients
-from etcd_cluster.plan.planner import plan
+from etcd_cluster.plan.planner import Planner, plan
 from etcd_cluster.plan.preview.plan_text import NOTHING_TO_CHANGE
 from etcd_cluster.plan.preview.summary import describe_cluster
 from etcd_cluster.plan.steps import Plan, Refusal, plan_json
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
+from etcd_cluster.workflows.status.edits import read_edits
 
 
 class PlanOptions(CommandOptions):

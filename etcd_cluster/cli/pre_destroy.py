@@ -21,35 +21,27 @@ from etcd_cluster.cli.shared.declaration import (
     Subcommand,
     Unfinished,
 )
-from etcd_cluster.cli.shared.destroy_checks import (
-    check_cluster,
-    read_state,
-    warn_not_checked,
-)
-from etcd_cluster.cli.shared.diagnostics import warn
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.invocation import SUBJECT, quoted_pulumi
 from etcd_cluster.common.text_layout import numbered_steps, paragraphs, with_commands
-from etcd_cluster.hypervisors.drift import leftovers
-from etcd_cluster.hypervisors.live import LiveVm, read_vms
 from etcd_cluster.stack import export, version
 from etcd_cluster.stack.client_directories import (
     ClientFiles,
-    files_stay_note,
-    own_places,
-    remove_own_clients,
 )
-from etcd_cluster.stack.clusters import RecordedCluster, recorded_clusters
-from etcd_cluster.stack.folders import Folders
+from etcd_cluster.stack.clusters import RecordedCluster
+from etcd_cluster.stack.diagnostics import warn
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.stack_files import stack_subject
-from etcd_cluster.stack.vms import recorded_domains
 from etcd_cluster.state.authorities import Rotation
-from etcd_cluster.state.recorded import REMOVAL, rollout_output
+from etcd_cluster.workflows.destroy.checks import check_cluster
+from etcd_cluster.workflows.destroy.pre_destroy import (
+    find_cluster,
+    remove_client_files,
+    warn_of_leftovers,
+)
 
 # Modules that `vacate` imports lazily.
 LATE_IMPORTS = ("ssh.library", "stack.current_config")
-ALL_HYPERVISORS = "the cluster has a hypervisor that does not answer"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -75,45 +67,14 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
     _import_later_commands()
     SUBJECT.set(stack_subject(current_run().stack))  # the recorded name can be outdated
     files = _read_input()
-    cluster = _read_cluster(options.name, files)
+    cluster = find_cluster(options.name, files)
     if cluster:
         SUBJECT.set(stack_subject(current_run().stack or options.name))
         asyncio.run(check_cluster(options.name, cluster))
         asyncio.run(_refuse_during_adoption(options, cluster))
-        asyncio.run(_warn_of_leftovers(cluster))
-    try:
-        for stack in files.stacks:
-            remove_own_clients(Folders(stack, files.cluster), files.authorities)
-    except OSError as error:
-        raise OperationError(
-            f"{error.filename} cannot be deleted on this machine: {error.strerror}.\n"
-            f"Fix this, then run {quoted_pulumi('destroy')} again"
-        ) from None
-    delivered = rollout_output(cluster.resources, cluster.name).client_hosts if cluster else None
-    if places := own_places(files.places, delivered):
-        warn(files_stay_note(places, "their cluster is destroyed now", is_certain=bool(cluster)))
+        asyncio.run(warn_of_leftovers(cluster))
+    remove_client_files(files, cluster)
     return NO_RESULT
-
-
-def _read_cluster(stack: str, files: ClientFiles) -> RecordedCluster | None:
-    """Return the stack's cluster that owns these client `files`, or else warn and return None.
-
-    Failing to find the cluster must not stop the destroy, because `stack` is the recorded name,
-    which is wrong after `pulumi stack rename`.
-    """
-    try:
-        clusters = recorded_clusters(read_state(stack))
-    except OperationError as error:
-        warn_not_checked(ALL_HYPERVISORS, error.problem)
-        return None
-    for cluster in clusters.values():
-        inputs = [
-            one.stdin for one in cluster.resources if one.name.endswith(REMOVAL) and one.stdin
-        ]
-        if files in map(ClientFiles.model_validate_json, inputs):
-            return cluster
-    warn_not_checked(ALL_HYPERVISORS, f"the stack {stack} does not have this cluster any more")
-    return None
 
 
 async def _refuse_during_adoption(options: PreDestroyOptions, cluster: RecordedCluster) -> None:
@@ -131,14 +92,6 @@ async def _refuse_during_adoption(options: PreDestroyOptions, cluster: RecordedC
         from etcd_cluster.cli.shared.on_hosts import pass_gate  # noqa: PLC0415
 
         await pass_gate(options, desired)
-
-
-async def _warn_of_leftovers(cluster: RecordedCluster) -> None:
-    """Warn about VM overlays and disks that Pulumi does not manage, and so will not delete."""
-    domains = recorded_domains(cluster.resources, cluster.name)
-    for vm in (await read_vms(domains.values())).values():
-        if isinstance(vm, LiveVm) and (warning := leftovers(vm)):
-            warn(warning)
 
 
 def _import_later_commands() -> None:

@@ -1,7 +1,7 @@
 """The options and the result of a command. Every command imports this, so avoid slow imports."""
 
 from argparse import ArgumentParser
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple, Self
 
@@ -49,3 +49,11 @@ class CommandOptions:
     def with_member_names(self, _spelling: Spelling, /) -> Self:
         """Return the options with member names spelled as in the configuration."""
         return self
+
+
+class Question(NamedTuple):
+    """A confirmation prompt, and the names that the user must type."""
+
+    text: str
+    expected: Sequence[str]
+    piped: Sequence[str] = ()  # the answer piped in by scripts written before release 0.5.0

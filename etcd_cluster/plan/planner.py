@@ -4,7 +4,7 @@ Every observation has a result. Only this module combines the core with the feat
 consists of the modules in this directory, members/ and rollout/.
 """
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
 from etcd_cluster.plan import refusals
 from etcd_cluster.plan.accounts.order import with_account_steps
@@ -44,6 +44,8 @@ from etcd_cluster.state.adoption.stages import members_to_take_over
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.state.observed import Observation
+
+Planner = Callable[[Observation, Desired], Plan | Refusal]
 
 
 def plan(observation: Observation, desired: Desired) -> Plan | Refusal:

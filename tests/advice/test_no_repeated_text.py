@@ -8,7 +8,6 @@ import pytest
 
 from etcd_cluster.advice.errors import NotHealthyError
 from etcd_cluster.advice.health_issue import HealthIssue
-from etcd_cluster.cli.status.model import build_status
 from etcd_cluster.cli.status.table import status_table
 from etcd_cluster.observe.wait import wait_until
 from etcd_cluster.plan.planner import plan
@@ -16,6 +15,7 @@ from etcd_cluster.plan.steps import ArchiveData
 from etcd_cluster.state.desired import DesiredLimits
 from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.observed import Unit
+from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.observations import BARE, DOWN, changed
 from tests.helpers.symptoms import MISMATCH, crashed

@@ -5,14 +5,14 @@ import asyncio
 import pytest
 
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.cli.members.leave import leave_cluster
-from etcd_cluster.cli.members.shutdown import stop_member
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.observe.links import with_links
 from etcd_cluster.observe.wait import wait_healthy
 from etcd_cluster.plan.planner import plan
 from etcd_cluster.plan.steps import RemoveMember
+from etcd_cluster.workflows.members.leave import leave_cluster
+from etcd_cluster.workflows.members.shutdown import stop_member
 from tests.apply.maintained import maintained
 from tests.helpers.observations import with_settings
 from tests.helpers.runs import run

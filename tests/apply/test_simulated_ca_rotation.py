@@ -11,12 +11,12 @@ import pytest
 
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.apply.converge import converge
-from etcd_cluster.cli.converge.previous_clients import with_previous_clients
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.rotation.phases import last_valid_phase, next_phase
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.authorities import Rotation, Trust
 from etcd_cluster.state.rejections import OWN_TEST
+from etcd_cluster.workflows.rotation.previous_clients import with_previous_clients
 from tests.helpers.bounds import KILL_STEP
 from tests.helpers.desired_states import desired, file_set
 from tests.helpers.machines import Machine

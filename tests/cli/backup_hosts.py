@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.cli.backups import store
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.state.observed import Observation
+from etcd_cluster.workflows.backups import store
 from tests.ssh.servers import host, target
 from tests.ssh.servers import run as connected
 

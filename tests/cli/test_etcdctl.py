@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.cli.etcdctl.one_member import most_current_member, needs_one_member
 from etcd_cluster.etcd.members import Member
+from etcd_cluster.workflows.etcdctl.one_member import most_current_member, needs_one_member
 from tests.cli.calls import PROJECT, options_of
 
 pytestmark = pytest.mark.slow

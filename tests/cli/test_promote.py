@@ -9,9 +9,9 @@ import pytest
 import yaml
 
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.cli import promote
 from etcd_cluster.config.parse import decode_config
 from etcd_cluster.stack import export
+from etcd_cluster.workflows import promote
 from tests.cli.calls import answer_of
 from tests.stack.two_clusters import stack as exported
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 import pytest
 
 from etcd_cluster.advice.errors import ScriptError
-from etcd_cluster.cli.members.shutdown import stop_member
+from etcd_cluster.workflows.members.shutdown import stop_member
 from tests.helpers.desired_states import desired, file_set
 from tests.helpers.runs import run
 from tests.helpers.world import World, world

@@ -9,7 +9,6 @@ import asyncssh
 import pytest
 
 from etcd_cluster.advice.errors import InvalidInputError
-from etcd_cluster.cli.keys.undo_file import read_undo_file
 from etcd_cluster.config.files import LocalFiles
 from etcd_cluster.config.rules.backup import read_certificates
 from etcd_cluster.project.bundle.archives import _read_checksums
@@ -17,6 +16,7 @@ from etcd_cluster.project.init import existing_stack, identities, software
 from etcd_cluster.project.init.passwords import read_password
 from etcd_cluster.ssh.identity_file import identity_keys
 from etcd_cluster.stack.other_stacks import _read_outputs_file
+from etcd_cluster.workflows.keys.undo_file import read_undo_file
 from tests.config.fixtures import CERTIFICATE, SHA256
 from tests.helpers.saved_forms import saved_forms
 from tests.helpers.sources import PROJECT, parse_file, source_files
@@ -33,7 +33,7 @@ OWN_FILES = {
     "etcd_cluster/etcd/options/names.py",
     "etcd_cluster/project/bundle/install.py",
     "etcd_cluster/cli/help.py",
-    "etcd_cluster/cli/preview.py",
+    "etcd_cluster/workflows/preview.py",
     "etcd_cluster/project/own_package.py",
     "etcd_cluster/cli/status/page.py",
     "etcd_cluster/hypervisors/console.py",

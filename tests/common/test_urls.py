@@ -9,7 +9,6 @@ from pydantic import create_model
 
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.advice.fixes import UP, fix_option
-from etcd_cluster.cli.report.anonymous import anonymize_text
 from etcd_cluster.common.urls import hide_url_secrets
 from etcd_cluster.config import partial
 from etcd_cluster.config.errors import InvalidConfigError, Violation, format_value
@@ -19,6 +18,7 @@ from etcd_cluster.local.downloads import DownloadError
 from etcd_cluster.local.progress import bounded_text
 from etcd_cluster.preflight.finding import error
 from etcd_cluster.review.changes import shown_text
+from etcd_cluster.workflows.report.anonymous import anonymize_text
 from tests.config.edits import DECLARED, EXAMPLES, PLAIN, with_values
 from tests.config.fixtures import FakeFiles
 

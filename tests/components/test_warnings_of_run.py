@@ -3,9 +3,8 @@
 import pulumi
 import pytest
 
-from etcd_cluster.cli.shared import diagnostics
 from etcd_cluster.components.engine import messages
-from etcd_cluster.stack import run_notes, run_warnings
+from etcd_cluster.stack import diagnostics, run_notes, run_warnings
 from etcd_cluster.stack.pulumi_run import PulumiRun
 
 

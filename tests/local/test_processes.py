@@ -16,7 +16,7 @@ STARTS += ("os.exec", "os.system", "os.spawn", "os.posix_spawn", "os.popen")
 IN_THE_FOREGROUND = {  # Pulumi never starts these commands
     "etcd_cluster/project/bundle/install.py": "pip and Pulumi print their progress",
     "etcd_cluster/project/bundle/wheels.py": "pip may ask for the password of an index",
-    "etcd_cluster/cli/etcdctl/binary.py": "etcdctl replaces this process, and may ask for a password",
+    "etcd_cluster/workflows/etcdctl/binary.py": "etcdctl replaces this process, and may ask for a password",
 }
 # As the polkit agent of virsh does.
 VIRSH = f"""#!{sys.executable}

@@ -7,12 +7,12 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from etcd_cluster.advice.fixes import AGAIN, Local, fix_option
-from etcd_cluster.cli.status.model import build_status
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.hypervisors import causes, live
 from etcd_cluster.observe.vms import without_stopped_vms
 from etcd_cluster.state.inspection import Inspection
 from etcd_cluster.state.vms import VmState
+from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.generated_observations import confirmed
 
 HEALTHY, ON_HOSTS = confirmed()

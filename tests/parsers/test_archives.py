@@ -12,11 +12,11 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.cli.restore.snapshot_file import SizeLimit, open_snapshot
 from etcd_cluster.components.artifacts.unpacking import unpacked_content
 from etcd_cluster.hypervisors.image_checks import parse_header
 from etcd_cluster.project.init.software import _version_in_archive
 from etcd_cluster.snapshot.contents import read_contents, read_leases
+from etcd_cluster.workflows.restore.snapshot_file import SizeLimit, open_snapshot
 from tests.parsers.archives import debian, gzipped, tar, zipped
 from tests.parsers.databases import PAGE_SIZE, database, with_meta_hashes
 from tests.parsers.mutations import assert_no_traceback

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.cli.etcdctl.binary import _etcdctl_in
+from etcd_cluster.workflows.etcdctl.binary import _etcdctl_in
 from tests.parsers.archives import gzipped, tar
 from tests.parsers.mutations import assert_no_traceback
 

@@ -1,11 +1,11 @@
 """What is shown and planned while links between members are broken. m1 is the leader."""
 
-from etcd_cluster.cli.status.model import build_status
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.planner import plan
 from etcd_cluster.plan.steps import UpdateFirewall, WaitHealthy
 from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.observed import BrokenLink
+from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.observations import changed, kinds, with_settings, words
 

@@ -10,10 +10,10 @@ import pytest
 
 from etcd_cluster.advice.errors import ScriptError
 from etcd_cluster.advice.faults import SENTENCES, Fault, reported_fault
-from etcd_cluster.cli.restore import script_errors
 from etcd_cluster.shell import library
 from etcd_cluster.ssh.script import FOLDER
 from etcd_cluster.ssh.session import ERROR_LENGTH, error_text
+from etcd_cluster.workflows.restore import script_errors
 from tests.helpers.directory import Place
 
 SCRIPTS = "".join(library.script_text("for_commands", path) for path in sorted(FOLDER.rglob("*.sh")))

@@ -8,11 +8,11 @@ import asyncssh
 import pytest
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
-from etcd_cluster.cli.members.vacate import uninstall_etcd
 from etcd_cluster.ssh.attempts import Attempts
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import DesiredLimits, DesiredMember, SshAccess
+from etcd_cluster.workflows.members.vacate import uninstall_etcd
 from tests.helpers.desired_states import desired
 from tests.helpers.ssh_shell import serve
 from tests.ssh.servers import HOST, LOOPBACK, USER, private, public

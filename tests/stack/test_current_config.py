@@ -9,13 +9,13 @@ import pytest
 
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.cli.backups import last_backup
-from etcd_cluster.cli.members.leave import leave_cluster
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.stack import current_config, export
 from etcd_cluster.stack.current_config import parse_spec
 from etcd_cluster.stack.logins import configured_login
 from etcd_cluster.stack.roster import read_member_roster, read_roster, with_configuration
 from etcd_cluster.state.desired import Desired, DesiredMember, SshAccess
+from etcd_cluster.workflows.members.leave import leave_cluster
 from tests.components.stacks import RELEASE, existing, host_key
 from tests.helpers.runs import run
 from tests.helpers.world import world

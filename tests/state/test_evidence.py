@@ -7,7 +7,6 @@ from itertools import product
 import pytest
 
 from etcd_cluster.advice.errors import NotHealthyError
-from etcd_cluster.cli.status.model import build_status
 from etcd_cluster.cli.status.table import status_table
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.bridge.probe import ProbeResult, review_run
@@ -23,6 +22,7 @@ from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.inspection import Inspection
 from etcd_cluster.state.journal import evidence
 from etcd_cluster.state.observed import Observation, Unit
+from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.desired_states import desired
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.observations import BARE, changed, with_settings

@@ -2,10 +2,10 @@
 
 import pytest
 
-from etcd_cluster.cli.status.model import build_status
 from etcd_cluster.cli.status.table import status_table
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.state.desired import DesiredPreflight
+from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.observations import changed
 from tests.helpers.symptoms import crashed, with_status

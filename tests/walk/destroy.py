@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from functools import partial
 from unittest.mock import patch
 
-from etcd_cluster.cli.backups.last_backup import WAIVER
 from etcd_cluster.version import VERSION
+from etcd_cluster.workflows.destroy.last_backup import WAIVER
 from tests.walk.engine import Task, operation, side_by_side
 from tests.walk.etcd import settle
 from tests.walk.hosts import Run

@@ -14,7 +14,6 @@ import pytest
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.apply.interrupt import Interrupts
-from etcd_cluster.cli.status.model import ClusterStatus, with_edits
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.observe.client_hosts.parse import parse_client_host
@@ -24,6 +23,7 @@ from etcd_cluster.snapshot.contents import SnapshotContents
 from etcd_cluster.stack.pulumi_run import PLUGIN, PulumiRun, current_run
 from etcd_cluster.state.accounts import Accounts
 from etcd_cluster.state.health import health_issues
+from etcd_cluster.workflows.status.model import ClusterStatus, with_edits
 from tests.walk.hosts import Connections, Run
 from tests.walk.layout import check_status
 from tests.walk.preflight import run_preflight
@@ -113,18 +113,18 @@ STAND_INS = {
     "etcd_cluster.components.bridge.probe:preview": _preview,
     "etcd_cluster.apply.members.departures:Connections": _connections,
     "etcd_cluster.apply.members.departures:run_preflight": lambda *arguments: run_preflight(runs[-1], *arguments),
-    "etcd_cluster.cli.members.vacate:Connections": _connections,
+    "etcd_cluster.workflows.members.vacate:Connections": _connections,
     "etcd_cluster.cli.shared.verdict:Connections": _connections,
     "etcd_cluster.components.bridge.probe:Connections": _connections,
     "etcd_cluster.cli.shared.on_hosts:Connections": _connections,
     "etcd_cluster.cli.restore.command:Connections": _connections,
-    "etcd_cluster.cli.restore.prepare:read_on_host": _contents,
+    "etcd_cluster.workflows.restore.prepare:read_on_host": _contents,
     "etcd_cluster.stack.export:export_stack": lambda *_, **__: runs[-1].world.stack.exported(),
     "etcd_cluster.stack.current_config:read_without_secrets": lambda *_, **__: written(runs[-1].world.configuration),
     "etcd_cluster.components.stack.neighbours:own_name": lambda: STACK,
     "etcd_cluster.components.engine.messages:RefusedRunError": lambda refusal: refusal,
     "etcd_cluster.cli.preflight.checks:run_preflight": _passed_preflight,
-    "etcd_cluster.cli.report.command:_pulumi_output": lambda *_: "",
+    "etcd_cluster.workflows.report.sections:_pulumi_output": lambda *_: "",
     "psutil:Process": lambda: SimpleNamespace(parents=lambda: _parents),
     "asyncssh:connect": _no_connection,
     "etcd_cluster.stack.renamed:read_stack_names": list,

@@ -3,8 +3,8 @@
 import re
 from functools import cache
 
-from etcd_cluster.cli.status.model import ClusterStatus
 from etcd_cluster.cli.status.table import status_notes, status_table
+from etcd_cluster.workflows.status.model import ClusterStatus
 from tests.helpers.layout_rules import check_layout
 
 SECONDS = re.compile(r"^ *\d+\.\ds  ", re.MULTILINE)  # before each progress message

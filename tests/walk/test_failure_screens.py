@@ -67,7 +67,7 @@ def test_each_kind_of_error_is_printed_in_the_same_order(kind, monkeypatch: pyte
     async def fail(*_: object, **__: object) -> None:
         raise error
 
-    monkeypatch.setattr("etcd_cluster.cli.converge.command.converge", fail)
+    monkeypatch.setattr("etcd_cluster.workflows.rollout.converge", fail)
     screen = last_message(world, monkeypatch)
     parts = re.findall("|".join(ORDER), screen.replace("pulumi up --stack", ""))
     assert parts == [part for part in ORDER if part in parts]
@@ -109,7 +109,7 @@ def test_status_is_suggested_only_for_a_member_whose_cause_is_not_printed(monkey
         async def fail(*_: object, issue: HealthIssue = error, **__: object) -> None:
             raise not_healthy_error("it is down", (issue,))
 
-        monkeypatch.setattr("etcd_cluster.cli.converge.command.converge", fail)
+        monkeypatch.setattr("etcd_cluster.workflows.rollout.converge", fail)
         assert last_message(world, monkeypatch).endswith("etcd-cluster status --stack s\n") == is_suggested
 
 

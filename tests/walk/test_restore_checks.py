@@ -5,10 +5,10 @@ import asyncio
 import pytest
 
 from etcd_cluster.advice import fixes
-from etcd_cluster.cli.restore import prepare
 from etcd_cluster.common.units import MIB
 from etcd_cluster.plan.restore.quota import larger_quota_actions
 from etcd_cluster.snapshot.contents import SnapshotContents
+from etcd_cluster.workflows.restore import prepare
 from tests.helpers.desired_states import desired
 from tests.walk import observed
 from tests.walk.commands import UP, command

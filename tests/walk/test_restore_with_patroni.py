@@ -5,8 +5,8 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from etcd_cluster.cli.restore import prepare
 from etcd_cluster.state.restores import SnapshotClients
+from etcd_cluster.workflows.restore import prepare
 from tests.helpers.wrapping import one_line
 from tests.walk import stack
 from tests.walk.commands import KILLED, command

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from etcd_cluster.cli.members import guard, shutdown
+from etcd_cluster.workflows.members import guard, shutdown
 from tests.helpers.bounds import KILL_STEP, bound
 from tests.walk.commands import KILLED, UP, command
 from tests.walk.etcd import settle

@@ -88,7 +88,7 @@ CASES = {
     "a destroy deletes data after on_leave was reverted": Case(
         events.pulumi_destroy,
         8,
-        {"cli.members.vacate.may_delete_data": lambda _: True},
+        {"workflows.members.vacate.may_delete_data": lambda _: True},
         "law 3: the only copy",
     ),
     "a destroy stops a half-adopted cluster": Case(
@@ -100,7 +100,7 @@ CASES = {
     "a destroy continues without the recovery page": Case(
         events.pulumi_destroy,
         7,
-        {"cli.backups.last_backup._is_waived": lambda: True},
+        {"workflows.destroy.last_backup._is_waived": lambda: True},
         "law 3: the destroy continues",
     ),
     "an unfinished destroy is not recognized": Case(
@@ -121,7 +121,7 @@ CASES = {
     "a restore ignores --from while another one is unfinished": Case(
         partial(typed_after, events.a_restore_is_killed, "restore"),
         0,
-        {"cli.restore.command.refuse_other_request": nothing},
+        {"workflows.restore.start.refuse_other_request": nothing},
         "law 2: the restore from",
     ),
     "a host is rebooted with force-new-cluster": Case(

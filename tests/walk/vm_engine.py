@@ -16,12 +16,12 @@ from unittest.mock import patch
 
 from etcd_cluster.advice.errors import NotHealthyError, OperationError, RefusalError
 from etcd_cluster.advice.fixes import AGAIN, Pulumi, fix_option
-from etcd_cluster.cli.members import guard
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.bridge import probe
 from etcd_cluster.observe.wait import wait_until
 from etcd_cluster.review.review import Review
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.workflows.members import guard
 from tests.walk.engine import Task, Up, operation
 from tests.walk.etcd import settle
 from tests.walk.hosts import Run

@@ -3,10 +3,6 @@
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
-from pydantic import ValidationError
-
-from etcd_cluster.cli.backups.program import program_error, run_program
-from etcd_cluster.cli.backups.store import observe_with_backups
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,
     Scope,
@@ -16,10 +12,10 @@ from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.text_layout import wrap_text
 from etcd_cluster.common.units import duration_text
-from etcd_cluster.local.progress import print_progress
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.backups.reports import SHORT_ID_LENGTH, Drill
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.workflows.backups.drill import run_drill
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -35,16 +31,9 @@ class DrillOptions(CommandOptions):
         parser.add_argument("backup", nargs="?", default="", metavar="ID", help=text)
 
 
-async def run_drill(options: DrillOptions, desired: Desired, hosts: Hosts) -> Answer:
+async def _show_drill(options: DrillOptions, desired: Desired, hosts: Hosts) -> Answer:
     """Test-restore a backup on one host, and return the result with the script's exit code."""
-    _, names = await observe_with_backups(desired, hosts)
-    name = names[0]
-    print_progress(f"{name} restores a backup in a sandbox")
-    result = await run_program(name, "drill", hosts, options.backup)
-    try:
-        drill = Drill.model_validate_json(result.output)
-    except ValidationError:
-        raise program_error(f"{name}: no backup was tested", result) from None
+    name, drill, result = await run_drill(options.backup, desired, hosts)
     return Answer(
         result.output if options.json else wrap_text(_drill_text(drill, name)), result.code
     )
@@ -69,5 +58,5 @@ COMMAND = Subcommand(
     example="4f0c21ab --stack production",
     changes=Scope.BACKUPS,
     options=DrillOptions,
-    action=OnHosts(run_drill),
+    action=OnHosts(_show_drill),
 )

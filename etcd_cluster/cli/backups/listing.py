@@ -5,23 +5,27 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime
 from typing import Any
 
-from etcd_cluster.cli.backups.store import is_store_read_only, observe_with_backups, stored_backups
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,
     Scope,
     Subcommand,
 )
 from etcd_cluster.cli.shared.on_hosts import OnHosts
-from etcd_cluster.cli.shared.tables import draw_table
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.invocation import command_line
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.common.units import duration_text, size_text
+from etcd_cluster.local.tables import draw_table
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.backups.history import split_backups
 from etcd_cluster.state.backups.reports import SHORT_ID_LENGTH, Backup, Drill
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
+from etcd_cluster.workflows.backups.store import (
+    is_store_read_only,
+    observe_with_backups,
+    stored_backups,
+)
 
 COLUMNS = ("backup", "age", "time (UTC)", "size", "revision", "member", "etcd", "last drill")
 DELETE_OTHERS = with_commands(

@@ -7,13 +7,6 @@ from dataclasses import dataclass
 from itertools import islice, takewhile
 
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.cli.etcdctl.binary import exec_etcdctl, find_etcdctl, read_etcdctl
-from etcd_cluster.cli.etcdctl.one_member import (
-    READ_STATUSES,
-    most_current_member,
-    needs_one_member,
-    one_member_note,
-)
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,
     Scope,
@@ -29,6 +22,13 @@ from etcd_cluster.stack import export
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, KEY
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.workflows.etcdctl.binary import exec_etcdctl, find_etcdctl, read_etcdctl
+from etcd_cluster.workflows.etcdctl.one_member import (
+    READ_STATUSES,
+    most_current_member,
+    needs_one_member,
+    one_member_note,
+)
 
 STACK = StackOption(allows_stdin=False)  # the standard input belongs to etcdctl
 FILES = {"cacert": CA, "cert": CERTIFICATE, "key": KEY}  # by the name of etcdctl's flag

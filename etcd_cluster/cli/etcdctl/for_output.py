@@ -4,13 +4,13 @@ import os
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
-from etcd_cluster.cli.etcdctl.binary import exec_etcdctl, find_etcdctl
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,
     Scope,
     Subcommand,
 )
 from etcd_cluster.common.command import Answer, CommandOptions
+from etcd_cluster.workflows.etcdctl.binary import exec_etcdctl, find_etcdctl
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -2,9 +2,7 @@
 
 import json
 
-from etcd_cluster.cli.keys.comparison import compare_keys, summary_table
 from etcd_cluster.cli.keys.options import KeyOptions
-from etcd_cluster.cli.keys.source import open_source
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,
     Scope,
@@ -19,6 +17,8 @@ from etcd_cluster.keys.summary import differing
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.keys import SAMPLE_LINES, more_lines, printable_key
+from etcd_cluster.workflows.keys.comparison import compare_keys, summary_table
+from etcd_cluster.workflows.keys.source import open_source
 
 
 async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answer:

@@ -4,24 +4,29 @@ import asyncio
 import sys
 from contextlib import suppress
 
-from etcd_cluster.cli.keys.source import kept_open
-from etcd_cluster.cli.shared.consent import Question, ask_for_consent
+from etcd_cluster.cli.shared.consent import ask_for_consent
+from etcd_cluster.common.command import Question
 from etcd_cluster.common.text_layout import escape_controls
 from etcd_cluster.ssh.interface import Session
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.workflows.keys.source import kept_open
 
 
-async def confirm(proposal: str, desired: Desired, session: Session, *, yes: bool) -> None:
-    """Print the proposal and, unless `yes` is set, ask. Raise StoppedError if the user declines."""
+async def confirm(desired: Desired, proposal: str, session: Session, *, yes: bool) -> bool:
+    """Print the proposal, ask unless `yes` is set, and return whether it has asked.
+
+    Raise StoppedError if the user declines.
+    """
     sys.stderr.write(f"\n{escape_controls(proposal)}\n\n")
     if yes:
-        return
+        return False
     stack = desired.stack.rpartition("/")[2]
     sys.stderr.write(f"Type the name of the stack ({stack}) to continue: ")
     sys.stderr.flush()
     async with kept_open(session):
         await _wait_for_input()
     ask_for_consent([Question("", (stack,))])
+    return True
 
 
 async def _wait_for_input() -> None:

@@ -5,7 +5,6 @@ from functools import partial
 
 from etcd_cluster.advice.fixes import Command, fix_option
 from etcd_cluster.cli.maintenance.options import ChosenMembersOptions
-from etcd_cluster.cli.maintenance.space import shrink_databases
 from etcd_cluster.cli.plan import show_steps
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,
@@ -19,6 +18,7 @@ from etcd_cluster.plan.maintenance.planner import plan_defrag
 from etcd_cluster.plan.steps import Step
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.workflows.maintenance.space import shrink_databases
 
 
 async def defragment_members(

@@ -5,11 +5,10 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from etcd_cluster.advice.errors import RefusalError, ScriptError, UnreachableError
+from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import AGAIN, UP, ByHand, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.cli.maintenance.options import MaintenanceOptions
-from etcd_cluster.cli.maintenance.space import SpaceResult, shrink_databases
 from etcd_cluster.cli.plan import show_steps
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,
@@ -19,19 +18,18 @@ from etcd_cluster.cli.shared.declaration import (
 )
 from etcd_cluster.cli.shared.interruption import InterruptionOptions
 from etcd_cluster.cli.shared.on_hosts import OnHosts
-from etcd_cluster.cli.shared.tables import draw_table
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.text_layout import wrap_text
 from etcd_cluster.common.units import size_text
-from etcd_cluster.local.progress import print_progress
-from etcd_cluster.observe.usage import Usage, read_usage
+from etcd_cluster.local.tables import draw_table
+from etcd_cluster.observe.usage import Usage
 from etcd_cluster.plan.maintenance.planner import plan_free_space
 from etcd_cluster.plan.refusals import raise_quota_action
 from etcd_cluster.plan.steps import Step
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.state.observed import Observation
 from etcd_cluster.state.space import NEAR_QUOTA, database_sizes
+from etcd_cluster.workflows.maintenance.space import SpaceResult, shrink_databases, try_read_usage
 
 ROWS = 10  # the number of prefixes in the table. The JSON lists all of them
 DELETE_KEYS = ByHand(task="delete_keys", words="delete keys that you do not need")
@@ -50,7 +48,7 @@ async def free_space(options: FreeSpaceOptions, desired: Desired, hosts: Hosts) 
     if options.dry_run:
         return await show_steps(planner, options, desired, hosts)
     result = await shrink_databases(planner, done, desired.names, desired, hosts)
-    usage = await _try_read_usage(result.observation, desired, hosts)
+    usage = await try_read_usage(result.observation, desired, hosts)
     code = RefusalError.exit_code if result.has_alarm else 0
     if options.json:
         return Answer(json.dumps(_result_json(result, usage), indent=2), code)
@@ -58,17 +56,6 @@ async def free_space(options: FreeSpaceOptions, desired: Desired, hosts: Hosts) 
     if usage and usage.shares:
         parts.append(_usage_table(usage))
     return Answer("\n\n".join([*parts, _conclusion(result)]), code)
-
-
-async def _try_read_usage(observation: Observation, desired: Desired, hosts: Hosts) -> Usage | None:
-    """Return which etcd keys fill the database, preferably read on a follower, or None on error."""
-    name = min(observation.hosts, key=lambda host: host.is_leader).name
-    print_progress(f"reading which keys fill the database of {name}")
-    try:
-        return await read_usage(name, desired.member(name).loopback_client_url, hosts)
-    except (ScriptError, UnreachableError) as error:
-        print_progress(f"the keys were not read: {error}")
-        return None
 
 
 def _result_json(result: SpaceResult, usage: Usage | None) -> dict[str, Any]:

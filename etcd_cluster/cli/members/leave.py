@@ -1,9 +1,6 @@
 """`leave`: removes a member from a running cluster."""
 
-from etcd_cluster.advice.errors import DeniedError, ScriptError
-from etcd_cluster.advice.fixes import UP, FixOption
-from etcd_cluster.apply.reconcile import follow_plan
-from etcd_cluster.cli.members.machine import OnMachine, not_stopped_text
+from etcd_cluster.cli.members.machine import OnMachine
 from etcd_cluster.cli.shared.declaration import (
     NO_RESULT,
     CommandGroup,
@@ -12,65 +9,17 @@ from etcd_cluster.cli.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.common.command import Answer
-from etcd_cluster.common.copies import copy_with
-from etcd_cluster.local.progress import print_progress
-from etcd_cluster.observe.cluster import observe
-from etcd_cluster.plan.client_hosts.order import with_endpoint_steps
-from etcd_cluster.plan.members.leave import can_skip_leave, why_nothing_to_leave
-from etcd_cluster.plan.planner import plan_early_leave
-from etcd_cluster.plan.steps import Plan, Refusal
 from etcd_cluster.ssh.interface import Hosts
-from etcd_cluster.ssh.script import LOCKED
-from etcd_cluster.state.client_hosts.hosts import with_only_endpoints
-from etcd_cluster.state.desired import Desired, DesiredMember
-from etcd_cluster.state.member_fixes import set_back_action
-from etcd_cluster.state.member_notes import NO_NOTES, MemberNotes
-from etcd_cluster.state.observed import Observation
-
-
-async def leave_cluster(
-    name: str, desired: Desired, hosts: Hosts, notes: MemberNotes = NO_NOTES
-) -> None:
-    """Remove the member from etcd, even if its host is unreachable, or raise RefusalError."""
-
-    def plan_steps(observation: Observation, desired: Desired) -> Plan | Refusal:
-        return with_endpoint_steps(
-            plan_early_leave(observation, desired, name, notes), observation, desired
-        )
-
-    try:
-        observation = await follow_plan(plan_steps, with_only_endpoints(desired), hosts)
-    except ScriptError as error:
-        if error.script != "archive_data" or error.code == LOCKED:
-            raise
-        # etcd can no longer use this data. If the host is removed too, `vacate` lists what remains.
-        print_progress(
-            f"{name} has left the cluster, but its data was not archived: {error.reason}"
-        )
-        return
-    except DeniedError as error:
-        # Pulumi installs a certificate for root only after this command.
-        fix = [_after_revert(one, desired.target(name)) for one in error.fix]
-        raise DeniedError(error.problem, *fix) from None
-    print_progress(why_nothing_to_leave(observation, desired, name))
-    if name in observation.why_unreachable:
-        print_progress(not_stopped_text(name, observation))
-
-
-def _after_revert(option: FixOption, member: DesiredMember) -> FixOption:
-    if UP not in option.actions:
-        return option
-    note = f"Change {member.name} again after that run. {option.note}"
-    return copy_with(option, actions=(set_back_action(member), *option.actions), note=note)
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.member_notes import MemberNotes
+from etcd_cluster.workflows.members.leave import leave_before_rollout, leave_cluster
 
 
 async def _leave(
     options: MemberOptions, desired: Desired, hosts: Hosts, notes: MemberNotes
 ) -> Answer:
-    name = options.member
-    is_typed = bool(options.stack)  # run by hand, so no rollout follows
-    if is_typed or not can_skip_leave(await observe(desired, hosts), desired, name, notes):
-        await leave_cluster(name, desired, hosts, notes)
+    leave = leave_cluster if options.stack else leave_before_rollout  # typed: no rollout follows
+    await leave(options.member, desired, hosts, notes)
     return NO_RESULT
 
 

@@ -3,12 +3,11 @@
 import asyncio
 import sys
 from argparse import ArgumentParser
-from collections.abc import Sequence
 from dataclasses import dataclass
 
-from pydantic import SecretStr, ValidationError
+from pydantic import ValidationError
 
-from etcd_cluster.advice.errors import InvalidInputError, OperationError
+from etcd_cluster.advice.errors import InvalidInputError
 from etcd_cluster.cli.shared.declaration import (
     NO_RESULT,
     CommandGroup,
@@ -17,50 +16,11 @@ from etcd_cluster.cli.shared.declaration import (
 )
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.invocation import quoted_pulumi
-from etcd_cluster.common.record import Record
-from etcd_cluster.common.text_layout import escape_controls
 from etcd_cluster.local.terminal import is_terminal
-from etcd_cluster.ssh.connections import ATTEMPTS, Connections
-from etcd_cluster.ssh.library import asyncssh
-from etcd_cluster.ssh.script import BEGUN, Script
-from etcd_cluster.state.desired import DesiredLimits, DesiredMember
-
-BEGIN = f"echo '{BEGUN.strip()}' >&2\n"
-
-
-class RelayRequest(Record):
-    """The request on stdin: a script for a root shell, or a file. Stacks record these fields."""
-
-    member: DesiredMember
-    patience: float
-    shell_input: SecretStr = SecretStr("")
-    is_shown: bool = False  # print the script's standard error even if it succeeds
-    file: str = ""
-    remote_path: str = ""  # relative to the user's home directory
-
-
-class RelayConnections(Connections):
-    """SSH connections for work that the Pulumi program watches (components/members/deadline.py)."""
-
-    async def install(self, name: str, arguments: Sequence[str], shell_input: str) -> str:
-        """Run `shell_input` in a root shell on the host, and return its standard error."""
-        async with self._connection_to(name) as connection:
-            process = await self._shells[name].feed(connection, BEGIN + shell_input, arguments)
-            process.stdin.write_eof()
-            result = await process.wait()
-        _, begun, errors = str(result.stderr).partition(BEGUN)
-        if result.exit_status != 0 or not begun:
-            raise await self._script_error(name, Script("install"), result, str(result.stdout))
-        return errors
-
-    async def upload(self, name: str, file: str, remote_path: str) -> None:
-        """Copy the file to the host with SFTP, as the SSH user."""
-        async with self._connection_to(name) as connection:
-            try:
-                async with connection.start_sftp_client() as sftp:
-                    await sftp.put(file, remote_path, follow_symlinks=True, sparse=False)
-            except (asyncssh.SFTPError, asyncssh.ChannelOpenError, OSError) as error:
-                raise OperationError(f"{name}: the upload of {file} failed: {error}") from None
+from etcd_cluster.workflows.members.relay import (
+    RelayRequest,
+    relay_request,
+)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -83,21 +43,8 @@ def relay(options: RelayOptions, _stdin: str) -> Answer:
         raise InvalidInputError(
             f"standard input has no valid request. Run {quoted_pulumi('up')}"
         ) from None
-    asyncio.run(_relay(request, options.arguments))
+    asyncio.run(relay_request(request, options.arguments))
     return NO_RESULT
-
-
-async def _relay(request: RelayRequest, arguments: Sequence[str]) -> None:
-    name = request.member.name
-    # The host has passed the preflight, so a single attempt may use the whole timeout.
-    limits = DesiredLimits(connect=request.patience, observe=ATTEMPTS * request.patience)
-    async with RelayConnections((request.member,), limits) as hosts:
-        if request.file:
-            await hosts.upload(name, request.file, request.remote_path)
-            return
-        errors = await hosts.install(name, arguments, request.shell_input.get_secret_value())
-        if request.is_shown:
-            sys.stderr.write(escape_controls(errors))
 
 
 COMMAND = Subcommand(

@@ -2,12 +2,12 @@
 
 from collections.abc import Collection, Iterable
 
-from etcd_cluster.cli.shared.diagnostics import warn
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.preflight.finding import Finding, finding_text, group_by_fix, problem_lines
 from etcd_cluster.preflight.run import findings_json, results_without_waiting, run_preflight
 from etcd_cluster.stack import local_notes
 from etcd_cluster.stack.cache import SharedResult
+from etcd_cluster.stack.diagnostics import warn
 from etcd_cluster.stack.lock import lock_name
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.desired import Desired

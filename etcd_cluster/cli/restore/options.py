@@ -1,11 +1,11 @@
-"""The options of `restore`, shared by the modules of this folder."""
+"""The options of `restore`."""
 
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
 from etcd_cluster.common.command import CommandOptions
+from etcd_cluster.workflows.restore.request import RestoreRequest
 
-LATEST = "latest"  # the newest backup
 SWITCHES = {
     "--yes": "do not ask for confirmation",
     "--again": "restore even if the cluster was restored from this snapshot before",
@@ -27,17 +27,8 @@ SWITCHES = {
 
 
 @dataclass(frozen=True, kw_only=True)
-class RestoreOptions(CommandOptions):
+class RestoreOptions(RestoreRequest, CommandOptions):
     """The options of `restore`."""
-
-    typed_source: str | None
-    lost: tuple[str, ...]
-    again: bool
-    disable_auth: bool
-    no_checksum: bool
-    as_configured: bool
-    skip_patroni_check: bool
-    abort: bool
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
@@ -59,16 +50,6 @@ class RestoreOptions(CommandOptions):
         )
         for switch, text in SWITCHES.items():
             parser.add_argument(switch, action="store_true", help=text)
-
-    @property
-    def source(self) -> str:
-        """The value of --from, or its default."""
-        return LATEST if self.typed_source is None else self.typed_source
-
-    @property
-    def chooses_snapshot(self) -> bool:
-        """Whether an option says which snapshot is restored, or how."""
-        return self.typed_source is not None or self.again or self.disable_auth or self.no_checksum
 
     @property
     def has_consent(self) -> bool:

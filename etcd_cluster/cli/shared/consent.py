@@ -2,19 +2,11 @@
 
 import os
 import sys
-from collections.abc import Iterable, Sequence
-from typing import NamedTuple
+from collections.abc import Iterable
 
 from etcd_cluster.advice.errors import RefusalError, StoppedError
 from etcd_cluster.advice.fixes import Again, fix_option
-
-
-class Question(NamedTuple):
-    """A confirmation prompt, and the names that the user must type."""
-
-    text: str
-    expected: Sequence[str]
-    piped: Sequence[str] = ()  # the answer piped in by scripts written before release 0.5.0
+from etcd_cluster.common.command import Question
 
 
 def no_terminal_refusal() -> RefusalError:

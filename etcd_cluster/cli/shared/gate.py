@@ -69,7 +69,7 @@ class Gate:
             return
         self._refuse_during_destroy(desired)
         if command.is_destroy_step and not command.changes_cluster and current_run().is_destroy:
-            from etcd_cluster.cli.shared import destroy_checks  # noqa: PLC0415  slow to import
+            from etcd_cluster.workflows.destroy import checks as destroy_checks  # noqa: PLC0415  slow to import
 
             await destroy_checks.check_stack(desired)
         checked = desired

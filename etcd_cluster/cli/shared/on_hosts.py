@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from typing import Generic
 
 from etcd_cluster.cli.shared.declaration import NO_RESULT, MemberOptions, Options
-from etcd_cluster.cli.shared.diagnostics import show_step
 from etcd_cluster.cli.shared.gate import Gate
 from etcd_cluster.cli.shared.inputs import read_input
 from etcd_cluster.common.command import Answer, CommandOptions
@@ -16,6 +15,7 @@ from etcd_cluster.common.invocation import SUBJECT
 from etcd_cluster.local.progress import STEP_DISPLAYS, print_progress
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.interface import Hosts
+from etcd_cluster.stack.diagnostics import show_step
 from etcd_cluster.stack.lock import run_signature
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.renamed import with_current_stack

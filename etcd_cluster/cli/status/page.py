@@ -6,10 +6,10 @@ from pathlib import Path
 from string import Template
 
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.cli.status.model import ClusterStatus
 from etcd_cluster.cli.status.table import COLUMNS, member_row, status_notes
 from etcd_cluster.common.invocation import PROGRAM
 from etcd_cluster.version import VERSION
+from etcd_cluster.workflows.status.model import ClusterStatus
 
 TEMPLATE = Path(__file__).with_name("page.html")
 GOOD = "Every member is healthy and matches the configuration."

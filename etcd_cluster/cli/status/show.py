@@ -2,9 +2,7 @@
 
 import asyncio
 
-from etcd_cluster.cli.shared.edits import read_edits
 from etcd_cluster.cli.shared.on_hosts import OnHosts
-from etcd_cluster.cli.status.model import read_status, with_edits
 from etcd_cluster.cli.status.options import StatusOptions
 from etcd_cluster.cli.status.page import write_page
 from etcd_cluster.cli.status.table import status_table, wide_table
@@ -13,6 +11,8 @@ from etcd_cluster.common.command import Answer
 from etcd_cluster.plan.findings.verdict import EXIT_NEEDS_ATTENTION
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.workflows.status.edits import read_edits
+from etcd_cluster.workflows.status.model import read_status, with_edits
 
 
 async def show_status(options: StatusOptions, desired: Desired, hosts: Hosts) -> Answer:

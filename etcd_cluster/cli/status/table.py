@@ -4,16 +4,16 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 
 from etcd_cluster.advice.health_issue import with_evidence
-from etcd_cluster.cli.shared.edits import WaitingEdits
-from etcd_cluster.cli.shared.tables import draw_table, table_width
-from etcd_cluster.cli.status.accounts import authentication_notes
-from etcd_cluster.cli.status.model import HEALTHY, ClusterStatus, MemberStatus
 from etcd_cluster.common.names import group_by_text
 from etcd_cluster.common.text_layout import wrap_line, wrap_text
 from etcd_cluster.common.units import duration_text, size_text
+from etcd_cluster.local.tables import draw_table, table_width
 from etcd_cluster.plan.findings.refusals import is_reported
 from etcd_cluster.plan.preview.plan_text import NO_STEPS
 from etcd_cluster.plan.preview.preview import Preview
+from etcd_cluster.workflows.status.accounts import authentication_notes
+from etcd_cluster.workflows.status.edits import WaitingEdits
+from etcd_cluster.workflows.status.model import HEALTHY, ClusterStatus, MemberStatus
 
 COLUMNS = (
     "member",

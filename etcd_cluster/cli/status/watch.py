@@ -8,8 +8,6 @@ from contextlib import suppress
 from datetime import datetime
 
 from etcd_cluster.advice.errors import InvalidInputError, OperationError
-from etcd_cluster.cli.shared.edits import WaitingEdits, read_edits
-from etcd_cluster.cli.status.model import build_status, with_edits
 from etcd_cluster.cli.status.table import WIDTH, status_table, wide_table
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.common.copies import copy_with
@@ -22,6 +20,8 @@ from etcd_cluster.stack import export
 from etcd_cluster.state.client_hosts.hosts import all_logins
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
+from etcd_cluster.workflows.status.edits import WaitingEdits, read_edits
+from etcd_cluster.workflows.status.model import build_status, with_edits
 
 PAUSE = 2  # seconds between two observations
 # Seconds between the expensive checks: the files and journals on the hosts, and the stack.

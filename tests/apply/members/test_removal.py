@@ -7,8 +7,8 @@ import pytest
 from etcd_cluster.advice.errors import ScriptError
 from etcd_cluster.apply.converge import converge
 from etcd_cluster.apply.members import removal
-from etcd_cluster.cli.members.leave import leave_cluster
 from etcd_cluster.ssh.script import Script
+from etcd_cluster.workflows.members.leave import leave_cluster
 from tests.helpers.desired_states import desired
 from tests.helpers.runs import run
 from tests.helpers.world import World, world

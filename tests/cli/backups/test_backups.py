@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.advice.errors import OperationError, RefusalError, UnreachableError
-from etcd_cluster.cli.backups import store
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.ssh.connections import Connections
@@ -16,6 +15,7 @@ from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.backups.reports import HostBackups
 from etcd_cluster.state.backups.store_causes import CAUSES
 from etcd_cluster.state.observed import Observation
+from etcd_cluster.workflows.backups import store
 from tests.cli.backup_hosts import DRILL, ENDLESS, NEW, OLD, appears, connections, observed
 from tests.cli.calls import answer_on
 from tests.helpers.generated_observations import confirmed

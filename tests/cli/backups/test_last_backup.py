@@ -11,15 +11,14 @@ import pytest
 from pydantic import SecretStr
 
 from etcd_cluster.advice.errors import OperationError, RefusalError
-from etcd_cluster.cli.backups import last_backup
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.parse import parse
 from etcd_cluster.stack import recovery_files
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.state.backups.reports import HostBackups
 from etcd_cluster.state.observed import Observation, Unreachable
+from etcd_cluster.workflows.destroy import last_backup
 from tests.cli.backup_hosts import NEW, connections
-from tests.cli.calls import options_of
 from tests.components.stacks import RELEASE, RESTIC, existing
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.snapshots import DAMAGES, Damage, snapshot_file
@@ -56,9 +55,8 @@ def end(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[Path]]:
             return seen
 
         async def use() -> None:
-            options = options_of("last-backup", *(["--required"] if required else []))
             async with connections() as hosts:
-                await last_backup.save_last_backup(options, WANTED, hosts)
+                await last_backup.save_last_backup(WANTED, hosts, is_required=required)
 
         monkeypatch.setattr(last_backup, "observe", observe)
         asyncio.run(use())

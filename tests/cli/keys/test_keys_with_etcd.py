@@ -14,8 +14,7 @@ from typing import Any
 import pytest
 
 from etcd_cluster.advice.errors import OperationError, RefusalError
-from etcd_cluster.cli.keys import restore, undo
-from etcd_cluster.cli.keys import source as sources
+from etcd_cluster.cli.keys import restore
 from etcd_cluster.cli.keys.listing import list_keys
 from etcd_cluster.cli.shared.arguments import parse_arguments
 from etcd_cluster.common.command import Answer
@@ -23,6 +22,8 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.ssh.key_store import KeyStore
 from etcd_cluster.state.desired import DesiredPreflight
 from etcd_cluster.state.keys import KeyRange, KeyWrite
+from etcd_cluster.workflows.keys import source as sources
+from etcd_cluster.workflows.keys import undo
 from tests.etcd.cases import EACH_RELEASE, RELEASES
 from tests.etcd.releases import clean, release
 from tests.helpers.kubernetes_objects import ENCRYPTED, below, built_in, custom

@@ -5,17 +5,17 @@ import asyncio
 import pytest
 
 from etcd_cluster.advice.errors import NotHealthyError, OperationError, RefusalError
-from etcd_cluster.cli.members import guard
-from etcd_cluster.cli.members.guard import wait_for_member
-from etcd_cluster.cli.members.joining import join_cluster
-from etcd_cluster.cli.members.leave import leave_cluster
-from etcd_cluster.cli.members.shutdown import stop_member
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_notes import MemberNotes
 from etcd_cluster.state.observed import Observation
+from etcd_cluster.workflows.members import guard
+from etcd_cluster.workflows.members.guard import wait_for_member
+from etcd_cluster.workflows.members.join import join_cluster
+from etcd_cluster.workflows.members.leave import leave_cluster
+from etcd_cluster.workflows.members.shutdown import stop_member
 from tests.helpers.desired_states import desired, file_set
 from tests.helpers.observations import BARE, changed
 from tests.helpers.runs import run

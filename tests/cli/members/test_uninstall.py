@@ -7,13 +7,13 @@ import asyncssh
 import pytest
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
-from etcd_cluster.cli.members.vacate import uninstall_etcd
 from etcd_cluster.common.lines import values_by_word
 from etcd_cluster.shell import library
 from etcd_cluster.ssh.auth import failure_reason
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.uninstall import failed_parts_warnings
+from etcd_cluster.workflows.members.vacate import uninstall_etcd
 from tests.helpers.desired_states import desired
 from tests.helpers.directory import CLUSTER_FILES, Place
 

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.cli.report.anonymous import anonymize_text
-from etcd_cluster.cli.report.command import report_text
+from etcd_cluster.cli.report import report_text
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.accounts import READ, Accounts, ObservedAccounts, Permission
 from etcd_cluster.state.desired import DesiredUser
+from etcd_cluster.workflows.report.anonymous import anonymize_text
 from tests.cli.calls import answer_on
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.observations import changed
@@ -135,9 +135,10 @@ def test_status_and_plan_have_no_user_role_or_prefix(report, monkeypatch: pytest
         roles={"auditors": (Permission.for_prefix(READ, "/payroll/"),)},
     )
     observed = ObservedAccounts(through="m1", accounts=accounts, is_enabled=True)
-    commands = "etcd_cluster.cli"
     monkeypatch.setattr("etcd_cluster.observe.findings.read_accounts", lambda *_: asyncio.sleep(0, observed))
-    monkeypatch.setattr(f"{commands}.status.model.observe_with_clients", lambda *_: asyncio.sleep(0, confirmed()[0]))
+    monkeypatch.setattr(
+        "etcd_cluster.workflows.status.model.observe_with_clients", lambda *_: asyncio.sleep(0, confirmed()[0])
+    )
     text = report({"clients": None}, authentication=True, users=(DesiredUser(name="shop", write=("/acme/",)),))
     assert not [word for word in ("shop", "acme", "carol", "auditors", "payroll") if word in text]
     assert "the permission to read text-" in text
@@ -145,7 +146,7 @@ def test_status_and_plan_have_no_user_role_or_prefix(report, monkeypatch: pytest
 
 def test_the_status_quotes_no_key_from_the_journal_of_an_unhealthy_member(report, monkeypatch) -> None:
     seen = changed(confirmed()[0], "m2", status=None, journal='error: cannot apply: key "/payroll/1"')
-    monkeypatch.setattr("etcd_cluster.cli.report.command.observe_for_status", lambda *_: asyncio.sleep(0, seen))
+    monkeypatch.setattr("etcd_cluster.workflows.report.sections.observe_for_status", lambda *_: asyncio.sleep(0, seen))
     text = report({})
     assert "cannot apply" in text
     assert "payroll" not in text

@@ -13,9 +13,7 @@ import pytest
 from pydantic import SecretStr
 
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError, StoppedError
-from etcd_cluster.cli.restore import command, finish, patroni, prepare, sources
-from etcd_cluster.cli.restore.proposal import Proposal
-from etcd_cluster.cli.restore.sources import SnapshotSource
+from etcd_cluster.cli.restore import command
 from etcd_cluster.cli.shared import gate
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.restore.participants import participants
@@ -26,6 +24,9 @@ from etcd_cluster.state.accounts import READ, Accounts, Permission
 from etcd_cluster.state.backups.reports import HostBackups
 from etcd_cluster.state.observed import Observation, Unreachable
 from etcd_cluster.state.restores import Origin, RestoreRecord, SnapshotClients
+from etcd_cluster.workflows.restore import finish, patroni, prepare, sources, start
+from etcd_cluster.workflows.restore.proposal import Proposal
+from etcd_cluster.workflows.restore.sources import SnapshotSource
 from tests.cli.backup_hosts import ENDLESS, NEW, appears, connections
 from tests.cli.calls import options_of
 from tests.helpers.desired_states import with_last_run
@@ -69,7 +70,7 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
 
     monkeypatch.setattr(command, "_run_connected", connected)
     monkeypatch.setattr(prepare, "connected_clients", clients)
-    for module in (command, finish, gate):
+    for module in (start, finish, gate):
         monkeypatch.setattr(module, "observe", observe)
     for module in (prepare, finish):
         monkeypatch.setattr(module, "follow_plan", follow)
@@ -155,7 +156,7 @@ def test_a_member_with_capital_letters_can_be_lost_and_can_be_the_source(monkeyp
     seen, desired = confirmed()
     desired = copy_with(desired, members=(copy_with(desired.members[0], name="DB1"),))
     seen = Observation(hosts=(copy_with(seen.hosts[0], name="DB1"),))
-    monkeypatch.setattr(command, "observe", lambda *_: asyncio.sleep(0, seen))
+    monkeypatch.setattr(start, "observe", lambda *_: asyncio.sleep(0, seen))
     monkeypatch.setattr(gate.Gate, "enter", lambda *_: asyncio.sleep(0))  # the SSH server has no host DB1
     with pytest.raises(RefusalError, match="the hosts of DB1 answer, so they are not lost"):
         command.restore_cluster(options_of("restore", "--stack", "prod", "--lost", "DB1"), desired)
@@ -351,7 +352,7 @@ def test_a_host_that_lacks_a_part_of_the_installation_gets_it_first(
 ) -> None:
     known = {"backups": HostBackups(every=1), "clock": 43200, "missing": (missing,), "lacks_user": "user" in missing}
     seen = Observation(hosts=(copy_with(confirmed()[0].hosts[0], **known),))
-    monkeypatch.setattr(command, "observe", lambda *_: asyncio.sleep(0, seen))
+    monkeypatch.setattr(start, "observe", lambda *_: asyncio.sleep(0, seen))
     with pytest.raises(RefusalError, match=f"the host of m1 lacks {missing}. Only 'pulumi up' installs this"):
         answered("--yes")
     assert not (tmp_path / FILE).exists()

@@ -5,7 +5,8 @@ import io
 import pytest
 
 from etcd_cluster.advice.errors import StoppedError
-from etcd_cluster.cli.shared.consent import Question, ask_for_consent
+from etcd_cluster.cli.shared.consent import ask_for_consent
+from etcd_cluster.common.command import Question
 
 
 def answer(monkeypatch: pytest.MonkeyPatch, text: str, *, is_typed: bool) -> None:

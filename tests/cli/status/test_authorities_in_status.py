@@ -3,11 +3,11 @@
 import base64
 import json
 
-from etcd_cluster.cli.status.model import build_status
 from etcd_cluster.cli.status.table import status_table, wide_table
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe.inspection import parse_inspection
 from etcd_cluster.state.authorities import Rotation
+from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.forged import of_company, stranger
 from tests.helpers.generated_observations import confirmed
 

@@ -5,12 +5,12 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.cli.status.model import build_status
 from etcd_cluster.cli.status.table import wide_table
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe.parse import parse_host
 from etcd_cluster.state.backups.reports import HostBackups
 from etcd_cluster.state.observed import ObservedHost
+from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.desired_states import etcd
 from tests.helpers.directory import Place
 from tests.helpers.generated_observations import confirmed

@@ -10,7 +10,6 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.cli.shared.edits import edited_keys
 from etcd_cluster.cli.status import watch
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.parse import parse
@@ -21,6 +20,7 @@ from etcd_cluster.plan.findings import verdict
 from etcd_cluster.stack import current_config, export
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.recorded import SECRET, SIGNATURE, LastRun
+from etcd_cluster.workflows.status.edits import edited_keys
 from tests.components.stacks import RELEASE, S3, VIRTUAL, existing
 from tests.config.fixtures import changed
 from tests.helpers.desired_states import desired

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.cli.status.model import ClusterStatus, build_status
 from etcd_cluster.cli.status.page import BAD, GOOD, status_page, write_page
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.state.finding import ClusterFinding
+from etcd_cluster.workflows.status.model import ClusterStatus, build_status
 from tests.cli.inspections import INSPECTED
 from tests.helpers.generated_observations import confirmed
 

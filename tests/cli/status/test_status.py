@@ -8,7 +8,6 @@ import pytest
 
 from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.advice.fixes import Repair
-from etcd_cluster.cli.status.model import build_status
 from etcd_cluster.cli.status.table import status_table, wide_table
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.text_layout import wrap_text
@@ -18,6 +17,7 @@ from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.inspection import Inspection
 from etcd_cluster.state.observed import Entry, Observation, Unreachable
 from etcd_cluster.state.recorded import SECRET, SIGNATURE, exported_resources
+from etcd_cluster.workflows.status.model import build_status
 from tests.cli.inspections import INSPECTED
 from tests.helpers.desired_states import desired, etcd, file_set, with_last_run
 from tests.helpers.generated_observations import UNITS, confirmed

@@ -3,11 +3,11 @@
 import pytest
 
 from etcd_cluster.advice.fixes import UP, fix_option
-from etcd_cluster.cli.status.model import build_status
 from etcd_cluster.cli.status.table import wide_table
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe import inspection
 from etcd_cluster.state.accounts import UNLOCK, Accounts
+from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.desired_states import file_set
 from tests.helpers.users import ROLES, USERS, situation
 

@@ -12,13 +12,13 @@ from typing import Any
 import pytest
 
 from etcd_cluster.advice.errors import OperationError, RefusalError, ScriptError, UnreachableError
-from etcd_cluster.cli.members.relay import RelayConnections
 from etcd_cluster.project.init import survey
 from etcd_cluster.project.init.identities import candidate_keys
 from etcd_cluster.ssh import connections, script
 from etcd_cluster.ssh.library import asyncssh
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import DesiredLimits, DesiredMember, SshAccess
+from etcd_cluster.workflows.members.relay import RelayConnections
 from tests.engine.helpers.sshd import FAILLOCK, FAILLOCK_RECORD, PROXY, running_sshd
 from tests.ssh.servers import HOST, LOOPBACK, OTHER, USER, private, public
 

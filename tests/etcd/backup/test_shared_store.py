@@ -12,10 +12,10 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.cli.restore import sources
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.state.backups.reports import BACKUP_LIST, parse_host_backups
 from etcd_cluster.state.observed import Identity, Observation
+from etcd_cluster.workflows.restore import sources
 from tests.etcd.backup_host import WITHOUT_TLS
 from tests.etcd.cases import RELEASES
 from tests.etcd.real_store import RealStore

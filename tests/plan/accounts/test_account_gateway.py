@@ -2,11 +2,11 @@
 
 import pytest
 
-from etcd_cluster.cli.status.model import build_status
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.findings.findings import findings
 from etcd_cluster.plan.planner import plan
 from etcd_cluster.state.accounts import Accounts
+from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.desired_states import file_set
 from tests.helpers.users import ADMIN, CALICO, ROLES, USERS, situation
 

@@ -5,7 +5,6 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from etcd_cluster.cli.status.model import build_status
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe.past import parse_past
 from etcd_cluster.plan.findings.findings import findings
@@ -14,6 +13,7 @@ from etcd_cluster.plan.steps import EnableUnits, Refusal, RepairOwner
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.inspection import HostSetup, Inspection
 from etcd_cluster.state.observed import BrokenLink, Observation
+from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.desired_states import desired, with_last_run
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.observations import changed

@@ -5,12 +5,12 @@ import pytest
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
-from etcd_cluster.cli.members.leave import leave_cluster
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.members.leave import can_skip_leave, plan_leave, why_nothing_to_leave
 from etcd_cluster.plan.steps import ArchiveData, Refusal, RemoveMember
 from etcd_cluster.state.member_list import find_entry
 from etcd_cluster.state.observed import Observation, Unreachable
+from etcd_cluster.workflows.members.leave import leave_cluster
 from tests.helpers.desired_states import desired, etcd
 from tests.helpers.generated_observations import confirmed, situation
 from tests.helpers.observations import BARE, DOWN, changed, kinds, removed, without

@@ -1,9 +1,9 @@
 from etcd_cluster.advice.health_issue import HealthIssue
-from etcd_cluster.cli.members.guard import HealthBefore, awaited_issues
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.members.stop import can_stop, refuse_stop
 from etcd_cluster.state.member_notes import MemberNotes
 from etcd_cluster.state.observed import Unit
+from etcd_cluster.workflows.members.guard import HealthBefore, awaited_issues
 from tests.helpers.desired_states import desired
 from tests.helpers.generated_observations import UNITS, confirmed
 from tests.helpers.observations import BARE, changed, removed, well

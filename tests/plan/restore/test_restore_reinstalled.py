@@ -8,8 +8,6 @@ import pytest
 from etcd_cluster.advice.errors import ScriptError
 from etcd_cluster.advice.faults import Fault
 from etcd_cluster.advice.fixes import AGAIN, UP, Again, Command, CopyFile, FreeSpace, Mount, Pulumi, fix_option
-from etcd_cluster.cli.restore.result import restore_result
-from etcd_cluster.cli.restore.script_errors import with_fix
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.planner import refuse_foreign
@@ -20,6 +18,8 @@ from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import Desired, DesiredUser
 from etcd_cluster.state.observed import Observation, Unit, Unreachable
 from etcd_cluster.state.restores import Origin
+from etcd_cluster.workflows.restore.result import restore_result
+from etcd_cluster.workflows.restore.script_errors import with_fix
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.observations import changed
 

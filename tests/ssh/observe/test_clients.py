@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.cli.restore.clients import client_addresses, loopback_programs
 from etcd_cluster.observe.clients import client_sources
+from etcd_cluster.workflows.restore.clients import client_addresses, loopback_programs
 from tests.helpers.directory import Place
 
 PRINTED = """\

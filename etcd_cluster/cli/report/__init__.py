@@ -1,1 +1,0 @@
-"""The `report` command, which prints an anonymous bug report."""

@@ -1,0 +1,1 @@
+"""Creates, lists and tests backups, and transfers snapshots."""

@@ -1,0 +1,112 @@
+"""Finds the members that can access the backup store, and lists the backups in it."""
+
+from collections.abc import Mapping, Sequence
+
+from pydantic import ValidationError
+
+from etcd_cluster.advice.errors import OperationError, RefusalError, ScriptError, UnreachableError
+from etcd_cluster.advice.fixes import UP, ByHand, FixOption, fix_option
+from etcd_cluster.local.progress import print_progress
+from etcd_cluster.observe.cluster import observe
+from etcd_cluster.ssh.interface import Hosts
+from etcd_cluster.state.backups.reports import BACKUP_LIST, Backup, lines_by_cause
+from etcd_cluster.state.backups.store_causes import split_advice
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.observed import Observation, ObservedHost
+from etcd_cluster.state.unreachable import bring_back_option
+from etcd_cluster.workflows.backups.program import run_program
+
+
+def members_with_backups(observation: Observation) -> list[str]:
+    """Return the reachable members that make backups, with healthy followers before the leader."""
+
+    def rank(host: ObservedHost) -> tuple[bool, bool, bool, str]:
+        return not is_healthy_voter(host), is_corrupt(host), host.is_leader, host.name
+
+    return [host.name for host in sorted(observation.hosts, key=rank) if host.backups]
+
+
+async def observe_with_backups(desired: Desired, hosts: Hosts) -> tuple[Observation, list[str]]:
+    """Return an observation and the members that make backups. Raise OperationError if none do."""
+    observation = await observe(desired, hosts)
+    names = members_with_backups(observation)
+    if not names:
+        raise _no_backups_error(desired, observation)
+    return observation, names
+
+
+def is_store_read_only(observation: Observation) -> bool:
+    """Return whether `backup.read_only` is set on any reachable host."""
+    return any(host.backups and host.backups.read_only for host in observation.hosts)
+
+
+def is_corrupt(host: ObservedHost) -> bool:
+    """Return whether etcd reports a CORRUPT alarm for this member. Alarms use the decimal ID."""
+    if host.status is None:
+        return False
+    alarm = [f"memberID:{int(host.status.member_id, 16)}", "alarm:CORRUPT"]
+    return any(error.split() == alarm for error in host.status.errors)
+
+
+def is_healthy_voter(host: ObservedHost) -> bool:
+    """Return whether the member is a voter with quorum, and therefore has the latest writes."""
+    return host.status is not None and host.has_quorum and not host.status.learner
+
+
+def _no_backups_error(desired: Desired, observation: Observation) -> OperationError:
+    if not observation.hosts:
+        problem = f"no host of {desired.cluster} can be reached: {observation.unreachable_text}"
+        return OperationError(problem, bring_back_option(observation, desired))
+    configure = ByHand(
+        task="configure_backups", words="set etcd-cluster:backup in the configuration"
+    )
+    if not observation.unreachable:
+        return RefusalError(f"{desired.cluster} has no backups", fix_option(configure, UP))
+    return RefusalError(
+        f"no reachable host of {desired.cluster} makes backups. "
+        f"These hosts are unreachable: {observation.unreachable_text}",
+        fix_option(configure, UP, when="backups are not configured"),
+        bring_back_option(observation, desired),
+    )
+
+
+async def stored_backups(names: Sequence[str], hosts: Hosts, login: str = "") -> list[Backup]:
+    """Return all backups, newest first, from the first host in `names` that can read the store.
+
+    Raise OperationError if none can. If set, `login` replaces the hosts' store credentials.
+    """
+    problems: dict[str, str] = {}
+    for name in names:
+        try:
+            result = await run_program(name, "list", hosts, login=login)
+            if result.code == 0:
+                backups = _last_made_first(BACKUP_LIST.validate_json(result.output))
+                for line in lines_by_cause(problems):
+                    print_progress(line)
+                return backups
+            problems[name] = result.cause
+        except UnreachableError as error:
+            problem = "no access to the host" if error.refused else "the host is unreachable"
+            problems[name] = f"{problem}: {error.reason}"
+        except ScriptError as error:
+            problems[name] = error.detail
+        except ValidationError:
+            problems[name] = "bin/list printed no valid list"
+    raise _unreadable_store_error(problems)
+
+
+def _unreadable_store_error(problems: Mapping[str, str]) -> OperationError:
+    text = "no host can read the list of backups:\n"
+    fix_options: list[FixOption] = []
+    for line in lines_by_cause(problems):
+        problem, fix = split_advice(line)
+        text += f"{problem}\n"
+        fix_options += fix
+    return OperationError(text, *dict.fromkeys(fix_options))
+
+
+def _last_made_first(backups: list[Backup]) -> list[Backup]:
+    """Return the backups, most recent first. Release 0.2.0 lists them by revision instead."""
+    if all(backup.order for backup in backups):
+        return backups
+    return sorted(backups, key=lambda backup: backup.rank, reverse=True)

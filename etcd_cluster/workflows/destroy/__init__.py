@@ -1,0 +1,1 @@
+"""The checks and the last backup that come before `pulumi destroy` deletes anything."""

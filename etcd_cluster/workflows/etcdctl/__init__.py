@@ -1,0 +1,1 @@
+"""Finds etcdctl, and chooses the member that it connects to."""

@@ -1,0 +1,1 @@
+"""Compares etcd keys with those of a backup, and restores them."""

@@ -1,0 +1,1 @@
+"""Defragments members, frees space and reboots hosts."""

@@ -1,0 +1,1 @@
+"""Adds, stops, removes and uninstalls a single member, when Pulumi changes its resources."""

@@ -1,0 +1,1 @@
+"""Collects the facts for a bug report, and anonymizes them."""

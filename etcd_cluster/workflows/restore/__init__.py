@@ -1,0 +1,1 @@
+"""Replaces a cluster's data with a snapshot."""

@@ -1,0 +1,1 @@
+"""Finds the clients that a CA rotation would lock out."""

@@ -1,0 +1,1 @@
+"""Compares the state of a cluster with its configuration."""
