@@ -77,9 +77,14 @@ def apply_rule(rule: Callable[[Draft], Iterable[Violation]], draft: Draft) -> li
         return list(rule(draft))
     except AttributeError as error:
         rest = draft.without(error.obj)
-        if rest == draft:
+        if rest == draft or not _is_invalid_field(error.obj, error.name):
             raise
         return apply_rule(rule, rest)
+
+
+def _is_invalid_field(part: object, name: str | None) -> bool:
+    """Return whether `name` is a field of `part` that was omitted because its value is invalid."""
+    return isinstance(part, BaseModel) and name in type(part).model_fields.keys() - vars(part)
 
 
 def _without(value: object, part: object) -> object:
