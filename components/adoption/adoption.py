@@ -7,14 +7,8 @@ from functools import partial
 
 import pulumi
 
-from etcd_cluster.advice.fixes import (
-    GENERATION_KEY,
-    UP,
-    RemoveKey,
-    SetKey,
-    fix_option,
-    generation_action,
-)
+from etcd_cluster.advice.actions import GENERATION_KEY, UP, RemoveKey, SetKey, generation_action
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.quantities import format_duration
 from etcd_cluster.components.common.private_files import cluster_folders

@@ -5,8 +5,9 @@ from dataclasses import replace
 
 import pulumi
 
+from etcd_cluster.advice.actions import UP, RemoveKey
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import UP, RemoveKey, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.bridge.operation_input import FileSetInput, common_input, member_input
 from etcd_cluster.components.clients.accounts import configured_passwords, with_users

@@ -8,8 +8,9 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.advice.actions import AGAIN, ByHand
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import AGAIN, ByHand, Fix, fix_option
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.apply.client_hosts.watch import ClientWatch
 from etcd_cluster.common.copies import copy_with

@@ -7,7 +7,8 @@ from functools import partial
 
 import pulumi
 
-from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.actions import UP, SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.bridge.operation_input import DesiredInput, UserInput
 from etcd_cluster.components.common.spec_with_outputs import LateSpec

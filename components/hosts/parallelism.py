@@ -9,7 +9,8 @@ import json
 
 import pulumi
 
-from etcd_cluster.advice.fixes import Again, fix_option
+from etcd_cluster.advice.actions import Again
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.common.spec_with_outputs import AWAITED_ALONE, LateSpec
 from etcd_cluster.components.engine import messages, sdk

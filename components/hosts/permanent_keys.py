@@ -10,7 +10,8 @@ new key before it deletes the old one, whether the cause is `--replace` or `pulu
 import pulumi
 import pulumi_tls as tls
 
-from etcd_cluster.advice.fixes import UP, Again, Pulumi, fix_option
+from etcd_cluster.advice.actions import UP, Again, Pulumi
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.engine import messages

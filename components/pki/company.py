@@ -10,13 +10,8 @@ from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.advice.fixes import (
-    UP,
-    RemoveKey,
-    fix_option,
-    generation_action,
-    revoke_option,
-)
+from etcd_cluster.advice.actions import UP, RemoveKey, generation_action
+from etcd_cluster.advice.fixes import fix_option, revoke_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page, quoted_pulumi
 from etcd_cluster.components.engine import messages

@@ -7,13 +7,9 @@ certificates for the old keys stay valid as long as members trust the CA that si
 from collections.abc import Collection, Sequence
 from datetime import datetime, timedelta
 
+from etcd_cluster.advice.actions import REVOKE_FORMER, UP, generation_action
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import (
-    REVOKE_FORMER,
-    UP,
-    fix_option,
-    generation_action,
-)
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.engine import messages, stack_state

@@ -9,7 +9,8 @@ from typing import Any
 
 import pulumi
 
-from etcd_cluster.advice.fixes import UP, fix_option, generation_action
+from etcd_cluster.advice.actions import UP, generation_action
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.base_component import Component

@@ -4,14 +4,14 @@ from datetime import timedelta
 
 import pulumi
 
-from etcd_cluster.advice.fixes import (
+from etcd_cluster.advice.actions import (
     GENERATION_KEY,
     REVOKE_FORMER,
     UP,
     RemoveKey,
-    fix_option,
     generation_action,
 )
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.quantities import format_duration

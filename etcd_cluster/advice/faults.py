@@ -11,16 +11,8 @@ from string import Formatter
 from typing import NamedTuple
 from urllib.parse import unquote
 
-from etcd_cluster.advice.fixes import (
-    AFTER_THAT_RUN,
-    AGAIN,
-    ByHand,
-    Fix,
-    FreeSpace,
-    OnHost,
-    fix_option,
-    mount_fix,
-)
+from etcd_cluster.advice.actions import AGAIN, ByHand, FreeSpace, OnHost
+from etcd_cluster.advice.fixes import AFTER_THAT_RUN, Fix, fix_option, mount_fix
 from etcd_cluster.common.invocation import quoted_pulumi, typed_command
 
 

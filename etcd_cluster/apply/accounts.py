@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 
+from etcd_cluster.advice.actions import UP, MoveAway
 from etcd_cluster.advice.errors import (
     ChangedError,
     DeniedError,
@@ -9,7 +10,7 @@ from etcd_cluster.advice.errors import (
     ScriptError,
     UnreachableError,
 )
-from etcd_cluster.advice.fixes import UP, FixOption, MoveAway, fix_option
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.etcd import paths
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.accounts import WRONG_LOGIN

@@ -3,8 +3,9 @@
 import asyncio
 from collections.abc import Iterable
 
+from etcd_cluster.advice.actions import UP, RevertKeys
 from etcd_cluster.advice.errors import OperationError, ScriptError, UnreachableError
-from etcd_cluster.advice.fixes import UP, RevertKeys, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.apply.client_hosts.checks import try_client_port
 from etcd_cluster.apply.scripts import firewall_variables
 from etcd_cluster.etcd.firewall import client_sources, excludes

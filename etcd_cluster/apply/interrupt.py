@@ -5,8 +5,9 @@ import signal
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from etcd_cluster.advice.actions import AGAIN
 from etcd_cluster.advice.errors import NotHealthyError, StoppedError
-from etcd_cluster.advice.fixes import AGAIN, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.local.detach import SIGNALS
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.ssh.interface import Hosts

@@ -3,8 +3,9 @@
 import asyncio
 from contextlib import suppress
 
+from etcd_cluster.advice.actions import AGAIN, FreeSpace
 from etcd_cluster.advice.errors import ChangedError, ScriptError, UnreachableError
-from etcd_cluster.advice.fixes import AGAIN, FreeSpace, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.apply.leader import keep_snapshot
 from etcd_cluster.apply.scripts import etcdctl_seconds

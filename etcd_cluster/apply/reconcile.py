@@ -2,6 +2,7 @@
 
 from itertools import count
 
+from etcd_cluster.advice.actions import Command
 from etcd_cluster.advice.errors import (
     ChangedError,
     NotHealthyError,
@@ -9,7 +10,7 @@ from etcd_cluster.advice.errors import (
     ScriptError,
     UnreachableError,
 )
-from etcd_cluster.advice.fixes import Command, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.apply.accounts import explain_denial
 from etcd_cluster.apply.causes import add_inspected_causes
 from etcd_cluster.apply.client_hosts.watch import ClientWatch

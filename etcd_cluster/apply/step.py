@@ -6,8 +6,9 @@ Each change on a host is atomic, so the next run can continue an interrupted one
 import secrets
 from functools import partial
 
+from etcd_cluster.advice.actions import AGAIN
 from etcd_cluster.advice.errors import ChangedError, NotHealthyError
-from etcd_cluster.advice.fixes import AGAIN, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.apply.accounts import apply_account_step
 from etcd_cluster.apply.firewall import update_firewalls
 from etcd_cluster.apply.leader import disarm_alarms, move_leader

@@ -2,7 +2,8 @@
 
 from collections.abc import Mapping
 
-from etcd_cluster.advice.fixes import Action, ByHand, RemoveKey, SetKey
+from etcd_cluster.advice.actions import ByHand, RemoveKey, SetKey
+from etcd_cluster.advice.fixes import Action
 from etcd_cluster.config.namespace import parse_key_path
 from etcd_cluster.environments.config_changes import promoted_values
 from etcd_cluster.environments.profiles import effective_values, profile_value

@@ -5,7 +5,8 @@ The fix is always left to a person, because somebody may have stopped the VM on 
 
 from collections.abc import Collection, Iterator
 
-from etcd_cluster.advice.fixes import AGAIN, REFRESH, UP, Action, ByHand, Fix, Wait, fix_option
+from etcd_cluster.advice.actions import AGAIN, REFRESH, UP, ByHand, Wait
+from etcd_cluster.advice.fixes import Action, Fix, fix_option
 from etcd_cluster.hypervisors.live import LiveVm
 from etcd_cluster.state.vms import VmState
 

@@ -9,20 +9,18 @@ from collections.abc import Collection, Iterator
 from pathlib import PurePosixPath
 from xml.etree.ElementTree import Element
 
-from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import (
+from etcd_cluster.advice.actions import (
     AGAIN,
     REFRESH,
-    Action,
     ByHand,
-    FixOption,
     Local,
     OnHost,
     RaiseKey,
     RevertKeys,
-    fix_option,
     rebuild_action,
 )
+from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.advice.fixes import Action, FixOption, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.common.units import GIB, KIB

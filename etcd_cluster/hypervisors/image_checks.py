@@ -8,7 +8,8 @@ import struct
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from etcd_cluster.advice.fixes import SetKey, fix_option
+from etcd_cluster.advice.actions import SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.text_layout import paragraphs, with_commands, with_period
 from etcd_cluster.common.units import GIB
 from etcd_cluster.config.spec import ClusterSpec

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from typing import NamedTuple
 from xml.etree.ElementTree import Element, fromstring
 
+from etcd_cluster.advice.actions import Local
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import Local
 from etcd_cluster.hypervisors.facts import parse_values, parsing_virsh
 from etcd_cluster.hypervisors.virsh import (
     HypervisorError,

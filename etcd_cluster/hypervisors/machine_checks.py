@@ -2,7 +2,8 @@
 
 from collections.abc import Iterator
 
-from etcd_cluster.advice.fixes import SetKey, fix_option
+from etcd_cluster.advice.actions import SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import paragraphs, with_commands, with_period
 from etcd_cluster.common.units import MIB, size_text

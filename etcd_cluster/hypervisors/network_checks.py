@@ -4,7 +4,8 @@ import shlex
 from collections.abc import Iterator, Mapping
 from html import escape
 
-from etcd_cluster.advice.fixes import SetKey, fix_option
+from etcd_cluster.advice.actions import SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import with_commands

@@ -3,7 +3,8 @@
 from collections.abc import Sequence
 from datetime import UTC, datetime
 
-from etcd_cluster.advice.fixes import Again, ByHand, Command, FixOption, fix_option
+from etcd_cluster.advice.actions import Again, ByHand, Command
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.backups.reports import Backup
 

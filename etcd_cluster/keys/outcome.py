@@ -4,7 +4,8 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Literal
 
-from etcd_cluster.advice.fixes import AGAIN, Again, ByHand, FixOption, fix_option
+from etcd_cluster.advice.actions import AGAIN, Again, ByHand
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.common.text_layout import count_text
 from etcd_cluster.keys import kubernetes, races
 from etcd_cluster.keys.differences import Difference, KeyComparison, objects_of

@@ -2,7 +2,8 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from etcd_cluster.advice.fixes import AGAIN, ByHand, fix_option
+from etcd_cluster.advice.actions import AGAIN, ByHand
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.keys import kubernetes, metadata
 from etcd_cluster.keys.differences import Difference, objects_of
 from etcd_cluster.keys.kubernetes import StoredObject

@@ -4,17 +4,8 @@ import shlex
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from etcd_cluster.advice.fixes import (
-    AGAIN,
-    UP,
-    Again,
-    ByHand,
-    Command,
-    FixOption,
-    SetKey,
-    Wait,
-    fix_option,
-)
+from etcd_cluster.advice.actions import AGAIN, UP, Again, ByHand, Command, SetKey, Wait
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.common.units import size_text
 from etcd_cluster.keys import kubernetes

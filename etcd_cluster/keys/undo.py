@@ -7,7 +7,8 @@ import shlex
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from etcd_cluster.advice.fixes import Again, ByHand, FixOption, fix_option
+from etcd_cluster.advice.actions import Again, ByHand
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.keys import kubernetes
 from etcd_cluster.keys.refusals import WITH_KUBECTL

@@ -3,8 +3,9 @@
 import re
 from collections.abc import Awaitable, Callable
 
+from etcd_cluster.advice.actions import AGAIN
 from etcd_cluster.advice.errors import NotHealthyError
-from etcd_cluster.advice.fixes import AGAIN, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.names import group_by_text

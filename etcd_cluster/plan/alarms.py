@@ -2,7 +2,8 @@
 
 from collections.abc import Collection
 
-from etcd_cluster.advice.fixes import UP, Command, RemoveKey, fix_option
+from etcd_cluster.advice.actions import UP, Command, RemoveKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.units import size_text
 from etcd_cluster.plan import refusals
 from etcd_cluster.plan.questions import outdated_members

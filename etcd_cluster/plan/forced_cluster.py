@@ -7,7 +7,8 @@ members have received are then missing in the cluster.
 import shlex
 from collections.abc import Collection
 
-from etcd_cluster.advice.fixes import AGAIN, UP, Action, MoveAway, OnHost, Wait, fix_option
+from etcd_cluster.advice.actions import AGAIN, UP, MoveAway, OnHost, Wait
+from etcd_cluster.advice.fixes import Action, fix_option
 from etcd_cluster.plan.questions import quorum_of, voting_entries
 from etcd_cluster.plan.refusals import DATA, IDENTITY, comma_list, refusal, set_aside
 from etcd_cluster.plan.steps import Refusal

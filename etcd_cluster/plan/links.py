@@ -4,7 +4,8 @@ If all of the leader's links work, every healthy member counts toward quorum and
 stop. So members are interrupted only under such a leader, and leadership moves only to one.
 """
 
-from etcd_cluster.advice.fixes import AGAIN, fix_option
+from etcd_cluster.advice.actions import AGAIN
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.steps import (

@@ -2,18 +2,8 @@
 
 from collections.abc import Collection
 
-from etcd_cluster.advice.fixes import (
-    UP,
-    UP_WITHOUT_PREVIEW,
-    Action,
-    ByHand,
-    Command,
-    Fix,
-    FixOption,
-    Mount,
-    ReplaceHosts,
-    fix_option,
-)
+from etcd_cluster.advice.actions import UP, UP_WITHOUT_PREVIEW, ByHand, Command, Mount, ReplaceHosts
+from etcd_cluster.advice.fixes import Action, Fix, FixOption, fix_option
 from etcd_cluster.plan import refusals
 from etcd_cluster.plan.questions import (
     can_repairs_bring_quorum,

@@ -2,7 +2,8 @@
 
 from statistics import mode
 
-from etcd_cluster.advice.fixes import AGAIN, ByHand, Fix, FixOption, fix_option
+from etcd_cluster.advice.actions import AGAIN, ByHand
+from etcd_cluster.advice.fixes import Fix, FixOption, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan import refusals
 from etcd_cluster.plan.lost_quorum import mount_option, newest_member, removed_member

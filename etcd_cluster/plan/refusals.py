@@ -5,17 +5,14 @@ from urllib.parse import urlsplit
 
 from pydantic import Field
 
-from etcd_cluster.advice.fixes import (
+from etcd_cluster.advice.actions import (
     AGAIN,
     DESTROY,
     UP,
-    Action,
     ByHand,
     ChangeRelease,
     Command,
     CopyFile,
-    Fix,
-    FixOption,
     MoveAway,
     OnHost,
     RaiseKey,
@@ -23,8 +20,8 @@ from etcd_cluster.advice.fixes import (
     RevertKeys,
     SetKey,
     SwitchOff,
-    fix_option,
 )
+from etcd_cluster.advice.fixes import Action, Fix, FixOption, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import manual_page, pulumi_line, quoted_pulumi

@@ -2,7 +2,8 @@
 
 from collections.abc import Collection
 
-from etcd_cluster.advice.fixes import AGAIN, Command, Fix, fix_option
+from etcd_cluster.advice.actions import AGAIN, Command
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.copies import copy_with

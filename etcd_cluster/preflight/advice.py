@@ -3,7 +3,8 @@
 import re
 from collections.abc import Sequence
 
-from etcd_cluster.advice.fixes import SetKey, fix_option
+from etcd_cluster.advice.actions import SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.ssh.failure_kinds import FailureKind
 from etcd_cluster.state.desired import DesiredMember
 

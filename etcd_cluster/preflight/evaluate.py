@@ -2,8 +2,9 @@
 
 from collections.abc import Iterator
 
+from etcd_cluster.advice.actions import AGAIN, ByHand
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import AGAIN, ByHand, Fix, fix_option
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import NO_HOST_CHANGED

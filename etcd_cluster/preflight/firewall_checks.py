@@ -6,7 +6,8 @@ No client exists yet to try a connection, so the check reads the rules.
 import shlex
 from collections.abc import Iterator
 
-from etcd_cluster.advice.fixes import SetKey, fix_option
+from etcd_cluster.advice.actions import SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.preflight.facts import GatheredFacts, Reach
 from etcd_cluster.preflight.finding import ON_HOST, Finding, error, warning

@@ -4,7 +4,8 @@ import math
 import shlex
 from collections.abc import Iterator
 
-from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.actions import UP, SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.quantities import milliseconds
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.common.units import duration_text

@@ -1,6 +1,7 @@
 """Refuses edits of keys that cannot change in a running cluster."""
 
-from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.actions import UP, SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.etcd.effects import Effect

@@ -20,8 +20,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
+from etcd_cluster.advice.actions import ByHand
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import ByHand, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.varint import parse_varint
 from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.snapshot.bbolt import (

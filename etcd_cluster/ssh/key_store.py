@@ -11,8 +11,9 @@ from dataclasses import dataclass, replace
 from itertools import chain
 from typing import Any, Literal, Self
 
+from etcd_cluster.advice.actions import AGAIN
 from etcd_cluster.advice.errors import RETRYABLE, DeniedError, OperationError, ScriptError
-from etcd_cluster.advice.fixes import AGAIN, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.ssh.interface import Hosts, Session
 from etcd_cluster.state.accounts import UNLOCK, is_denial
 from etcd_cluster.state.keys import KeyRange, KeyValue, KeyWrite

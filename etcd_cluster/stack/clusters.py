@@ -8,8 +8,9 @@ a failed first run of a later version, that cluster has resources in both places
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
+from etcd_cluster.advice.actions import Again
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
-from etcd_cluster.advice.fixes import Again, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.invocation import CLUSTER_OPTION
 from etcd_cluster.common.names import known_spelling
 from etcd_cluster.state.desired import DestroyStage

@@ -8,8 +8,9 @@ from typing import Any
 
 from pydantic import ValidationError
 
+from etcd_cluster.advice.actions import UP
 from etcd_cluster.advice.errors import InvalidInputError, OperationError
-from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.stack import clusters, version
 from etcd_cluster.stack.clusters import RecordedCluster

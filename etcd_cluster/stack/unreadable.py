@@ -5,8 +5,9 @@ tests/toolchain/test_unreadable_stack.py gets these errors from the real Pulumi.
 
 import re
 
+from etcd_cluster.advice.actions import AGAIN, ByHand, Local, Pulumi
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import AGAIN, Action, ByHand, Local, Pulumi, fix_option
+from etcd_cluster.advice.fixes import Action, fix_option
 from etcd_cluster.stack.checkpoint import BEING_WRITTEN
 from etcd_cluster.stack.passphrase import EXPORT_PASSPHRASE, INCORRECT, MISSING
 from etcd_cluster.stack.pulumi_cli import TIMED_OUT

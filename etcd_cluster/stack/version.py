@@ -1,7 +1,8 @@
 """Guards a stack against older versions of etcd-cluster, using a version in its outputs."""
 
+from etcd_cluster.advice.actions import AGAIN, ByHand
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import AGAIN, ByHand, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.version import VERSION
 

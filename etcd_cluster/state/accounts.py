@@ -9,7 +9,8 @@ from collections.abc import Iterable, Mapping
 
 from pydantic import Field
 
-from etcd_cluster.advice.fixes import UP, ByHand, SetKey, fix_option
+from etcd_cluster.advice.actions import UP, ByHand, SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.record import Record
 from etcd_cluster.common.text_layout import with_commands

@@ -9,22 +9,18 @@ from collections.abc import Sequence
 
 from pydantic import Field
 
-from etcd_cluster.advice.faults import KEEP_EXEC, remount_command
-from etcd_cluster.advice.fixes import (
+from etcd_cluster.advice.actions import (
     AGAIN,
     UP,
-    Action,
     ByHand,
-    Fix,
-    FixOption,
     FreeSpace,
     MoveAway,
     OnHost,
     Wait,
-    fix_option,
-    mount_fix,
     rebuild_action,
 )
+from etcd_cluster.advice.faults import KEEP_EXEC, remount_command
+from etcd_cluster.advice.fixes import Action, Fix, FixOption, fix_option, mount_fix
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.record import Record
 from etcd_cluster.common.text_layout import with_commands

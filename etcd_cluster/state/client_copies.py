@@ -8,7 +8,8 @@ replaced, or members refuse it.
 from collections.abc import Mapping
 from datetime import datetime
 
-from etcd_cluster.advice.fixes import UP, ByHand, Fix, SetKey, fix_option
+from etcd_cluster.advice.actions import UP, ByHand, SetKey
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.record import Record
 from etcd_cluster.config.spec import KUBERNETES_CLIENT

@@ -1,15 +1,8 @@
 """Recognizes an unfinished `pulumi destroy` in a stack's state. Pure."""
 
+from etcd_cluster.advice.actions import AGAIN, DESTROY, UP, UP_WITHOUT_PREVIEW, ByHand
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import (
-    AGAIN,
-    DESTROY,
-    UP,
-    UP_WITHOUT_PREVIEW,
-    ByHand,
-    Fix,
-    fix_option,
-)
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.state.desired import DestroyStage
 from etcd_cluster.state.recorded import AUTHORITY, REMOVAL, ROLLOUT, VACATE, LastRun, Resources

@@ -6,16 +6,8 @@ Every member must be a healthy voter of one cluster, and have the desired member
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from etcd_cluster.advice.fixes import (
-    AFTER_FAILED_CHANGE,
-    REPLACE_ADOPTED,
-    REVOKE_FORMER,
-    UP,
-    ByHand,
-    Fix,
-    Repair,
-    fix_option,
-)
+from etcd_cluster.advice.actions import REPLACE_ADOPTED, REVOKE_FORMER, UP, ByHand
+from etcd_cluster.advice.fixes import AFTER_FAILED_CHANGE, Fix, Repair, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.state.alarms import is_alarm, lasting_errors

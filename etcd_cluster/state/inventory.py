@@ -4,7 +4,8 @@ import re
 from collections.abc import Iterable
 from typing import Self
 
-from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.actions import UP, SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.lines import values_by_word
 from etcd_cluster.common.record import Record
 from etcd_cluster.etcd import paths

@@ -6,7 +6,8 @@ followers is broken, until one of the two becomes the leader.
 
 from collections.abc import Collection, Iterator
 
-from etcd_cluster.advice.fixes import ByHand, fix_option
+from etcd_cluster.advice.actions import ByHand
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.etcd.firewall import TABLE
 from etcd_cluster.state.causes import Cause
 from etcd_cluster.state.finding import ClusterFinding, member_finding

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from etcd_cluster.advice.fixes import ByHand, RevertKeys, SetKey
+from etcd_cluster.advice.actions import ByHand, RevertKeys, SetKey
 from etcd_cluster.state.desired import Desired, DesiredMember
 
 

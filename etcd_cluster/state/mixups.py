@@ -5,7 +5,8 @@ This happens when forwarded ports change. Both hosts can be healthy, so the fix 
 
 from collections.abc import Collection, Iterable
 
-from etcd_cluster.advice.fixes import UP, ByHand, Fix, fix_option
+from etcd_cluster.advice.actions import UP, ByHand
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.state.desired import Desired, DesiredMember
 from etcd_cluster.state.observed import Unreachable
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Mapping
 
-from etcd_cluster.advice.fixes import ByHand
+from etcd_cluster.advice.actions import ByHand
 from etcd_cluster.common.record import Record
 from etcd_cluster.common.text_layout import with_commands
 

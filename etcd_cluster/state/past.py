@@ -6,7 +6,8 @@ Each finding clears when its time window passes without a new event.
 from collections import Counter
 from collections.abc import Iterator
 
-from etcd_cluster.advice.fixes import ByHand, FixOption, fix_option
+from etcd_cluster.advice.actions import ByHand
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.common.units import HOUR, MINUTE, duration_text

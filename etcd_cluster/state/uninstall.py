@@ -2,8 +2,9 @@
 
 from collections.abc import Iterator, Sequence
 
+from etcd_cluster.advice.actions import ByHand, OnHost
 from etcd_cluster.advice.faults import reported_fault
-from etcd_cluster.advice.fixes import Action, ByHand, FixOption, OnHost, fix_option
+from etcd_cluster.advice.fixes import Action, FixOption, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.etcd import paths

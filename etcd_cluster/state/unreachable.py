@@ -2,21 +2,18 @@
 
 from collections.abc import Collection
 
-from etcd_cluster.advice.fixes import (
+from etcd_cluster.advice.actions import (
     AGAIN,
     REFRESH,
     UP,
     UP_WITHOUT_PREVIEW,
-    Action,
     BringBack,
     ByHand,
-    Fix,
-    FixOption,
     RaiseKey,
     ReplaceHosts,
     WriteHostKey,
-    fix_option,
 )
+from etcd_cluster.advice.fixes import Action, Fix, FixOption, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_fixes import add_again_action

@@ -11,8 +11,9 @@ from typing import NamedTuple
 
 from pydantic import ValidationError
 
+from etcd_cluster.advice.actions import Pulumi
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
-from etcd_cluster.advice.fixes import Pulumi, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import (
     CLUSTER_OPTION,

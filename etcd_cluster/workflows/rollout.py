@@ -2,8 +2,9 @@
 
 import asyncio
 
+from etcd_cluster.advice.actions import AGAIN, Command
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import AGAIN, Command, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.apply.converge import converge
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.copies import copy_with

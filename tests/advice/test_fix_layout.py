@@ -8,8 +8,9 @@ from typing import get_args
 import pytest
 
 from etcd_cluster.advice import fixes
+from etcd_cluster.advice.actions import AGAIN, REFRESH, UP, MoveAway, OnHost
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import AGAIN, REFRESH, UP, MoveAway, OnHost, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.text_layout import wrap_for_pulumi, wrap_text
 from tests.helpers.layout_rules import check_layout
 from tests.helpers.sources import PROJECT, parse_file, source_files

@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.advice.fixes import Again, Command, Local, MoveAway, Pulumi, fix_option
+from etcd_cluster.advice.actions import Again, Command, Local, MoveAway, Pulumi
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.text_layout import with_commands, wrap_text
 from etcd_cluster.config.namespace import set_secret_command

@@ -7,8 +7,9 @@ from itertools import product
 import pytest
 from pydantic import create_model
 
+from etcd_cluster.advice.actions import UP
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.urls import hide_url_secrets
 from etcd_cluster.config import partial
 from etcd_cluster.config.errors import InvalidConfigError, Violation, format_value

@@ -6,7 +6,8 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from etcd_cluster.advice.fixes import AGAIN, Local, fix_option
+from etcd_cluster.advice.actions import AGAIN, Local
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.hypervisors import causes, live
 from etcd_cluster.observe.vms import without_stopped_vms

@@ -4,7 +4,8 @@ from datetime import UTC, datetime
 
 import pytest
 
-from etcd_cluster.advice.fixes import Again, Fix
+from etcd_cluster.advice.actions import Again
+from etcd_cluster.advice.fixes import Fix
 from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.late import parse_arguments
 from etcd_cluster.plan.restore.participants import refuse_unreachable_hosts

@@ -2,7 +2,7 @@
 
 import pytest
 
-from etcd_cluster.advice.fixes import MoveAway
+from etcd_cluster.advice.actions import MoveAway
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.findings.refusals import refuse_reboots
 from etcd_cluster.plan.maintenance.planner import plan_reboot

@@ -2,7 +2,8 @@
 
 import pytest
 
-from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.advice.actions import UP
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.plan.members.stop import refuse_stop
 from etcd_cluster.plan.planner import plan
 from etcd_cluster.plan.preview.preview import preview

@@ -1,6 +1,7 @@
 """Hosts that lack files which only `pulumi up` installs."""
 
-from etcd_cluster.advice.fixes import Mount, fix_text
+from etcd_cluster.advice.actions import Mount
+from etcd_cluster.advice.fixes import fix_text
 from etcd_cluster.common.invocation import SUBJECT, Subject
 from etcd_cluster.plan.members.membership import plan_joins
 from etcd_cluster.plan.planner import plan

@@ -1,6 +1,6 @@
 """What `free-space` offers if its snapshot does not fit on the disk."""
 
-from etcd_cluster.advice.fixes import OnHost
+from etcd_cluster.advice.actions import OnHost
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.maintenance.no_snapshot import without_snapshot_fix
 from etcd_cluster.state.observed import Observation, Unreachable

@@ -2,7 +2,7 @@
 
 import pytest
 
-from etcd_cluster.advice.fixes import ByHand, RaiseKey, ReplaceHosts
+from etcd_cluster.advice.actions import ByHand, RaiseKey, ReplaceHosts
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.planner import plan
 from etcd_cluster.state.observed import Observation, Unreachable

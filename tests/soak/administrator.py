@@ -13,6 +13,29 @@ import yaml
 from pydantic import TypeAdapter
 
 from etcd_cluster.advice import fixes
+from etcd_cluster.advice.actions import UP as PULUMI_UP
+from etcd_cluster.advice.actions import (
+    Again,
+    BringBack,
+    ByHand,
+    ChangeRelease,
+    Command,
+    CopyFile,
+    FreeSpace,
+    Mount,
+    MoveAway,
+    OnHost,
+    Pulumi,
+    RaiseKey,
+    RemoveKey,
+    RemoveMembers,
+    ReplaceHosts,
+    RevertKeys,
+    SetKey,
+    SwitchOff,
+    Wait,
+    WriteHostKey,
+)
 from etcd_cluster.advice.fixes import Action, Fix, FixOption
 from etcd_cluster.config.namespace import Place
 from tests.soak.events import VERSIONS, release
@@ -35,7 +58,7 @@ def fix_of(done: Outcome) -> Fix:
     return FIX.validate_python(done.json.get("verdict", done.json).get("fix", ()))
 
 
-def with_options(command: tuple[str, ...], again: fixes.Again) -> tuple[str, ...]:
+def with_options(command: tuple[str, ...], again: Again) -> tuple[str, ...]:
     """The command as `again` asks for it."""
     removed = [place for place, word in enumerate(command) if word in again.remove]
     values = [place + 1 for place in removed if not "".join(command[place + 1 : place + 2]).startswith("--")]
@@ -66,7 +89,7 @@ class Administrator:
         site = self.site
         while (status := self._look()).code or not site.is_applied:
             if status.code == 0:  # he still wants the change that he has begun
-                self._count("the configuration is not applied", fixes.fix_option(fixes.UP))
+                self._count("the configuration is not applied", fixes.fix_option(PULUMI_UP))
                 self._command(UP)
             elif self._follow(status) is None:
                 raise FindingError(f"law 4: a dead end. No way of this advice is possible:\n{_advice(status)}")
@@ -101,24 +124,24 @@ class Administrator:
 
     def _is_possible(self, action: Action) -> bool:
         match action:
-            case fixes.BringBack(members=names):  # he brings back what he can
+            case BringBack(members=names):  # he brings back what he can
                 return bool({*names} & self.hosts.off - self.hosts.lost) or not {*names} & self._gone()
-            case fixes.OnHost(members=names) | fixes.MoveAway(members=names):
+            case OnHost(members=names) | MoveAway(members=names):
                 return not {*names} & self.hosts.off
             case fixes.Repair(members=names):
                 return bool(self._repairs(names))
-            case fixes.RevertKeys():
+            case RevertKeys():
                 return self._with_previous_values(action) != self.site.config
-            case fixes.ByHand(task="correct_configuration"):
-                return self._is_possible(fixes.RevertKeys())
-            case fixes.Pulumi(arguments=arguments):  # a walk keeps no copy of a lost state
+            case ByHand(task="correct_configuration"):
+                return self._is_possible(RevertKeys())
+            case Pulumi(arguments=arguments):  # a walk keeps no copy of a lost state
                 return arguments[0] != "destroy" and arguments[:2] != ("stack", "import")
         return self._is_practised(action)
 
     def _is_practised(self, action: Action) -> bool:
-        if isinstance(action, fixes.ByHand):
+        if isinstance(action, ByHand):
             return action.task in {*TASKS.values(), ADD_AGAIN}
-        return not isinstance(action, fixes.Mount)
+        return not isinstance(action, Mount)
 
     def _gone(self) -> set[str]:
         """The members whose hosts do not come back. The stack may still have a host that he has replaced."""
@@ -136,21 +159,21 @@ class Administrator:
         match action:
             case fixes.Repair(members=names):
                 return self._repair_members(names)
-            case fixes.Again():
+            case Again():
                 return self._command(with_options(command, action))
-            case fixes.Pulumi(arguments=arguments):
+            case Pulumi(arguments=arguments):
                 return self._command(("pulumi", *(word for word in arguments if word != "--skip-preview")))
-            case fixes.Command(arguments=arguments):
+            case Command(arguments=arguments):
                 return self._command(tuple(self._copies.get(word, word) for word in arguments))
-            case fixes.ByHand(task="correct_configuration"):
-                self._configure(fixes.RevertKeys())
-            case fixes.CopyFile() | fixes.ByHand():
+            case ByHand(task="correct_configuration"):
+                self._configure(RevertKeys())
+            case CopyFile() | ByHand():
                 self._on_this_machine(action)
-            case fixes.FreeSpace(member=name, path=path):
+            case FreeSpace(member=name, path=path):
                 self.hosts.run(name, f"rm {path}/{BALLAST}")
-            case fixes.Wait():
+            case Wait():
                 time.sleep(WAIT)
-            case fixes.BringBack() | fixes.SwitchOff() | fixes.OnHost() | fixes.MoveAway():
+            case BringBack() | SwitchOff() | OnHost() | MoveAway():
                 self._on_hosts(action)
             case _:
                 self._configure(action)
@@ -171,68 +194,68 @@ class Administrator:
         """One `pulumi up` is enough for all of them."""
         actions = [action for fix_option in self._repairs(names) for action in fix_option.actions]
         self.site.say(f"    which is: {'; '.join(map(str, actions))}", "")
-        once = sorted(dict.fromkeys(actions), key=lambda action: action == fixes.UP)
+        once = sorted(dict.fromkeys(actions), key=lambda action: action == PULUMI_UP)
         return self._do_all(once, ("status",))
 
-    def _on_this_machine(self, action: fixes.CopyFile | fixes.ByHand) -> None:
+    def _on_this_machine(self, action: CopyFile | ByHand) -> None:
         match action:
-            case fixes.CopyFile():
+            case CopyFile():
                 self._copy(action)
-            case fixes.ByHand(task="add_former_members"):
+            case ByHand(task="add_former_members"):
                 self._add_again(action.members)
-            case fixes.ByHand(task="stop_clients"):
+            case ByHand(task="stop_clients"):
                 self.site.client.pause()
-            case fixes.ByHand(task="keep_or_give_up"):  # the lost stack has not applied its last edit
+            case ByHand(task="keep_or_give_up"):  # the lost stack has not applied its last edit
                 self.site.config["adopt_without"] = ["gateway", "snapshot-count"]
-            case fixes.ByHand(task="set_backup_password"):
+            case ByHand(task="set_backup_password"):
                 page = (self.site.local[1] / "recovery.md").read_text()
                 self.site.set_backup_password(PASSWORD.findall(page)[0])
 
-    def _copy(self, action: fixes.CopyFile) -> None:
+    def _copy(self, action: CopyFile) -> None:
         copy = self.site.folder / Path(action.to).name
         copy.write_bytes(base64.b64decode(self.hosts.run(action.member, f"base64 {action.path}").stdout))
         self._copies[action.to] = str(copy)
 
-    def _on_hosts(self, action: fixes.BringBack | fixes.SwitchOff | fixes.OnHost | fixes.MoveAway) -> None:
+    def _on_hosts(self, action: BringBack | SwitchOff | OnHost | MoveAway) -> None:
         self.site.disturbed()
         for name in action.members:
             match action:
-                case fixes.BringBack() if name in self.hosts.off - self.hosts.lost:
+                case BringBack() if name in self.hosts.off - self.hosts.lost:
                     self.hosts.switch_on(name)
-                case fixes.SwitchOff():
+                case SwitchOff():
                     self.hosts.switch_off(name, for_good=True)
-                case fixes.OnHost(command=command):
+                case OnHost(command=command):
                     done = self.hosts.run(name, command)
                     self.site.say(f"    {name}$ {command}: exit {done.returncode}", done.stdout + done.stderr)
-                case fixes.MoveAway():
+                case MoveAway():
                     self.hosts.run(name, action.command)
 
     def _configure(self, action: Action) -> None:
         site = self.site
         match action:
-            case fixes.SetKey(key=key, value=value):
+            case SetKey(key=key, value=value):
                 _set(site.config, key, _typed(key, value))
                 site.is_moving &= key != ("adopt",)  # the data stay where they are
-            case fixes.RaiseKey(key=key):
+            case RaiseKey(key=key):
                 _set(site.config, key, _raised(_get(site.config, key) or 0))
-            case fixes.RemoveKey(key=key):
+            case RemoveKey(key=key):
                 _set(site.config, key, None)
-            case fixes.RevertKeys():
+            case RevertKeys():
                 site.config = self._with_previous_values(action)
-            case fixes.RemoveMembers(members=names):
+            case RemoveMembers(members=names):
                 site.config["members"] = {name: one for name, one in site.members.items() if name not in names}
-            case fixes.ReplaceHosts(members=names):
+            case ReplaceHosts(members=names):
                 for name in names:
                     self.hosts.replace(name, site.spare)
                     site.members[name] |= self.hosts.member(name)
-            case fixes.WriteHostKey(member=name):
+            case WriteHostKey(member=name):
                 site.members[name] |= self.hosts.member(name)
-            case fixes.ChangeRelease(minor=minor, version=version):
+            case ChangeRelease(minor=minor, version=version):
                 site.config["release"] = release(next(one for one in VERSIONS if one.startswith(version or minor)))
             case _:
                 raise NotImplementedError(f"the administrator cannot {action}")
 
-    def _with_previous_values(self, action: fixes.RevertKeys) -> dict[str, Any]:
+    def _with_previous_values(self, action: RevertKeys) -> dict[str, Any]:
         """The values that the advice names count, and not those that he remembers."""
         config = self._reverted(action.keys)
         for named in action.values:

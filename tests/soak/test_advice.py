@@ -4,8 +4,28 @@ from textwrap import indent
 
 import pytest
 
-from etcd_cluster.advice import fixes
-from etcd_cluster.advice.fixes import AGAIN, UP, Action, Again, FixOption, fix_option
+from etcd_cluster.advice.actions import (
+    AGAIN,
+    UP,
+    Again,
+    BringBack,
+    ByHand,
+    ChangeRelease,
+    Command,
+    CopyFile,
+    FreeSpace,
+    MoveAway,
+    OnHost,
+    Pulumi,
+    RemoveKey,
+    ReplaceHosts,
+    RevertKeys,
+    SetKey,
+    SwitchOff,
+    Wait,
+    WriteHostKey,
+)
+from etcd_cluster.advice.fixes import Action, FixOption, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.copies import copy_with
@@ -20,26 +40,26 @@ BOTH = ("m1", "m2")
 DESIRED = world(3).wanted
 ACTIONS = (
     AGAIN,
-    fixes.Pulumi(arguments=("up", "--skip-preview")),
-    fixes.Command(arguments=("restore", "--from", "m3", "--lost", "m1,m2"), stack="prod"),
-    fixes.OnHost(members=BOTH, command="systemctl disable --now etcd"),
-    fixes.MoveAway(members=BOTH, paths=("/opt/etcd/identity.json", "/opt/etcd/initial.yml", "/opt/etcd/data/member")),
-    fixes.BringBack(members=BOTH),
-    fixes.SwitchOff(members=("m1",)),
-    fixes.FreeSpace(member="m1", path="/opt/etcd/data"),
-    fixes.SetKey(key="restored_cluster", value="cdf818194e3a8c32"),
-    fixes.SetKey(key="members.m1.host_key", value="ssh-ed25519 AAAA"),
-    fixes.RemoveKey(key="pause_after"),
-    fixes.RevertKeys(),
-    fixes.RevertKeys(keys=("release", "ports.peer")),
+    Pulumi(arguments=("up", "--skip-preview")),
+    Command(arguments=("restore", "--from", "m3", "--lost", "m1,m2"), stack="prod"),
+    OnHost(members=BOTH, command="systemctl disable --now etcd"),
+    MoveAway(members=BOTH, paths=("/opt/etcd/identity.json", "/opt/etcd/initial.yml", "/opt/etcd/data/member")),
+    BringBack(members=BOTH),
+    SwitchOff(members=("m1",)),
+    FreeSpace(member="m1", path="/opt/etcd/data"),
+    SetKey(key="restored_cluster", value="cdf818194e3a8c32"),
+    SetKey(key="members.m1.host_key", value="ssh-ed25519 AAAA"),
+    RemoveKey(key="pause_after"),
+    RevertKeys(),
+    RevertKeys(keys=("release", "ports.peer")),
     set_back_action(DESIRED.members[0]),
     add_again_action(BOTH, copy_with(DESIRED, departed=DESIRED.members)),
-    fixes.ChangeRelease(minor="3.6", version="3.6.16"),
-    fixes.ReplaceHosts(members=BOTH),
-    fixes.WriteHostKey(member="m1"),
-    fixes.CopyFile(member="m1", path="/root/etcd.db", to="./etcd.db"),
-    fixes.ByHand(task="stop_clients", words="stop all clients of the cluster"),
-    fixes.Wait(until="that run ends"),
+    ChangeRelease(minor="3.6", version="3.6.16"),
+    ReplaceHosts(members=BOTH),
+    WriteHostKey(member="m1"),
+    CopyFile(member="m1", path="/root/etcd.db", to="./etcd.db"),
+    ByHand(task="stop_clients", words="stop all clients of the cluster"),
+    Wait(until="that run ends"),
 )
 
 
@@ -61,7 +81,7 @@ def test_an_action_is_read_from_its_text_at_each_place_of_a_way(action: Action) 
 
 
 def test_the_steps_of_a_repair_are_read_in_its_place() -> None:
-    start = fixes.OnHost(members=("m1",), command="systemctl start etcd")
+    start = OnHost(members=("m1",), command="systemctl start etcd")
     down = HealthIssue(member="m1", words="it is down", fix=(fix_option(start), fix_option(UP, when="it is slow")))
     assert read(fix_option(repair_action([down]), AGAIN)) == [(start, AGAIN), (UP, AGAIN)]
 
@@ -71,7 +91,7 @@ def test_every_text_has_an_example() -> None:
 
 
 def test_no_part_of_a_way_with_a_task_for_a_person_is_followed() -> None:
-    task = fixes.ByHand(task="think", words="think about it")
+    task = ByHand(task="think", words="think about it")
     assert read(fix_option(task, UP), fix_option(task, AGAIN, UP, when="you can"), fix_option(UP, task)) == []
 
 

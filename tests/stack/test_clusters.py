@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
+from etcd_cluster.advice.actions import Command
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
-from etcd_cluster.advice.fixes import Command
 from etcd_cluster.cli.shared.arguments import parse_arguments
 from etcd_cluster.cli.shared.inputs import read_input
 from etcd_cluster.common.invocation import command_line

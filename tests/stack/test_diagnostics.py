@@ -12,8 +12,8 @@ import grpc
 import pytest
 from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc
 
+from etcd_cluster.advice.actions import AGAIN
 from etcd_cluster.advice.faults import Fault
-from etcd_cluster.advice.fixes import AGAIN
 from etcd_cluster.cli.shared import failures
 from etcd_cluster.cli.shared.ending import CommandRun
 from etcd_cluster.common.invocation import TYPED_COMMAND

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from etcd_cluster.advice.fixes import rebuild_action
+from etcd_cluster.advice.actions import rebuild_action
 from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.observed import Unit
 from tests.helpers.generated_observations import confirmed

@@ -11,6 +11,29 @@ from functools import partial
 from pathlib import Path
 
 from etcd_cluster.advice import fixes
+from etcd_cluster.advice.actions import (
+    Again,
+    BringBack,
+    ByHand,
+    ChangeRelease,
+    Command,
+    CopyFile,
+    FreeSpace,
+    Mount,
+    MoveAway,
+    OnHost,
+    Pulumi,
+    RaiseKey,
+    RemoveKey,
+    RemoveMembers,
+    RepairClient,
+    ReplaceHosts,
+    RevertKeys,
+    SetKey,
+    SwitchOff,
+    Wait,
+    WriteHostKey,
+)
 from etcd_cluster.config.namespace import Place, key_path
 from tests.walk.accounts import change_users
 from tests.walk.client_hosts import start
@@ -59,29 +82,29 @@ def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
 
 def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
     match action:
-        case fixes.Again():
+        case Again():
             return [_again(line, action)]
-        case fixes.Pulumi():
+        case Pulumi():
             return _pulumi(world, action.arguments)
-        case fixes.Command():
+        case Command():
             return _command(action.arguments)
-        case fixes.Wait():
+        case Wait():
             return []
-        case fixes.ByHand():
+        case ByHand():
             return _task(world, action, line)
-        case fixes.BringBack():
+        case BringBack():
             machines = [world.machines[name] for name in action.members]
             return [partial(bring_back, machine) for machine in machines if machine.power != "lost"] or None
-        case fixes.SwitchOff() | fixes.ReplaceHosts() | fixes.OnHost() | fixes.MoveAway():
+        case SwitchOff() | ReplaceHosts() | OnHost() | MoveAway():
             works = [_on_host(world, action, name) for name in action.members]
-        case fixes.Mount() | fixes.FreeSpace() | fixes.WriteHostKey() | fixes.CopyFile():
+        case Mount() | FreeSpace() | WriteHostKey() | CopyFile():
             works = [_on_host(world, action, action.member)]
         case _:
             works = [_edit(world, action)]
     return None if None in works else works
 
 
-def _task(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:
+def _task(world: World, action: ByHand, line: Line) -> list[Work] | None:
     if action.task in ADOPTION_TASKS:
         return _adoption_task(world, action)
     if action.task == "read_journal" and world.configuration.vms:  # `guard` shows the error, and names no cause
@@ -94,12 +117,9 @@ def _task(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:
 
 def _is_of_clients(action: fixes.Action) -> bool:
     is_key = key_path(getattr(action, "key", ())).startswith("clients.")
-    is_on_client_host = isinstance(action, fixes.OnHost) and action.members[0] in CLIENT_HOSTS
+    is_on_client_host = isinstance(action, OnHost) and action.members[0] in CLIENT_HOSTS
     return (
-        is_key
-        or is_on_client_host
-        or isinstance(action, fixes.RepairClient)
-        or getattr(action, "task", "") in CLIENT_TASKS
+        is_key or is_on_client_host or isinstance(action, RepairClient) or getattr(action, "task", "") in CLIENT_TASKS
     )
 
 
@@ -113,11 +133,11 @@ def _is_denied(world: World) -> bool:
 def _access_work(world: World, action: fixes.Action) -> list[Work] | None:
     """Return the work for a client that the firewall or etcd denies. The administrator has read its log."""
     match action:
-        case fixes.ByHand(task="allow_client" | "reach_members") if world.configuration.networks == WRONG_NETWORKS:
+        case ByHand(task="allow_client" | "reach_members") if world.configuration.networks == WRONG_NETWORKS:
             return [partial(_set, world, networks=NETWORKS)]
-        case fixes.ByHand(task="correct_access") if _is_denied(world):
+        case ByHand(task="correct_access") if _is_denied(world):
             return [partial(_set, world, prefix=DB_PREFIX)]
-        case fixes.ByHand(task="restart_client") | fixes.OnHost():
+        case ByHand(task="restart_client") | OnHost():
             node = world.nodes[action.members[0] if action.members else action.words.split()[-1]]
             has_old_user = any(one.user != user_of(node) for one in node.connections.values())
             return [partial(start, world, node)] if has_old_user else None
@@ -127,19 +147,19 @@ def _access_work(world: World, action: fixes.Action) -> list[Work] | None:
 
 def _client_work(world: World, action: fixes.Action) -> list[Work] | None:
     match action:
-        case fixes.RepairClient(part="host") if world.nodes[action.host].power != "lost":
+        case RepairClient(part="host") if world.nodes[action.host].power != "lost":
             return [partial(setattr, world.nodes[action.host], "power", "on")]
-        case fixes.RepairClient(part="client") if world.nodes[action.host].is_broken:
+        case RepairClient(part="client") if world.nodes[action.host].is_broken:
             return [partial(setattr, world.nodes[action.host], "is_broken", False)]
-        case fixes.ByHand(task="correct_client") if world.configuration.check != "check":
+        case ByHand(task="correct_client") if world.configuration.check != "check":
             return [partial(_set, world, check="check")]
-        case fixes.ByHand(task="allow_kubeadm_config"):
+        case ByHand(task="allow_kubeadm_config"):
             return [partial(_set, world, update_kubeadm_config=True)]
-        case fixes.ByHand(task="move_manifest_copies"):
+        case ByHand(task="move_manifest_copies"):
             return [partial(setattr, world.nodes[action.words.split()[-1]], "has_copy", False)]
-        case fixes.SetKey():
+        case SetKey():
             return [partial(_set, world, switch_to=action.value)]
-        case fixes.RemoveKey():
+        case RemoveKey():
             return [partial(_remove_client_host, world, action.key[-1])]
         case _:
             return _access_work(world, action)
@@ -151,7 +171,7 @@ def _remove_client_host(world: World, name: str) -> None:
     _set(world, clients=tuple(other for other in world.configuration.clients if other != name))
 
 
-def _again(line: Line, action: fixes.Again) -> Line:
+def _again(line: Line, action: Again) -> Line:
     words = list(line)
     for option in {*action.remove, *({*action.add} & {*VALUED})} & {*words}:
         place = words.index(option)
@@ -192,21 +212,21 @@ def _command(arguments: Line) -> list[Work] | None:
 def _on_host(world: World, action: fixes.Action, name: str) -> Work | None:
     machine = world.machines[name]
     match action:
-        case fixes.SwitchOff():
+        case SwitchOff():
             return partial(_switch_off, machine)
-        case fixes.ReplaceHosts():
+        case ReplaceHosts():
             return partial(_replace_host, world, name)
         case _ if machine.power == "lost":
             return None
-        case fixes.WriteHostKey():
+        case WriteHostKey():
             return partial(_write_key, world, name)
-        case fixes.Mount():
+        case Mount():
             return partial(setattr, machine, "disk", "mounted") if action.empty == (machine.disk == "lost") else None
-        case fixes.FreeSpace():
+        case FreeSpace():
             return partial(setattr, machine, "full", False)
-        case fixes.CopyFile():
+        case CopyFile():
             return partial(_copy, world, name, action.to) if machine.data and machine.disk == "mounted" else None
-        case fixes.MoveAway():
+        case MoveAway():
             return partial(_move_away, machine, action.paths)
         case _:
             return _shell(world, name, action.command)
@@ -229,7 +249,7 @@ def _shell(world: World, name: str, command: str) -> Work | None:
             raise NotImplementedError(f"tests/walk/actions.py cannot run '{command}'")
 
 
-def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | None:
+def _by_hand(world: World, action: ByHand, line: Line) -> list[Work] | None:
     match action.task:
         case "stop_clients" | "set_backup_password":  # the model has no passwords
             return []
@@ -237,7 +257,7 @@ def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | Non
             return [partial(_add_member, world, name) for name in action.members]
         case "choose_source":
             is_new = "--from" in line and "latest" not in line and any(one.backups for one in world.machines.values())
-            return [_again(line, fixes.Again(add=("--from", "latest")))] if world.store and is_new else None
+            return [_again(line, Again(add=("--from", "latest")))] if world.store and is_new else None
         case "correct_change" | "correct_configuration":
             is_wrong = world.configuration.settings == "refused"
             if action.task == "correct_configuration":  # it may be corrected already, but not recorded
@@ -256,7 +276,7 @@ def _by_hand(world: World, action: fixes.ByHand, line: Line) -> list[Work] | Non
             raise NotImplementedError(f"tests/walk/actions.py has no task {action.task}")
 
 
-def _adoption_task(world: World, action: fixes.ByHand) -> list[Work] | None:
+def _adoption_task(world: World, action: ByHand) -> list[Work] | None:
     match action.task:
         case "start_former" | "repair_former":
             return _repair_by_hand(world)
@@ -270,7 +290,7 @@ def _adoption_task(world: World, action: fixes.ByHand) -> list[Work] | None:
             return None  # that stack is lost, and all URLs have addresses
 
 
-def _destroy_task(world: World, action: fixes.ByHand) -> list[Work] | None:
+def _destroy_task(world: World, action: ByHand) -> list[Work] | None:
     match action.task:
         case "repair_last_backup":
             return [partial(setattr, world, "is_project_read_only", False)] if world.is_project_read_only else None
@@ -284,7 +304,7 @@ def _destroy_task(world: World, action: fixes.ByHand) -> list[Work] | None:
             return [partial(lose_state, world), UP] if all_run else None
 
 
-def _account_task(world: World, action: fixes.ByHand) -> list[Work] | None:
+def _account_task(world: World, action: ByHand) -> list[Work] | None:
     """The administrator does not have the password of root, unless he adopts the cluster."""
     name = next((name for name in world.configuration.names if world.has_quorum(name)), None)
     if name is None or action.task == "disable_auth":
@@ -332,7 +352,7 @@ def _write_members(world: World) -> list[Work] | None:
     return [partial(_set, world, members=tuple(Declared(name, world.machines[name].key) for name in sorted(names)))]
 
 
-def _with_adoption_key(now: Configuration, action: fixes.SetKey | fixes.RemoveKey) -> Configuration:
+def _with_adoption_key(now: Configuration, action: SetKey | RemoveKey) -> Configuration:
     if action.key == ("adopt",):
         return now._replace(adopt=getattr(action, "value", ""))
     return now._replace(replace=True) if action.key == ("adopted_certificates",) else now._replace(revoke=True)
@@ -352,7 +372,7 @@ def _edit(world: World, action: fixes.Action) -> Work | None:
 def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration | None:
     """The administrator writes the value that the advice names, and not the one that he remembers."""
     named = (getattr(action, "values", ()) or [action])[-1]
-    match isinstance(named, fixes.SetKey) and named.key:
+    match isinstance(named, SetKey) and named.key:
         case ["members", name, "rebuild"]:
             return now.with_member(now.member(name)._replace(rebuild=int(named.value))) if now.member(name) else now
         case ["members", name, "host_key"]:
@@ -367,25 +387,25 @@ def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration
 
 def _edited(now: Configuration, previous: Configuration | None, action: fixes.Action) -> Configuration | None:
     match action, getattr(action, "key", ()):
-        case fixes.RaiseKey(), ["members", name, "rebuild"]:
+        case RaiseKey(), ["members", name, "rebuild"]:
             member = now.member(name)  # `status` does not know that it was just removed
             return now.with_member(member._replace(rebuild=member.rebuild + 1)) if member else now
-        case fixes.RaiseKey(), ["settings", "quota"]:
+        case RaiseKey(), ["settings", "quota"]:
             return now._replace(quota=now.quota + 1)
-        case fixes.RemoveKey(), ["pause_after"]:
+        case RemoveKey(), ["pause_after"]:
             return now._replace(pause_after=0)
-        case fixes.SetKey(), ["authentication"]:
+        case SetKey(), ["authentication"]:
             return now._replace(authentication=action.value == "true")
-        case fixes.SetKey(), ["probe"]:
+        case SetKey(), ["probe"]:
             return now  # it is never false
-        case fixes.SetKey(), ["release", "downgrade"]:
+        case SetKey(), ["release", "downgrade"]:
             return now._replace(downgrade=action.value)
-        case fixes.RemoveMembers(), _:
+        case RemoveMembers(), _:
             return now.without(*action.members)
-        case fixes.ChangeRelease(), _:
+        case ChangeRelease(), _:
             version = action.version or max(one for one in RELEASES if one.startswith(action.minor))
             return now._replace(version=version, downgrade=now.downgrade if now.downgrade == action.minor else "")
-        case fixes.RevertKeys(), _:
+        case RevertKeys(), _:
             reverted = previous and _reverted(now, previous, action.keys)
             # The release may have been restored by an earlier advice, and only the stack does not know it yet.
             return None if reverted == now and action.keys != (("release",),) else reverted

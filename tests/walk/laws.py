@@ -5,9 +5,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from etcd_cluster.advice.actions import DESTROY as DESTROY_ACTION
+from etcd_cluster.advice.actions import UP, Command, ReplaceHosts
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import DESTROY as DESTROY_ACTION
-from etcd_cluster.advice.fixes import UP, Command, ReplaceHosts, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.cli.shared.catalog import load_command
 from etcd_cluster.plan.steps import WaitHealthy
 from etcd_cluster.stack.clusters import find_cluster

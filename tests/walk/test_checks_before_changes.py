@@ -2,7 +2,7 @@
 
 import pytest
 
-from etcd_cluster.advice.fixes import SetKey
+from etcd_cluster.advice.actions import SetKey
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.etcd import settle
 from tests.walk.events import lose_state

@@ -6,9 +6,10 @@ import sys
 
 import pytest
 
-from etcd_cluster.advice import errors, fixes
+from etcd_cluster.advice import errors
+from etcd_cluster.advice.actions import AGAIN, UP, ByHand, OnHost, RemoveMembers, rebuild_action
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import AGAIN, UP, fix_option, mount_fix, rebuild_action
+from etcd_cluster.advice.fixes import fix_option, mount_fix
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.cli.shared import ending as command_ending
@@ -22,7 +23,7 @@ from tests.walk.commands import command, ending
 from tests.walk.etcd import settle
 from tests.walk.histories import boot_with_disk, cluster, configure, damage_data
 
-FIX = fix_option(fixes.OnHost(members=("m2",), command="the fix"), AGAIN)
+FIX = fix_option(OnHost(members=("m2",), command="the fix"), AGAIN)
 OTHER = fix_option(UP, when="the alternative")
 ISSUE = HealthIssue(member="m2", words="the cause", evidence=("the evidence",), fix=(FIX, OTHER))
 KINDS = {
@@ -114,7 +115,7 @@ def test_status_is_suggested_only_for_a_member_whose_cause_is_not_printed(monkey
 
 
 def test_several_members_share_one_fix_that_ends_with_one_run() -> None:
-    memory = fix_option(fixes.ByHand(task="add_memory", words="add memory"), UP)
+    memory = fix_option(ByHand(task="add_memory", words="add memory"), UP)
     issues = (
         HealthIssue(member="m1", words="it is not mounted", fix=mount_fix("m1", "/data", UP)),
         HealthIssue(member="m2", words="it has no memory", fix=(memory,)),
@@ -136,7 +137,7 @@ def test_a_program_gets_the_argument_and_its_value() -> None:
 
 
 def test_a_name_with_dots_is_one_part_of_the_key() -> None:
-    advice = str(fix_option(fixes.RemoveMembers(members=("db.example",))))
+    advice = str(fix_option(RemoveMembers(members=("db.example",))))
     assert advice.endswith("""pulumi config rm --path 'etcd-cluster:members["db.example"]'""")
 
 

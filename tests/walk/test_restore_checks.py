@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from etcd_cluster.advice import fixes
+from etcd_cluster.advice.actions import Pulumi, RemoveKey
 from etcd_cluster.common.units import MIB
 from etcd_cluster.plan.restore.quota import larger_quota_actions
 from etcd_cluster.snapshot.contents import SnapshotContents
@@ -42,7 +42,7 @@ def test_in_a_paused_change_the_quota_of_the_members_that_wait_counts(monkeypatc
     command(world, *UP)
     refused = command(world, *RESTORE)
     assert "a quota of 2048 MiB" in refused.words
-    assert refused.fix[0].actions[:2] == (fixes.RemoveKey(key="pause_after"), fixes.UP)
+    assert refused.fix[0].actions[:2] == (RemoveKey(key="pause_after"), Pulumi(arguments=("up",)))
     assert command(world, *RESTORE, "--as-configured").code == 0
 
 

@@ -2,8 +2,8 @@
 
 import pytest
 
+from etcd_cluster.advice.actions import RevertKeys
 from etcd_cluster.advice.errors import ScriptError
-from etcd_cluster.advice.fixes import RevertKeys
 from tests.helpers.bounds import KILL_STEP
 from tests.walk.client_histories import ALL, status_of, steps, up, with_clients
 from tests.walk.client_hosts import ClientShell, working

@@ -14,8 +14,9 @@ from functools import partial
 from typing import Any
 from unittest.mock import patch
 
+from etcd_cluster.advice.actions import AGAIN, Pulumi
 from etcd_cluster.advice.errors import NotHealthyError, OperationError, RefusalError
-from etcd_cluster.advice.fixes import AGAIN, Pulumi, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.bridge import probe
 from etcd_cluster.observe.wait import wait_until

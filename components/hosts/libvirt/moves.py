@@ -4,7 +4,8 @@ With a new hypervisor, Pulumi would delete the VM and then fail, because the dat
 behind. With a new pool, it would delete all VMs of the hypervisor at once, with their base volume.
 """
 
-from etcd_cluster.advice.fixes import UNPROTECT, UP, SetKey, fix_option
+from etcd_cluster.advice.actions import UNPROTECT, UP, SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import paragraphs

@@ -8,7 +8,8 @@ from contextlib import suppress
 
 import pulumi
 
-from etcd_cluster.advice.fixes import UP, Command, Local, Pulumi, RemoveMembers, fix_option
+from etcd_cluster.advice.actions import UP, Command, Local, Pulumi, RemoveMembers
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.recorded_vm import recorded_prefix

@@ -7,8 +7,9 @@ its VM is deleted by then.
 import asyncio
 from collections.abc import Collection
 
+from etcd_cluster.advice.actions import UP, Pulumi, RevertKeys
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import UP, Pulumi, RevertKeys, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.engine import messages, stack_state
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm, recorded_prefix

@@ -8,7 +8,8 @@ from xml.etree import ElementTree
 
 import pulumi_libvirt as libvirt
 
-from etcd_cluster.advice.fixes import REFRESH, UP, fix_option
+from etcd_cluster.advice.actions import REFRESH, UP
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.engine import messages
 from etcd_cluster.hypervisors.causes import deleted_words

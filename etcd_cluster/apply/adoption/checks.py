@@ -3,8 +3,9 @@
 import asyncio
 import json
 
+from etcd_cluster.advice.actions import AGAIN, ByHand
 from etcd_cluster.advice.errors import ChangedError, RefusalError, ScriptError
-from etcd_cluster.advice.fixes import AGAIN, ByHand, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.apply.scripts import etcdctl_seconds
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.adoption.former_etcd import request_variables

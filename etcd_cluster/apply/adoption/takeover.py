@@ -5,8 +5,9 @@ import shlex
 from functools import partial
 from typing import NoReturn
 
+from etcd_cluster.advice.actions import UP, ByHand, OnHost
 from etcd_cluster.advice.errors import ChangedError, NotHealthyError, ScriptError
-from etcd_cluster.advice.fixes import UP, ByHand, OnHost, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.apply.adoption.checks import ask_former, compare_data, keep_former_snapshot
 from etcd_cluster.apply.adoption.peer_urls import update_peer_urls

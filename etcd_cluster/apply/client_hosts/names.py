@@ -2,8 +2,9 @@
 
 from collections.abc import Collection, Sequence
 
+from etcd_cluster.advice.actions import UP, ByHand, RemoveKey
 from etcd_cluster.advice.errors import ClientUpdateError
-from etcd_cluster.advice.fixes import UP, ByHand, RemoveKey, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.apply.client_hosts.checks import try_client_port
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.ssh.interface import Hosts

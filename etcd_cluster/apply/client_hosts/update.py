@@ -7,8 +7,9 @@ change that was never checked. Clients need no lock: those of the members keep o
 from collections.abc import Awaitable, Callable, Collection
 from dataclasses import dataclass
 
+from etcd_cluster.advice.actions import UP, ByHand, SetKey
 from etcd_cluster.advice.errors import ClientUpdateError, ScriptError, UnreachableError
-from etcd_cluster.advice.fixes import UP, ByHand, Fix, SetKey, fix_option
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.apply.client_hosts import checks
 from etcd_cluster.apply.client_hosts.checks import ClientFailedError
 from etcd_cluster.apply.client_hosts.kubeadm_config import update_kubeadm_config

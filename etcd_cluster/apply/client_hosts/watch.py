@@ -4,8 +4,9 @@ import asyncio
 import json
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
+from etcd_cluster.advice.actions import UP, RevertKeys, SetKey
 from etcd_cluster.advice.errors import OperationError, ScriptError, UnreachableError
-from etcd_cluster.advice.fixes import UP, FixOption, RevertKeys, SetKey, fix_option
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.apply.client_hosts import checks
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress

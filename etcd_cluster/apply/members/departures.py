@@ -4,8 +4,9 @@ import asyncio
 import time
 from collections.abc import Collection, Sequence
 
+from etcd_cluster.advice.actions import UP, SetKey
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.observe.roster import observe_roster

@@ -1,7 +1,8 @@
 """Promotes a learner to a voter when it has received the data of the cluster."""
 
+from etcd_cluster.advice.actions import AGAIN
 from etcd_cluster.advice.errors import NotHealthyError, ScriptError
-from etcd_cluster.advice.fixes import AGAIN, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.units import MIB

@@ -4,8 +4,9 @@ import asyncio
 from functools import partial
 from typing import NamedTuple
 
+from etcd_cluster.advice.actions import AGAIN, UP, ByHand, RevertKeys, SetKey
 from etcd_cluster.advice.errors import OperationError, RefusalError, ScriptError
-from etcd_cluster.advice.fixes import AGAIN, UP, ByHand, RevertKeys, SetKey, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.apply.leader import keep_snapshot
 from etcd_cluster.apply.rollout.downgrade import request_downgrade, wait_for_version

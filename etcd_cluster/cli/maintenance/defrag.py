@@ -3,7 +3,8 @@
 import json
 from functools import partial
 
-from etcd_cluster.advice.fixes import Command, fix_option
+from etcd_cluster.advice.actions import Command
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.cli.maintenance.options import ChosenMembersOptions
 from etcd_cluster.cli.plan import show_steps
 from etcd_cluster.cli.shared.declaration import (

@@ -5,8 +5,9 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+from etcd_cluster.advice.actions import AGAIN, UP, ByHand
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import AGAIN, UP, ByHand, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.cli.maintenance.options import MaintenanceOptions
 from etcd_cluster.cli.plan import show_steps

@@ -4,8 +4,9 @@ import os
 import sys
 from collections.abc import Iterable
 
+from etcd_cluster.advice.actions import Again
 from etcd_cluster.advice.errors import RefusalError, StoppedError
-from etcd_cluster.advice.fixes import Again, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.command import Question
 
 

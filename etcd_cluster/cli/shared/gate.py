@@ -7,8 +7,9 @@ step is safe is still the planner's decision, which previews need too.
 import asyncio
 from collections.abc import Callable
 
+from etcd_cluster.advice.actions import DESTROY, UP, Again, OnHost, RemoveMembers
 from etcd_cluster.advice.errors import RefusalError, ScriptError
-from etcd_cluster.advice.fixes import DESTROY, UP, Again, OnHost, RemoveMembers, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.cli.shared.catalog import load_command
 from etcd_cluster.cli.shared.consent import is_unattended, no_terminal_refusal
 from etcd_cluster.cli.shared.declaration import Consent, MemberOptions, Scope, Unfinished

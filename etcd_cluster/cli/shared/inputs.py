@@ -3,8 +3,8 @@
 from dataclasses import replace
 from functools import partial
 
+from etcd_cluster.advice.actions import rebuild_action
 from etcd_cluster.advice.errors import InvalidInputError
-from etcd_cluster.advice.fixes import rebuild_action
 from etcd_cluster.cli.shared.declaration import Options
 from etcd_cluster.cli.shared.ending import note_cluster
 from etcd_cluster.common.command import CommandOptions

@@ -7,7 +7,8 @@ common name to any request that has neither credentials nor an Accept header.
 import shlex
 from collections.abc import Iterator
 
-from etcd_cluster.advice.fixes import UP, ByHand, Fix, FixOption, RemoveKey, SetKey, fix_option
+from etcd_cluster.advice.actions import UP, ByHand, RemoveKey, SetKey
+from etcd_cluster.advice.fixes import Fix, FixOption, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.plan.accounts.changes import plan_deletion

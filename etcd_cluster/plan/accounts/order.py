@@ -7,7 +7,8 @@ previous files.
 
 from collections.abc import Iterable, Iterator
 
-from etcd_cluster.advice.fixes import AGAIN, Wait, fix_option
+from etcd_cluster.advice.actions import AGAIN, Wait
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.plan.accounts import changes as account_changes
 from etcd_cluster.plan.accounts.gateway import plan_served_deletions, refuse_gateway
 from etcd_cluster.plan.accounts.steps import (

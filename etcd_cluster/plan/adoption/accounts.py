@@ -3,7 +3,8 @@
 import re
 from collections.abc import Iterator, Mapping
 
-from etcd_cluster.advice.fixes import AGAIN, UP, ByHand, SetKey, Wait, fix_option
+from etcd_cluster.advice.actions import AGAIN, UP, ByHand, SetKey, Wait
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.types import CLIENT_NAME, CLIENT_NAME_FORM
 from etcd_cluster.plan.accounts.gateway import refuse_gateway

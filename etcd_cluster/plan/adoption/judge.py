@@ -4,7 +4,8 @@ import math
 from collections.abc import Iterable, Mapping
 from itertools import islice
 
-from etcd_cluster.advice.fixes import AGAIN, UP, ByHand, RemoveKey, SetKey, fix_option
+from etcd_cluster.advice.actions import AGAIN, UP, ByHand, RemoveKey, SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.quantities import SIZES, format_size
 from etcd_cluster.config.rules.names import is_member_name
 from etcd_cluster.config.spec import ClusterSpec

@@ -6,7 +6,8 @@ from textwrap import indent
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from etcd_cluster.advice.fixes import UP, Action, ByHand, fix_option, set_key_actions
+from etcd_cluster.advice.actions import UP, ByHand, set_key_actions
+from etcd_cluster.advice.fixes import Action, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.quantities import format_size
 from etcd_cluster.config.namespace import key_path

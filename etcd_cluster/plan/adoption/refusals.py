@@ -2,21 +2,20 @@
 
 from collections.abc import Iterable, Mapping
 
-from etcd_cluster.advice.fixes import (
+from etcd_cluster.advice.actions import (
     AGAIN,
     UP,
     UP_WITHOUT_PREVIEW,
     Again,
     ByHand,
     ChangeRelease,
-    Fix,
     Pulumi,
     RemoveKey,
     RemoveMembers,
     SetKey,
     SwitchOff,
-    fix_option,
 )
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.names import group_by_text
 from etcd_cluster.etcd.versions import Version

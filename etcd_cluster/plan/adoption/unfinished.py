@@ -1,6 +1,7 @@
 """Refuses other changes while a stack has adopted only a part of a cluster. Pure."""
 
-from etcd_cluster.advice.fixes import DESTROY, UP, OnHost, fix_option
+from etcd_cluster.advice.actions import DESTROY, UP, OnHost
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.etcd import paths
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.steps import Refusal

@@ -6,7 +6,8 @@
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from etcd_cluster.advice.fixes import UP, ByHand, Fix, RemoveKey, SetKey, fix_option
+from etcd_cluster.advice.actions import UP, ByHand, RemoveKey, SetKey
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.etcd import kubeadm

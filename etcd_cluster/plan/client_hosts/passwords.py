@@ -3,7 +3,8 @@
 from collections.abc import Collection
 from itertools import takewhile
 
-from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.advice.actions import UP
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.accounts.order import refuse_unread

@@ -3,20 +3,17 @@
 from collections.abc import Collection, Iterator
 from typing import Literal
 
-from etcd_cluster.advice.fixes import (
+from etcd_cluster.advice.actions import (
     AGAIN,
     UP,
-    Action,
     ByHand,
-    Fix,
-    FixOption,
     OnHost,
     RemoveKey,
     RepairClient,
     RevertKeys,
     SetKey,
-    fix_option,
 )
+from etcd_cluster.advice.fixes import Action, Fix, FixOption, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.record import Record

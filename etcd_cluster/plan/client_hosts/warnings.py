@@ -2,7 +2,8 @@
 
 from collections.abc import Container, Iterator
 
-from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.advice.actions import UP
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.client_hosts.kubeadm_config import config_problems
 from etcd_cluster.plan.client_hosts.problems import ClientProblem, manifest_copies, not_working

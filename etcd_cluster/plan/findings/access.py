@@ -2,7 +2,8 @@
 
 from collections.abc import Iterator
 
-from etcd_cluster.advice.fixes import ByHand, fix_option
+from etcd_cluster.advice.actions import ByHand
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.state.accounts import PAGE, ROOT, UNLOCK, denial_text, tools_user
 from etcd_cluster.state.desired import Desired

@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 from datetime import datetime
 
-from etcd_cluster.advice.fixes import GENERATION_KEY, REPLACE_ADOPTED, UP, RaiseKey, fix_option
+from etcd_cluster.advice.actions import GENERATION_KEY, REPLACE_ADOPTED, UP, RaiseKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.state.client_copies import iso_date
 from etcd_cluster.state.desired import Desired

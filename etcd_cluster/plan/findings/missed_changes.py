@@ -2,7 +2,8 @@
 
 from collections.abc import Iterator
 
-from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.advice.actions import UP
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.state.finding import ClusterFinding, member_finding
 from etcd_cluster.state.observed import Observation
 

@@ -2,7 +2,8 @@
 
 from collections.abc import Iterator
 
-from etcd_cluster.advice.fixes import UP, ByHand, FixOption, OnHost, SetKey, fix_option
+from etcd_cluster.advice.actions import UP, ByHand, OnHost, SetKey
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.state.causes import changed_files_fix, is_fix_of_cause, open_files_option
 from etcd_cluster.state.finding import ClusterFinding, Trouble, member_finding

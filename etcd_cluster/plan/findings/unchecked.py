@@ -3,7 +3,8 @@
 from collections import defaultdict
 from collections.abc import Iterator
 
-from etcd_cluster.advice.fixes import ByHand, Wait, fix_option
+from etcd_cluster.advice.actions import ByHand, Wait
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.state.finding import ClusterFinding, member_finding
 from etcd_cluster.state.inspection import Probe
 from etcd_cluster.state.observed import Observation

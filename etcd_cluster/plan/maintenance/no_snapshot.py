@@ -1,6 +1,7 @@
 """The fix for a `free-space` whose snapshot does not fit on the disk. Pure."""
 
-from etcd_cluster.advice.fixes import Action, ByHand, Fix, OnHost, fix_option
+from etcd_cluster.advice.actions import ByHand, OnHost
+from etcd_cluster.advice.fixes import Action, Fix, fix_option
 from etcd_cluster.common.units import size_text
 from etcd_cluster.etcd import paths
 from etcd_cluster.plan.rollout.rollout import restart_order

@@ -8,7 +8,8 @@ up`.
 
 from collections.abc import Collection, Sequence
 
-from etcd_cluster.advice.fixes import AGAIN, UP, fix_option
+from etcd_cluster.advice.actions import AGAIN, UP
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan import refusals
 from etcd_cluster.plan.alarms import refuse_alarms

@@ -6,7 +6,8 @@ restore is in progress.
 
 from collections.abc import Collection
 
-from etcd_cluster.advice.fixes import AGAIN, DESTROY, UP, Action, BringBack, fix_option
+from etcd_cluster.advice.actions import AGAIN, DESTROY, UP, BringBack
+from etcd_cluster.advice.fixes import Action, fix_option
 from etcd_cluster.plan.questions import restoring_members
 from etcd_cluster.plan.refusals import DATA, IDENTITY, comma_list, refusal, set_aside
 from etcd_cluster.plan.steps import Refusal

@@ -2,21 +2,19 @@
 
 from collections.abc import Collection, Iterable, Mapping
 
-from etcd_cluster.advice.fixes import (
+from etcd_cluster.advice.actions import (
     AGAIN,
     DESTROY,
     UP,
     ByHand,
     ChangeRelease,
     Command,
-    Fix,
-    FixOption,
     Pulumi,
     RemoveMembers,
     RevertKeys,
     Wait,
-    fix_option,
 )
+from etcd_cluster.advice.fixes import Fix, FixOption, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.names import group_by_text

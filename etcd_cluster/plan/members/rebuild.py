@@ -4,7 +4,8 @@ The trigger of a membership keeps the `rebuild` value with which it was created.
 its data under a different value records that value in /opt/etcd/rebuild.
 """
 
-from etcd_cluster.advice.fixes import UP, SetKey, fix_option
+from etcd_cluster.advice.actions import UP, SetKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.plan.members.join import REBUILT, rejoin_steps
 from etcd_cluster.plan.refusals import refusal
 from etcd_cluster.plan.steps import Plan, Refusal, Step

@@ -1,6 +1,7 @@
 """Refuses a new metrics port that is already in use on a host. Pure."""
 
-from etcd_cluster.advice.fixes import UP, ByHand, fix_option
+from etcd_cluster.advice.actions import UP, ByHand
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.desired import Desired

@@ -4,7 +4,8 @@ from collections.abc import Callable, Collection, Sequence
 
 from pydantic import Field, computed_field
 
-from etcd_cluster.advice.fixes import UP, Fix, fix_option
+from etcd_cluster.advice.actions import UP
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.copies import copy_with

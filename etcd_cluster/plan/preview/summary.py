@@ -2,7 +2,8 @@
 
 from collections.abc import Collection, Sequence
 
-from etcd_cluster.advice.fixes import CONTINUE_AFTER_PAUSE, UP, Fix, RevertKeys, fix_option
+from etcd_cluster.advice.actions import UP, RevertKeys
+from etcd_cluster.advice.fixes import CONTINUE_AFTER_PAUSE, Fix, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.copies import copy_with

@@ -2,7 +2,8 @@
 
 from collections.abc import Iterable
 
-from etcd_cluster.advice.fixes import AGAIN, UP_WITHOUT_PREVIEW, Action, FixOption, fix_option
+from etcd_cluster.advice.actions import AGAIN, UP_WITHOUT_PREVIEW
+from etcd_cluster.advice.fixes import Action, FixOption, fix_option
 from etcd_cluster.plan.adoption.refusals import refuse_restore_on_new_hosts
 from etcd_cluster.plan.installation import refuse_missing_files
 from etcd_cluster.plan.steps import Refusal

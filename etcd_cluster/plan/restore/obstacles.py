@@ -5,7 +5,8 @@ A restore stops all members, and readmits clients only when every member is heal
 
 from collections.abc import Mapping
 
-from etcd_cluster.advice.fixes import AGAIN, OnHost, fix_option
+from etcd_cluster.advice.actions import AGAIN, OnHost
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.restore.installation import upload_option
 from etcd_cluster.plan.steps import Refusal

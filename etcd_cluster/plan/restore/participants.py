@@ -5,17 +5,16 @@ Two of three hosts with the previous data would form a quorum of the previous cl
 
 from collections.abc import Collection, Iterable
 
-from etcd_cluster.advice.fixes import (
+from etcd_cluster.advice.actions import (
     AGAIN,
     Again,
     BringBack,
     ByHand,
     Command,
-    Fix,
     MoveAway,
     SwitchOff,
-    fix_option,
 )
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.plan.lost_quorum import install_before_restore, restore_options
 from etcd_cluster.plan.questions import restoring_members, with_only

@@ -9,7 +9,8 @@ import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from etcd_cluster.advice.fixes import AGAIN, Again, ByHand, fix_option
+from etcd_cluster.advice.actions import AGAIN, Again, ByHand
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.invocation import manual_page, quoted_pulumi
 from etcd_cluster.common.text_layout import numbered_steps, with_commands
 from etcd_cluster.plan.refusals import refusal

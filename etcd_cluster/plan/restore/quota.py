@@ -3,7 +3,8 @@
 import re
 from collections.abc import Mapping
 
-from etcd_cluster.advice.fixes import AGAIN, UP, Action, Again, RemoveKey, SetKey, fix_option
+from etcd_cluster.advice.actions import AGAIN, UP, Again, RemoveKey, SetKey
+from etcd_cluster.advice.fixes import Action, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.units import KIB, size_text
 from etcd_cluster.plan.refusals import refusal

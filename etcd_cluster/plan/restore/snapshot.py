@@ -1,14 +1,7 @@
 """Refuses a snapshot with which the restored cluster would not serve its clients. Pure."""
 
-from etcd_cluster.advice.fixes import (
-    AGAIN,
-    UP,
-    Again,
-    ByHand,
-    ChangeRelease,
-    RevertKeys,
-    fix_option,
-)
+from etcd_cluster.advice.actions import AGAIN, UP, Again, ByHand, ChangeRelease, RevertKeys
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.restore.file_sets import can_read

@@ -2,7 +2,8 @@
 
 from collections.abc import Iterable
 
-from etcd_cluster.advice.fixes import Command, Fix, fix_option
+from etcd_cluster.advice.actions import Command
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.plan.questions import names_of, quorum_of, restoring_members
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.steps import Refusal

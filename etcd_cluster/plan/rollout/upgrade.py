@@ -3,16 +3,8 @@
 from collections.abc import Collection
 from functools import lru_cache
 
-from etcd_cluster.advice.fixes import (
-    AGAIN,
-    UP,
-    ChangeRelease,
-    Fix,
-    FreeSpace,
-    RevertKeys,
-    SetKey,
-    fix_option,
-)
+from etcd_cluster.advice.actions import AGAIN, UP, ChangeRelease, FreeSpace, RevertKeys, SetKey
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.upgrades import Obstacle, upgrade_obstacle

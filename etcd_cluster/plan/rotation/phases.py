@@ -4,7 +4,8 @@ Every input has a result. Each `pulumi up` does one phase. A phase is complete o
 in which every member was healthy, in a process started with the trust bundles of that phase.
 """
 
-from etcd_cluster.advice.fixes import GENERATION_KEY, UP, fix_option, generation_action
+from etcd_cluster.advice.actions import GENERATION_KEY, UP, generation_action
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.plan.steps import Refusal

@@ -4,7 +4,7 @@ import json
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from etcd_cluster.advice.fixes import AGAIN, UP
+from etcd_cluster.advice.actions import AGAIN, UP
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import manual_page, pulumi_line
 from etcd_cluster.common.text_layout import WIDTH, paragraphs, with_commands, wrap_text

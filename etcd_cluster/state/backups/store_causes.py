@@ -7,7 +7,8 @@ as a file, in which `cause_of` in shell/restic.sh finds the first matching patte
 
 from dataclasses import dataclass, replace
 
-from etcd_cluster.advice.fixes import UP, Action, ByHand, Fix, FixOption, Wait, fix_option
+from etcd_cluster.advice.actions import UP, ByHand, Wait
+from etcd_cluster.advice.fixes import Action, Fix, FixOption, fix_option
 from etcd_cluster.common.text_layout import sentence, with_commands
 from etcd_cluster.etcd import paths
 

@@ -2,8 +2,9 @@
 
 from collections.abc import Sequence
 
+from etcd_cluster.advice.actions import AGAIN, UP, ByHand, Command
 from etcd_cluster.advice.errors import RefusalError, UnreachableError
-from etcd_cluster.advice.fixes import AGAIN, UP, ByHand, Command, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.refusals import after_repair

@@ -4,8 +4,9 @@ from collections.abc import Mapping, Sequence
 
 from pydantic import ValidationError
 
+from etcd_cluster.advice.actions import UP, ByHand
 from etcd_cluster.advice.errors import OperationError, RefusalError, ScriptError, UnreachableError
-from etcd_cluster.advice.fixes import UP, ByHand, FixOption, fix_option
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.ssh.interface import Hosts

@@ -5,8 +5,9 @@ import os
 from collections.abc import AsyncGenerator
 from typing import IO
 
+from etcd_cluster.advice.actions import AGAIN
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import AGAIN, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.units import size_text
 from etcd_cluster.etcd import paths
 from etcd_cluster.local.progress import print_progress

@@ -8,8 +8,9 @@ import asyncio
 import os
 from contextlib import suppress
 
+from etcd_cluster.advice.actions import AGAIN, UP, ByHand
 from etcd_cluster.advice.errors import RefusalError, ScriptError, UnreachableError
-from etcd_cluster.advice.fixes import AGAIN, UP, ByHand, FixOption, fix_option
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import Desired

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 
 from etcd_cluster.advice import fixes
+from etcd_cluster.advice.actions import AGAIN, UNPROTECT, UP
 from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.text_layout import paragraphs
@@ -56,10 +57,8 @@ def _refuse_protected_again(stack: str, cluster: RecordedCluster) -> None:
     if keys and not (isinstance(machine, Mapping) and machine.get("protect_data") is False):
         raise RefusalError(
             f"the configuration protects the data volumes of {cluster.name}.",
-            fixes.fix_option(fixes.UP, when="you want to keep the cluster"),
-            fixes.fix_option(
-                fixes.UNPROTECT, fixes.AGAIN, when="you want to delete its data", loses_data=True
-            ),
+            fixes.fix_option(UP, when="you want to keep the cluster"),
+            fixes.fix_option(UNPROTECT, AGAIN, when="you want to delete its data", loses_data=True),
         )
 
 

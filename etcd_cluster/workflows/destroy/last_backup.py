@@ -6,8 +6,9 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
+from etcd_cluster.advice.actions import AGAIN, ByHand
 from etcd_cluster.advice.errors import OperationError, RefusalError
-from etcd_cluster.advice.fixes import AGAIN, ByHand, FixOption, fix_option
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe

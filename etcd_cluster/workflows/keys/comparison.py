@@ -3,8 +3,9 @@
 import os
 from collections.abc import AsyncIterator
 
+from etcd_cluster.advice.actions import Again, Command
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import Again, Command, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.keys import kubernetes
 from etcd_cluster.keys.differences import STATES, KeyComparison
 from etcd_cluster.keys.earlier import earlier_option

@@ -5,8 +5,9 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 
+from etcd_cluster.advice.actions import Again, ByHand
 from etcd_cluster.advice.errors import InvalidInputError, RefusalError
-from etcd_cluster.advice.fixes import Again, ByHand, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.names import known_spelling
 from etcd_cluster.etcd import paths
 from etcd_cluster.keys.earlier import backups_before, refuse_time

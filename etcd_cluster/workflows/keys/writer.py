@@ -6,8 +6,9 @@ from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import NamedTuple
 
+from etcd_cluster.advice.actions import AGAIN, UP, RaiseKey
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import AGAIN, UP, RaiseKey, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.ssh.key_store import KeyStore, NoRevisionError, TooLargeError
 from etcd_cluster.state.keys import KeyValue, KeyWrite, printable_key
 from etcd_cluster.state.space import roomy_size_text

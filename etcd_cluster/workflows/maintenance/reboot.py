@@ -3,8 +3,9 @@
 from collections.abc import Sequence
 from functools import partial
 
+from etcd_cluster.advice.actions import AGAIN, Command
 from etcd_cluster.advice.errors import OperationError
-from etcd_cluster.advice.fixes import AGAIN, Command, fix_option, with_other_action
+from etcd_cluster.advice.fixes import fix_option, with_other_action
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.observe.client_hosts.read import observe_with_clients
 from etcd_cluster.observe.findings import with_inspections

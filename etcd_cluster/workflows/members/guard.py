@@ -6,7 +6,8 @@ The Pulumi state decides whether a cluster exists, because the hosts that know m
 import json
 from collections.abc import Collection, Sequence
 
-from etcd_cluster.advice.fixes import RaiseKey, fix_option
+from etcd_cluster.advice.actions import RaiseKey
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.record import Record

@@ -1,7 +1,8 @@
 """Removes a member from a running cluster."""
 
+from etcd_cluster.advice.actions import UP
 from etcd_cluster.advice.errors import DeniedError, ScriptError
-from etcd_cluster.advice.fixes import UP, FixOption
+from etcd_cluster.advice.fixes import FixOption
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress

@@ -3,8 +3,9 @@
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from etcd_cluster.advice.actions import UP
 from etcd_cluster.advice.errors import OperationError, StoppedError
-from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.apply.client_hosts.waits import started_api_servers, wait_for_api_servers
 from etcd_cluster.apply.reconcile import follow_plan

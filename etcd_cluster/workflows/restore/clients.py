@@ -3,8 +3,9 @@
 import asyncio
 import re
 
+from etcd_cluster.advice.actions import AGAIN, ByHand
 from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import AGAIN, ByHand, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import Desired

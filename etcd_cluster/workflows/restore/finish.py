@@ -3,15 +3,9 @@
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
+from etcd_cluster.advice.actions import AGAIN, UP_WITHOUT_PREVIEW, ByHand, Command
 from etcd_cluster.advice.errors import NotHealthyError, OperationError, ScriptError
-from etcd_cluster.advice.fixes import (
-    AGAIN,
-    UP_WITHOUT_PREVIEW,
-    ByHand,
-    Command,
-    FixOption,
-    fix_option,
-)
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.text_layout import with_period

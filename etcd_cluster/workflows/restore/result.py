@@ -3,7 +3,8 @@
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from etcd_cluster.advice.fixes import UP, Fix, Pulumi, RemoveMembers, ReplaceHosts, fix_option
+from etcd_cluster.advice.actions import UP, Pulumi, RemoveMembers, ReplaceHosts
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.etcd import paths
 from etcd_cluster.plan.refusals import comma_list

@@ -13,8 +13,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
+from etcd_cluster.advice.actions import AGAIN, Again, ByHand, FreeSpace
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
-from etcd_cluster.advice.fixes import AGAIN, Again, ByHand, Fix, FixOption, FreeSpace, fix_option
+from etcd_cluster.advice.fixes import Fix, FixOption, fix_option
 from etcd_cluster.common.units import size_text
 from etcd_cluster.etcd import paths
 from etcd_cluster.local.progress import print_progress

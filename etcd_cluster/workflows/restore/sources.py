@@ -9,17 +9,9 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from pathlib import Path
 
+from etcd_cluster.advice.actions import AGAIN, Again, ByHand, Command, OnHost
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError, ScriptError
-from etcd_cluster.advice.fixes import (
-    AGAIN,
-    Again,
-    ByHand,
-    Command,
-    Fix,
-    FixOption,
-    OnHost,
-    fix_option,
-)
+from etcd_cluster.advice.fixes import Fix, FixOption, fix_option
 from etcd_cluster.common.names import known_spelling
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.plan.lost_quorum import newest_member, restore_from_damaged

@@ -7,8 +7,9 @@ command again finishes the restore, or aborts it with --abort.
 
 from dataclasses import replace
 
+from etcd_cluster.advice.actions import AGAIN, ByHand
 from etcd_cluster.advice.errors import InvalidInputError
-from etcd_cluster.advice.fixes import AGAIN, ByHand, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.names import known_spelling
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.client_hosts.read import with_client_hosts

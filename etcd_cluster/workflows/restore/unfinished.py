@@ -1,7 +1,8 @@
 """Refuses options of `restore` that ask for something other than the unfinished restore."""
 
+from etcd_cluster.advice.actions import AGAIN
 from etcd_cluster.advice.errors import OperationError, RefusalError
-from etcd_cluster.advice.fixes import AGAIN, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.names import known_spelling
 from etcd_cluster.plan.restore.snapshot import refuse_disabling
 from etcd_cluster.plan.restore.unfinished import abort_obstacle, restore_command

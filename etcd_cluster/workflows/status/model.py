@@ -7,7 +7,8 @@ from urllib.parse import urlsplit
 
 from pydantic import Field
 
-from etcd_cluster.advice.fixes import UP, Fix, FixOption, Repair, RevertKeys, fix_option
+from etcd_cluster.advice.actions import UP, RevertKeys
+from etcd_cluster.advice.fixes import Fix, FixOption, Repair, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.record import Record

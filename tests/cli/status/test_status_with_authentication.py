@@ -2,7 +2,8 @@
 
 import pytest
 
-from etcd_cluster.advice.fixes import UP, fix_option
+from etcd_cluster.advice.actions import UP
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.cli.status.table import wide_table
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe import inspection

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.advice.fixes import UP
+from etcd_cluster.advice.actions import UP
 from etcd_cluster.components.pki import copies
 from etcd_cluster.components.remote.shell_input import readable_input
 from etcd_cluster.config.parse import parse

@@ -5,7 +5,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from etcd_cluster.advice.fixes import FixOption, MoveAway, OnHost
+from etcd_cluster.advice.actions import MoveAway, OnHost
+from etcd_cluster.advice.fixes import FixOption
 from tests.engine.conftest import Machines
 from tests.engine.helpers.members import ETCDCTL, etcdctl, listed, processes, voters, wait_until
 from tests.engine.helpers.stack import Stack

@@ -14,8 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.advice.fixes import REFRESH, Local
-from etcd_cluster.advice.fixes import UP as PULUMI_UP
+from etcd_cluster.advice.actions import REFRESH, Local
+from etcd_cluster.advice.actions import UP as PULUMI_UP
 from etcd_cluster.hypervisors import drift
 from etcd_cluster.hypervisors.causes import vm_state
 from etcd_cluster.hypervisors.live import LiveVm, read_vms

@@ -5,9 +5,10 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.advice.actions import AGAIN, UP, Again, Command, CopyFile, FreeSpace, Mount, Pulumi
 from etcd_cluster.advice.errors import ScriptError
 from etcd_cluster.advice.faults import Fault
-from etcd_cluster.advice.fixes import AGAIN, UP, Again, Command, CopyFile, FreeSpace, Mount, Pulumi, fix_option
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.planner import refuse_foreign

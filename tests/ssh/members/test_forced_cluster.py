@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.advice.fixes import OnHost
+from etcd_cluster.advice.actions import OnHost
 from etcd_cluster.observe.parse import parse_host
 from etcd_cluster.plan.forced_cluster import refuse_forced_cluster
 from etcd_cluster.state.observed import Observation, ObservedHost

@@ -17,8 +17,8 @@ from pathlib import Path
 
 import pytest
 
+from etcd_cluster.advice.actions import Again, FreeSpace
 from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
-from etcd_cluster.advice.fixes import Again, FreeSpace
 from etcd_cluster.workflows.restore.snapshot_file import SizeLimit, open_snapshot
 from tests.etcd.cases import RELEASES
 from tests.etcd.releases import release
