@@ -92,7 +92,8 @@ option = getattr(fixes, "fix_option", None) or fixes.way  # its name until 0.6.0
 issue = HealthIssue(member="m1", words="a cause", fix=(option(fixes.UP),))
 kinds = (errors.OperationError, errors.RefusalError, errors.InvalidInputError, errors.StoppedError)
 raised = [kind("a problem", option(fixes.Repair(members=("m1",))), issues=[issue]) for kind in kinds]
-json.dump({f"exit code {error.exit_code}": json.loads(error_json(error)) for error in raised}, sys.stdout)
+values = lambda printed: json.loads(printed) if isinstance(printed, str) else printed  # text until 0.8.0
+json.dump({f"exit code {error.exit_code}": values(error_json(error)) for error in raised}, sys.stdout)
 """
 
 

@@ -1,6 +1,5 @@
 """`bundle`: collects everything that a site without internet access needs in one folder."""
 
-import json
 import re
 import shlex
 from argparse import ArgumentParser, ArgumentTypeError
@@ -119,7 +118,7 @@ def make_bundle(options: BundleOptions, _stdin: str) -> Answer:
             "files": checksums,
             "next": [install],
         }
-        return Answer(json.dumps(content, indent=2))
+        return Answer.of_json(content)
     text = (
         f"The bundle is in {folder}: {len(checksums)} files, {size_text(size)}.\n"
         f"It is for {options.platform} with Python {options.python}, "

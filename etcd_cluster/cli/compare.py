@@ -1,6 +1,5 @@
 """`compare`: shows how the release, the settings and the VMs of two stacks differ."""
 
-import json
 from argparse import ArgumentParser
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
@@ -74,7 +73,7 @@ def compare_stacks(options: CompareOptions, _stdin: str) -> Answer:
         differences = {
             key: dict(zip(names, pair, strict=True)) for key, pair in (pairs | features).items()
         }
-        return Answer(json.dumps(differences, indent=2), code)
+        return Answer.of_json(differences, code)
     both = " and ".join(names)
     parts = [wrap_text(f"{both} have the same release and settings")]
     if keys:

@@ -1,6 +1,5 @@
 """`logs`: shows the last lines of a member's journal."""
 
-import json
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
@@ -42,7 +41,7 @@ async def show_logs(options: LogsOptions, _desired: Desired, hosts: Hosts) -> An
     """Return the last lines of the member's journal, as text or as a JSON list."""
     journal = await read_journal(options.member, options.lines, hosts)
     if options.json:
-        return Answer(json.dumps(journal.splitlines(), indent=2))
+        return Answer.of_json(journal.splitlines())
     return Answer(journal.rstrip())
 
 

@@ -65,7 +65,7 @@ def _run_and_print(command: Subcommand[Any], options: CommandOptions) -> int:
                 # The planner is slow to import.
                 from etcd_cluster.plan.steps import error_json  # noqa: PLC0415
 
-                _print_result(error_json(error))
+                _print_result(Answer.of_json(error_json(error)).text)
             return error.exit_code
     _print_result(answer.text)
     verdict_code = end_with_verdict(command, run)

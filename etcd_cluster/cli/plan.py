@@ -1,8 +1,6 @@
 """`plan`: shows the steps that `converge` would apply."""
 
 import asyncio
-import json
-from collections.abc import Sequence
 
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.cli.shared.declaration import (
@@ -22,7 +20,7 @@ from etcd_cluster.plan.steps import Plan, Refusal, plan_json
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
-from etcd_cluster.workflows.status.edits import read_edits
+from etcd_cluster.workflows.status.edits import WaitingEdits, read_edits
 
 
 class PlanOptions(CommandOptions):
@@ -39,17 +37,8 @@ async def show_plan(options: CommandOptions, desired: Desired, hosts: Hosts) -> 
     observation, edits = await asyncio.gather(
         _observe(desired, hosts), asyncio.to_thread(read_edits, options.stack, desired)
     )
-    answer = _answer(
-        plan(observation, desired), options, describe_cluster(observation, desired), edits.lines
-    )
-    if not (options.json and edits.lines):
-        return answer
-    waiting = {
-        "edits": edits.keys,
-        "configuration_errors": edits.errors,
-        "edits_not_checked": edits.not_checked,
-    }
-    return Answer(json.dumps(json.loads(answer.text) | waiting, indent=2), answer.code)
+    state = describe_cluster(observation, desired)
+    return _answer(plan(observation, desired), options, state, edits)
 
 
 async def show_steps(
@@ -57,7 +46,8 @@ async def show_steps(
 ) -> Answer:
     """Return a summary of the cluster, followed by the planner's steps or its refusal."""
     observation = await _observe(desired, hosts)
-    return _answer(planner(observation, desired), options, describe_cluster(observation, desired))
+    state = describe_cluster(observation, desired)
+    return _answer(planner(observation, desired), options, state, WaitingEdits())
 
 
 async def _observe(desired: Desired, hosts: Hosts) -> Observation:
@@ -65,14 +55,24 @@ async def _observe(desired: Desired, hosts: Hosts) -> Observation:
 
 
 def _answer(
-    steps: Plan | Refusal, options: CommandOptions, state: str, edits: Sequence[str] = ()
+    steps: Plan | Refusal, options: CommandOptions, state: str, edits: WaitingEdits
 ) -> Answer:
     code = RefusalError.exit_code if isinstance(steps, Refusal) else 0
     if options.json:
-        return Answer(plan_json(steps), code)
+        return Answer.of_json(plan_json(steps) | _edits_json(edits), code)
     planned = [f"refused: {steps.words}"] if isinstance(steps, Refusal) else map(str, steps)
-    lines = [*planned, *edits] or [NOTHING_TO_CHANGE]
+    lines = [*planned, *edits.lines] or [NOTHING_TO_CHANGE]
     return Answer(wrap_text("\n".join([state, *lines])), code)
+
+
+def _edits_json(edits: WaitingEdits) -> dict[str, object]:
+    if not edits.lines:
+        return {}
+    return {
+        "edits": edits.keys,
+        "configuration_errors": edits.errors,
+        "edits_not_checked": edits.not_checked,
+    }
 
 
 COMMAND = Subcommand(

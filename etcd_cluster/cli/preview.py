@@ -34,7 +34,7 @@ def preview_stack(options: PreviewOptions, _stdin: str) -> Answer:
     """Run `pulumi preview`, and return its result as text, Markdown or JSON."""
     result, code = review_stack(options.stack, options.cluster)
     if options.json:
-        return Answer(result.as_json, code)
+        return Answer.of_json(result.as_json, code)
     return Answer(result.markdown if options.markdown else result.text, code)
 
 

@@ -1,6 +1,5 @@
 """`promote`: writes what one stack runs into the configuration file of another one."""
 
-import json
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
@@ -36,7 +35,7 @@ class PromoteOptions(CommandOptions):
 def promote_values(options: PromoteOptions, _stdin: str) -> Answer:
     """Write the --from stack's release and settings to the --to stack's file. Return the diff."""
     result = promote(options.source, options.stack, options.cluster, image=options.image)
-    return Answer(json.dumps(result.changes, indent=2) if options.json else result.text)
+    return Answer.of_json(result.changes) if options.json else Answer(result.text)
 
 
 COMMAND = Subcommand(

@@ -1,6 +1,5 @@
 """`report`: prints the facts for a bug report, without secrets, names or addresses."""
 
-import json
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
@@ -41,7 +40,7 @@ async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) ->
 async def _show_report(options: ReportOptions, desired: Desired, hosts: Hosts) -> Answer:
     if options.json:
         sections = await read_sections(options.stack, options.lines, desired, hosts, wide_table)
-        return Answer(json.dumps(sections, indent=2))
+        return Answer.of_json(sections)
     return Answer(await report_text(options.stack, options.lines, desired, hosts))
 
 

@@ -1,5 +1,6 @@
 """The options and the result of a command. Every command imports this, so avoid slow imports."""
 
+import json
 from argparse import ArgumentParser
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
@@ -13,6 +14,11 @@ class Answer(NamedTuple):
 
     text: str
     code: int = 0
+
+    @classmethod
+    def of_json(cls, values: object, code: int = 0) -> Self:
+        """Return the answer to --json."""
+        return cls(json.dumps(values, indent=2), code)
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -1,6 +1,5 @@
 """The steps of a plan, and refusals. Every step can be retried after an interruption."""
 
-import json
 from typing import ClassVar
 
 from etcd_cluster.advice.errors import OperationError, RefusalError
@@ -253,19 +252,19 @@ class Refusal(Record):
 Plan = tuple[Step, ...]
 
 
-def plan_json(steps: Plan | Refusal) -> str:
-    """Serialize a plan or a refusal as JSON."""
+def plan_json(steps: Plan | Refusal) -> dict[str, object]:
+    """Return a plan or a refusal as JSON values."""
     if isinstance(steps, Refusal):
         return error_json(steps.error())
-    return json.dumps({"steps": [str(step) for step in steps]}, indent=2)
+    return {"steps": [str(step) for step in steps]}
 
 
-def error_json(error: OperationError) -> str:
-    """Serialize an error's message, fix and health issues as JSON."""
+def error_json(error: OperationError) -> dict[str, object]:
+    """Return an error's message, fix and health issues as JSON values."""
     issues = [
         issue.model_dump(mode="json", include={"member", "words", "evidence", "fix"})
         for issue in error.issues
     ]
     fix = [fix_option.model_dump(mode="json") for fix_option in error.fix]
     kind = "refusal" if isinstance(error, RefusalError) else "error"
-    return json.dumps({kind: str(error), "fix": fix, "issues": issues}, indent=2)
+    return {kind: str(error), "fix": fix, "issues": issues}

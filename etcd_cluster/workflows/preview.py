@@ -36,16 +36,15 @@ class StackReview:
         return "\n\n".join(parts) or f"the stack {self.stack} has no cluster"
 
     @property
-    def as_json(self) -> str:
-        """The review as JSON."""
-        values = {
+    def as_json(self) -> dict[str, object]:
+        """The review as JSON values."""
+        return {
             "stack": self.stack,
             "clusters": [review.as_json for review in self.reviews],
             "warnings": self.warnings,
             "errors": self.errors,
             "resources": self.resources,
         }
-        return json.dumps(values, indent=2)
 
     @property
     def markdown(self) -> str:

@@ -1,6 +1,5 @@
 """`backups`: lists the backups in the backup store."""
 
-import json
 from collections.abc import Iterable, Sequence
 from datetime import datetime
 from typing import Any
@@ -45,7 +44,7 @@ async def list_backups(options: CommandOptions, desired: Desired, hosts: Hosts) 
             {**_backup_json(backup, observation), "own": backup.cluster_id not in histories.others}
             for backup in backups
         ]
-        return Answer(json.dumps(entries, indent=2))
+        return Answer.of_json(entries)
     title = f"backups of {desired.cluster}:"
     if not histories.own:
         title = f"{desired.cluster} has no backup yet"

@@ -1,7 +1,5 @@
 """`keys`: lists the keys of a backup, file or revision that the cluster lacks or has changed."""
 
-import json
-
 from etcd_cluster.cli.keys.options import KeyOptions
 from etcd_cluster.cli.shared.declaration import (
     CommandGroup,
@@ -26,7 +24,7 @@ async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answ
     async with open_source(options, desired, hosts) as source:
         comparison = await compare_keys(options, source, desired)
     if options.json:
-        return Answer(_comparison_json(source.words, comparison))
+        return Answer.of_json(_comparison_json(source.words, comparison))
     sample = comparison.differences[:SAMPLE_LINES]
     lines = [f"{one.state}  {printable_key(one.key)}" for one in sample]
     lines += more_lines(len(comparison.differences) - len(sample), "--json lists all")
@@ -42,11 +40,10 @@ async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answ
     return Answer("\n".join([*lines, wrap_text(summary)]))
 
 
-def _comparison_json(source: str, comparison: KeyComparison) -> str:
+def _comparison_json(source: str, comparison: KeyComparison) -> dict[str, object]:
     groups = [group._asdict() | counts for group, counts in differing(comparison.counts).items()]
     keys = [{"key": printable_key(one.key), "state": one.state} for one in comparison.differences]
-    values = {"source": source, "counts": comparison.totals, "groups": groups, "keys": keys}
-    return json.dumps(values, indent=2)
+    return {"source": source, "counts": comparison.totals, "groups": groups, "keys": keys}
 
 
 COMMAND = Subcommand(

@@ -1,6 +1,5 @@
 """`restore-keys`: restores missing etcd keys from a backup, a file or a revision."""
 
-import json
 import os
 from argparse import ArgumentParser
 from dataclasses import dataclass
@@ -76,7 +75,7 @@ async def restore_keys(options: RestoreKeysOptions, desired: Desired, hosts: Hos
         prefixes = tuple(map(os.fsencode, options.prefixes))
         undone, kept = await undo_keys(Path(options.undo), prefixes, desired, hosts, ask)
         if options.json:
-            return Answer(json.dumps({"undone": undone, "kept": kept}, indent=2))
+            return Answer.of_json({"undone": undone, "kept": kept})
         return Answer(
             f"{count_text(undone, 'key is', 'keys are')} as before. "
             f"{count_text(kept, 'was', 'were')} changed or deleted since, and not undone."
@@ -84,7 +83,7 @@ async def restore_keys(options: RestoreKeysOptions, desired: Desired, hosts: Hos
     outcome, comparison, undo, source = await put_back_keys(options, desired, hosts, ask)
     code = 1 if outcome.losses else 0
     if options.json:
-        return Answer(_outcome_json(outcome, comparison, undo), code)
+        return Answer.of_json(_outcome_json(outcome, comparison, undo), code)
     lines = list(outcome_lines(outcome, comparison, overwrites=options.overwrite))
     if outcome.written:
         lines.append(f"To undo this, run:\n  {undo_line(undo, desired)}")
@@ -93,10 +92,12 @@ async def restore_keys(options: RestoreKeysOptions, desired: Desired, hosts: Hos
     return Answer(wrap_text("\n".join(lines)), code)
 
 
-def _outcome_json(outcome: KeyOutcome, comparison: KeyComparison, undo: UndoFile) -> str:
+def _outcome_json(
+    outcome: KeyOutcome, comparison: KeyComparison, undo: UndoFile
+) -> dict[str, object]:
     totals = comparison.totals
     losses = sorted(outcome.losses.items())
-    values = {
+    return {
         "written": outcome.written,
         "kept": totals["missing"] + totals["changed"] - outcome.written,
         "same": totals["same"],
@@ -104,7 +105,6 @@ def _outcome_json(outcome: KeyOutcome, comparison: KeyComparison, undo: UndoFile
         "undo": str(undo.path) if outcome.written else None,
         "not_back": [{"key": printable_key(key), "reason": loss} for key, loss in losses],
     }
-    return json.dumps(values, indent=2)
 
 
 COMMAND = Subcommand(

@@ -1,6 +1,5 @@
 """`defrag`: defragments one member at a time."""
 
-import json
 from functools import partial
 
 from etcd_cluster.advice.actions import Command
@@ -33,7 +32,7 @@ async def defragment_members(
         return await show_steps(planner, options, desired, hosts)
     result = await shrink_databases(planner, done, names, desired, hosts)
     if options.json:
-        return Answer(json.dumps(result.as_json, indent=2))
+        return Answer.of_json(result.as_json)
     if result.has_alarm:
         free_space = fix_option(Command(arguments=("free-space",), stack=desired.stack))
         return Answer(f"{result}\n\netcd still reports the alarm NOSPACE.\n{free_space}")

@@ -1,6 +1,5 @@
 """`free-space`: repairs a full database, and shows which keys fill it."""
 
-import json
 from dataclasses import dataclass
 from functools import partial
 from typing import Any
@@ -52,7 +51,7 @@ async def free_space(options: FreeSpaceOptions, desired: Desired, hosts: Hosts) 
     usage = await try_read_usage(result.observation, desired, hosts)
     code = RefusalError.exit_code if result.has_alarm else 0
     if options.json:
-        return Answer(json.dumps(_result_json(result, usage), indent=2), code)
+        return Answer.of_json(_result_json(result, usage), code)
     parts = [str(result)]
     if usage and usage.shares:
         parts.append(_usage_table(usage))

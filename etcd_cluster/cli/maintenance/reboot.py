@@ -1,6 +1,5 @@
 """`reboot`: reboots one host at a time."""
 
-import json
 from argparse import ArgumentParser
 from dataclasses import dataclass
 
@@ -45,7 +44,7 @@ async def reboot_hosts(options: RebootOptions, desired: Desired, hosts: Hosts) -
         return await show_steps(planner, options, desired, hosts)
     rebooted = await reboot_in_turn(planner, done, names, desired, hosts)
     if options.json:
-        return Answer(json.dumps({"rebooted": rebooted}, indent=2))
+        return Answer.of_json({"rebooted": rebooted})
     return Answer(wrap_text(f"The reboot of {', '.join(rebooted)} is done."))
 
 

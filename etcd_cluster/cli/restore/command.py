@@ -1,7 +1,6 @@
 """`restore`: replaces the data of a cluster with a snapshot."""
 
 import asyncio
-import json
 import sys
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
@@ -52,8 +51,9 @@ def restore_cluster(options: RestoreOptions, desired: Desired) -> Answer:
     """Prepare, confirm and run a restore, or finish or abort an interrupted one."""
     outcome = _restore(options, desired)
     code = OperationError.exit_code if outcome.has_failed else 0
-    text = json.dumps(outcome.values, indent=2) if options.json else wrap_text(outcome.text)
-    return Answer(text, code)
+    if options.json:
+        return Answer.of_json(outcome.values, code)
+    return Answer(wrap_text(outcome.text), code)
 
 
 def _restore(options: RestoreOptions, desired: Desired) -> RestoreOutcome:

@@ -1,6 +1,5 @@
 """`init --add`: prints the configuration that adds hosts to a stack. It writes no files."""
 
-import json
 from collections.abc import Mapping
 
 from etcd_cluster.advice.errors import InvalidInputError
@@ -53,7 +52,7 @@ def member_lines(request: InitRequest) -> Answer:
     tell(_advice(stack, declared, survey))
     declared = members.without_common(declared, stack.common)
     if request.json:
-        return Answer(json.dumps({"members": declared}, indent=2))
+        return Answer.of_json({"members": declared})
     return Answer(members_text(declared))
 
 

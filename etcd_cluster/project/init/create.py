@@ -64,5 +64,7 @@ def create_stack(request: InitRequest) -> Answer:
         secrets_provider=request.secrets_provider,
         is_loopback_proxied=is_loopback_proxied(os.environ),
     )
-    text = report.result_json(result) if request.json else report.result_text(result)
-    return Answer(text, HAS_ERRORS if result.has_errors else 0)
+    code = HAS_ERRORS if result.has_errors else 0
+    if request.json:
+        return Answer.of_json(report.result_json(result), code)
+    return Answer(report.result_text(result), code)

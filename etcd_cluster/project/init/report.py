@@ -1,6 +1,5 @@
 """Formats the final report of `init`. Pure."""
 
-import json
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
@@ -58,9 +57,9 @@ class InitResult:
         return STORE_LOGINS.get(store.partition(":")[0], "")
 
 
-def result_json(result: InitResult) -> str:
-    """Format the report on the stack that `init` created as JSON."""
-    content = {
+def result_json(result: InitResult) -> dict[str, object]:
+    """Return the report on the stack that `init` created as JSON values."""
+    content: dict[str, object] = {
         "stack": result.stack,
         "files": result.folder.new_names,
         "config": result.proposal.config,
@@ -70,7 +69,7 @@ def result_json(result: InitResult) -> str:
     if cluster := result.proposal.cluster:
         content["running_cluster"] = cluster.cluster_id
         content["refusals"] = list(map(_refusal_text, result.proposal.refusals))
-    return json.dumps(content, indent=2)
+    return content
 
 
 def result_text(result: InitResult) -> str:

@@ -1,6 +1,5 @@
 """What `init` prints in the end fits 100 columns, and ends with the next commands."""
 
-import json
 from dataclasses import replace
 from pathlib import Path
 
@@ -55,7 +54,7 @@ def test_each_advice_is_printed_once_and_its_command_stays_on_one_line() -> None
 
 def test_it_ends_with_all_that_is_left_to_do() -> None:
     assert result_text(RESULT).endswith(":\n  " + " &&\n  ".join(COMMANDS))
-    assert json.loads(result_json(RESULT))["next"] == COMMANDS
+    assert result_json(RESULT)["next"] == COMMANDS
     assert RESULT.has_errors
 
 
@@ -66,4 +65,4 @@ def test_it_shows_no_secret_of_a_url() -> None:
 
 def test_behind_a_proxy_it_prints_the_variable_that_pulumi_needs() -> None:
     behind_proxy = replace(RESULT, is_loopback_proxied=True)
-    assert json.loads(result_json(behind_proxy))["next"] == ["export no_grpc_proxy=127.0.0.1", *COMMANDS]
+    assert result_json(behind_proxy)["next"] == ["export no_grpc_proxy=127.0.0.1", *COMMANDS]

@@ -1,6 +1,5 @@
 """`init --add URI`: prints the configuration for one more VM per hypervisor. It writes no files."""
 
-import json
 from collections.abc import Sequence
 from ipaddress import ip_address, ip_network
 from itertools import count
@@ -39,7 +38,7 @@ def vm_lines(request: InitRequest) -> Answer:
     new = {place.name: place.keys for place in places if place.name not in stack.hypervisors}
     tell(_advice(stack, new, len(members)))
     if request.json:
-        return Answer(json.dumps({"hypervisors": new, "members": members}, indent=2))
+        return Answer.of_json({"hypervisors": new, "members": members})
     return Answer(members_text(members))
 
 
