@@ -11,20 +11,26 @@ from etcd_cluster.common.record import Record
 from etcd_cluster.common.text_layout import with_lines, with_period
 
 
-class HealthIssue(Record):
-    """Why one member is not healthy."""
+class Cause(Record):
+    """Why a member is not healthy, and the fix."""
 
-    member: str
     words: str
     fix: Fix = ()  # none: the member waits for others, or the plan repairs it
-    evidence: tuple[str, ...] = Field(default=(), exclude_if=not_)  # see Cause
+    evidence: tuple[str, ...] = Field(default=(), exclude_if=not_)
+    # Identifies the cause if `words` contains the state of the unit, which keeps changing.
+    topic: str = Field(default="", exclude=True)
+    alarms: tuple[str, ...] = Field(default=(), exclude=True)  # those that `words` quotes
+
+
+class HealthIssue(Cause):
+    """A cause, with the member that it applies to."""
+
+    member: str
     restarts: int = 0
     is_silent: bool = Field(default=False, exclude=True)  # its host answers, but etcd does not
     is_stuck: bool = Field(default=False, exclude=True)  # etcd makes no progress at the moment
     final: bool = False  # waiting does not help
     has_other_host_key: bool = Field(default=False, exclude=True)  # so its host is unreachable
-    topic: str = Field(default="", exclude=True)  # see Cause
-    alarms: tuple[str, ...] = Field(default=(), exclude=True)  # see Cause
 
     @property
     def headline(self) -> str:

@@ -7,8 +7,6 @@ import re
 import shlex
 from collections.abc import Sequence
 
-from pydantic import Field
-
 from etcd_cluster.advice.actions import (
     AGAIN,
     UP,
@@ -21,8 +19,8 @@ from etcd_cluster.advice.actions import (
 )
 from etcd_cluster.advice.faults import KEEP_EXEC, remount_command
 from etcd_cluster.advice.fixes import Action, Fix, FixOption, fix_option, mount_fix
+from etcd_cluster.advice.health_issue import Cause
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.common.record import Record
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.common.units import MIB, size_text
 from etcd_cluster.etcd import paths
@@ -59,17 +57,6 @@ CHECK_LOOPBACK = "If it shows none, check the loopback interface and the firewal
 UNITS = "/etc/systemd/"
 WAL_SIZE = 64 * MIB  # etcd allocates each file of its write-ahead log in full
 RESTART_FROZEN = "systemctl kill --signal=KILL etcd && systemctl restart --no-block etcd"
-
-
-class Cause(Record):
-    """Why a member is not healthy, and the fix."""
-
-    words: str
-    fix: Fix = ()  # none: the member waits for others, or the plan repairs it
-    # Identifies the cause if `words` contains the state of the unit, which keeps changing.
-    topic: str = Field(default="", exclude=True)
-    alarms: tuple[str, ...] = Field(default=(), exclude=True)  # those that `words` quotes
-    evidence: tuple[str, ...] = ()  # the lines of the journal that show the cause, or may show it
 
 
 def known_cause(host: ObservedHost, observation: Observation) -> Cause | None:

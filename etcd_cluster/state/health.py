@@ -8,11 +8,10 @@ from typing import NamedTuple
 
 from etcd_cluster.advice.actions import REPLACE_ADOPTED, REVOKE_FORMER, UP, ByHand
 from etcd_cluster.advice.fixes import AFTER_FAILED_CHANGE, Fix, Repair, fix_option
-from etcd_cluster.advice.health_issue import HealthIssue
+from etcd_cluster.advice.health_issue import Cause, HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.state.alarms import is_alarm, lasting_errors
 from etcd_cluster.state.causes import (
-    Cause,
     damage_cause,
     frozen_cause,
     known_cause,
@@ -61,12 +60,8 @@ def health_issues(observation: Observation, desired: Desired) -> tuple[HealthIss
 def issue_of(host: ObservedHost, cause: Cause, *, final: bool = False) -> HealthIssue:
     """Return a health issue for the host's member. `final` means that waiting will not help."""
     return HealthIssue(
+        **dict(cause),
         member=host.name,
-        words=cause.words,
-        fix=cause.fix,
-        topic=cause.topic,
-        alarms=cause.alarms,
-        evidence=cause.evidence,
         restarts=host.unit.restarts,
         is_silent=not host.status,
         final=final,

@@ -8,8 +8,8 @@ from collections.abc import Collection, Iterator
 
 from etcd_cluster.advice.actions import ByHand
 from etcd_cluster.advice.fixes import fix_option
+from etcd_cluster.advice.health_issue import Cause
 from etcd_cluster.etcd.firewall import TABLE
-from etcd_cluster.state.causes import Cause
 from etcd_cluster.state.finding import ClusterFinding, member_finding
 from etcd_cluster.state.observed import BrokenLink, Observation, ObservedHost
 

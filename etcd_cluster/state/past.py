@@ -8,10 +8,11 @@ from collections.abc import Iterator
 
 from etcd_cluster.advice.actions import ByHand
 from etcd_cluster.advice.fixes import FixOption, fix_option
+from etcd_cluster.advice.health_issue import Cause
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.common.units import HOUR, MINUTE, duration_text
-from etcd_cluster.state.causes import KERNEL_LOG, Cause, by_hand_on, read_journal_text
+from etcd_cluster.state.causes import KERNEL_LOG, by_hand_on, read_journal_text
 from etcd_cluster.state.finding import ClusterFinding
 from etcd_cluster.state.inspection import ProcessEnd
 from etcd_cluster.state.observed import Observation, ObservedHost

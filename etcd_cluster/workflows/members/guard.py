@@ -8,7 +8,7 @@ from collections.abc import Collection, Sequence
 
 from etcd_cluster.advice.actions import RaiseKey
 from etcd_cluster.advice.fixes import fix_option
-from etcd_cluster.advice.health_issue import HealthIssue
+from etcd_cluster.advice.health_issue import Cause, HealthIssue
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.record import Record
 from etcd_cluster.local.progress import print_progress
@@ -17,7 +17,6 @@ from etcd_cluster.observe.wait import wait_until
 from etcd_cluster.plan.questions import with_only
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.stack.previous_output import previous_text
-from etcd_cluster.state.causes import Cause
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import is_down, issue_of, unreachable_issue
 from etcd_cluster.state.journal import evidence
