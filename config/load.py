@@ -1,4 +1,4 @@
-"""Loads the stack configuration. No other module reads Pulumi's configuration."""
+"""Reads the stack configuration in the Pulumi program. No other module uses `pulumi.Config`."""
 
 from collections.abc import Callable, Mapping
 

@@ -33,7 +33,7 @@ from etcd_cluster.config.rules import (
     settings,
 )
 from etcd_cluster.config.schema import Configuration
-from etcd_cluster.config.spec import BackupSpec, ClusterSpec, ImageSpec, ReleaseSpec, SoftwareSpec
+from etcd_cluster.config.spec import BackupSpec, ClusterSpec, ImageSpec, ReleaseSpec, ResticSpec
 from etcd_cluster.config.spelling import normalize_mapping
 from etcd_cluster.config.validation_errors import value_violations
 from etcd_cluster.etcd import members
@@ -179,7 +179,7 @@ def backup_spec(source: BackupConfig, files: Files) -> BackupSpec:
         region=source.region,
         bucket_lookup=source.bucket_lookup,
         proxy=source.proxy,
-        restic=SoftwareSpec(
+        restic=ResticSpec(
             archive=restic.archive,
             url=restic.url,
             sha256=releases.archive_checksum(restic, files),

@@ -1,6 +1,7 @@
 """ClusterSpec: a validated configuration and the values derived from it."""
 
 import hashlib
+from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import timedelta
@@ -24,7 +25,7 @@ KUBERNETES_CLIENT = "apiserver"
 
 
 @dataclass(frozen=True, kw_only=True)
-class SoftwareSpec:
+class SoftwareSpec(ABC):
     """A binary to install on the hosts, and its source: one file with a checksum."""
 
     archive: str | None
@@ -33,13 +34,28 @@ class SoftwareSpec:
     pushed: bool  # uploaded from this machine; otherwise each host downloads it
 
     @property
+    @abstractmethod
     def title(self) -> str:
         """The name of the software in messages."""
+
+    @property
+    @abstractmethod
+    def directory_name(self) -> str:
+        """The name of the software's directory on a host."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class ResticSpec(SoftwareSpec):
+    """A release of restic and its source."""
+
+    @property
+    def title(self) -> str:
+        """The name of the release in messages."""
         return "restic"
 
     @property
     def directory_name(self) -> str:
-        """The name of the software's directory on a host: `restic-` and a checksum prefix."""
+        """The name of the release's directory on a host: `restic-` and a checksum prefix."""
         return f"restic-{str(self.sha256)[:8]}"
 
 
@@ -120,7 +136,7 @@ class BackupSpec:
     region: str | None
     bucket_lookup: str | None
     proxy: str | None
-    restic: SoftwareSpec
+    restic: ResticSpec
     every: timedelta
     keep: Keep
     before_destroy: Literal["optional", "required"]

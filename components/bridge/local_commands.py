@@ -24,7 +24,7 @@ NOTE = Path(".cache/etcd-cluster/python")  # start.sh reads it
 NOTHING = "true"
 
 
-def command_line(verb: str, *arguments: str) -> str:
+def subcommand_line(verb: str, *arguments: str) -> str:
     """Return the shell command line that runs this tool's subcommand `verb`.
 
     It uses `exec`, because Pulumi kills only the shell when it is interrupted.

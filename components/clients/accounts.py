@@ -107,11 +107,10 @@ def with_users(desired: DesiredInput, spec: ClusterSpec, passwords: Passwords) -
 
 
 def with_unused_password(desired: DesiredInput, ca_key: pulumi.Output[str]) -> DesiredInput:
-    """Return `desired` with a secret `unused_password`, if authentication is configured.
+    """Return `desired` with the password that replaces revoked ones, if authentication is on.
 
-    etcd cannot remove a user's password, so a revoked password is overwritten with this one. Member
-    hosts can see it. It is therefore derived from `ca_key`, so that a CA rotation replaces it
-    together with the hosts' private keys.
+    etcd cannot remove a user's password, so it is overwritten with this one. The hosts of members
+    receive it, so it must change whenever their private keys do: it is derived from `ca_key`.
     """
     if not desired.authentication:
         return desired

@@ -76,7 +76,7 @@ def remove_with_stack(
     return local_commands.local_command(
         f"{cluster}{REMOVAL}",
         stdin=files.apply(ClientFiles.model_dump_json),
-        delete=local_commands.command_line("pre-destroy", pulumi.get_stack(), VERSION),
+        delete=local_commands.subcommand_line("pre-destroy", pulumi.get_stack(), VERSION),
         opts=opts,
     )
 

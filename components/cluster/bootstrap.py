@@ -10,9 +10,9 @@ from dataclasses import replace
 import pulumi
 
 from etcd_cluster.components.bridge.local_commands import (
-    command_line,
     local_command,
     required_stdout,
+    subcommand_line,
 )
 from etcd_cluster.components.bridge.operation_input import DesiredInput
 from etcd_cluster.components.common.base_component import Component
@@ -43,7 +43,7 @@ def create_bootstrap(
     bootstrap = local_command(
         f"{desired.cluster}{BOOTSTRAP}",
         stdin=replace(desired, declared=None, users=None).as_stdin(),
-        create=command_line("converge", "--bootstrap"),
+        create=subcommand_line("converge", "--bootstrap"),
         # An update would lose its output.
         opts=parent.child(depends_on=after, ignore_changes=["stdin", "create", "interpreter"]),
     )

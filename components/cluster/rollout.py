@@ -15,12 +15,11 @@ import pulumi_command as command
 
 from etcd_cluster.advice.fixes import CONTINUE_AFTER_PAUSE
 from etcd_cluster.advice.problems import problem_with_fix
-from etcd_cluster.common.invocation import command_line as typed_line
-from etcd_cluster.common.invocation import quoted_pulumi
+from etcd_cluster.common.invocation import command_line, quoted_pulumi
 from etcd_cluster.components.bridge.local_commands import (
-    command_line,
     local_command,
     required_stdout,
+    subcommand_line,
 )
 from etcd_cluster.components.bridge.operation_input import (
     ClientHostsInput,
@@ -147,7 +146,7 @@ class BootstrapAndRollout(Component):
             changes = await read_changes(self._late, self._memory) if is_applied else Changes()
             run = self._check.finish_run(rollout)
             run = replace(run, warnings=run.warnings or int(messages.has_warned()))
-            lines = result_lines(spec.name, changes, run, typed_line(status, pulumi.get_stack()))
+            lines = result_lines(spec.name, changes, run, command_line(status, pulumi.get_stack()))
             messages.inform(result_text(spec.name, lines))
             return lines
 
@@ -165,7 +164,7 @@ class BootstrapAndRollout(Component):
         # The command line changes if the machine is replaced, even if `data_identity` does not show
         # that its data is gone.
         join: pulumi.Output[str] = pulumi.Output.from_input(host.identity).apply(
-            lambda machine: command_line("join", host.name, "--machine", shlex.quote(machine))
+            lambda machine: subcommand_line("join", host.name, "--machine", shlex.quote(machine))
         )
         create = join.apply(partial(self._first_join, host.name))
         hooks = self._membership_hooks(host.name)
@@ -174,7 +173,7 @@ class BootstrapAndRollout(Component):
             stdin=stdin,
             create=create,
             update=join,
-            delete=command_line("leave", host.name),
+            delete=subcommand_line("leave", host.name),
             triggers=[host.data_identity],
             remembers=True,  # the machine that the member joined from
             opts=self.child(hooks=hooks, deleted_with=sentinel, depends_on=after),
@@ -231,8 +230,8 @@ class BootstrapAndRollout(Component):
         self._rollout = rollout = local_command(
             f"{name}-rollout",
             stdin=stdin,
-            create=command_line("converge"),
-            update=command_line("converge"),
+            create=subcommand_line("converge"),
+            update=subcommand_line("converge"),
             remembers=True,  # the cluster that it bootstrapped: it never bootstraps another one
             environment=self._check.rollout_environment(stdin, stamps, tries_clients=tries_clients),
             opts=pulumi.ResourceOptions.merge(after_memberships, self._check.rollout_options(name)),

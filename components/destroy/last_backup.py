@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pulumi
 
-from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.bridge.local_commands import local_command, subcommand_line
 from etcd_cluster.components.bridge.operation_input import member_input
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.hosts import ClusterHosts
@@ -29,6 +29,6 @@ def back_up_on_destroy(
     return local_command(
         f"{late.spec.name}-last-backup",
         stdin=replace(hosts.common_input, members=members, recovery_page=page).as_stdin(),
-        delete=command_line("last-backup", *options),
+        delete=subcommand_line("last-backup", *options),
         opts=opts,
     )

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pulumi
 
-from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.bridge.local_commands import local_command, subcommand_line
 from etcd_cluster.components.bridge.operation_input import member_input
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.remote.host import SshTarget
@@ -43,6 +43,6 @@ def _check_on_delete(
     return local_command(
         name,
         stdin=replace(hosts.common_input, members=members).as_stdin(),
-        delete=command_line("check-logins"),
+        delete=subcommand_line("check-logins"),
         opts=opts,
     )

@@ -11,7 +11,7 @@ from dataclasses import replace
 
 import pulumi
 
-from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.bridge.local_commands import local_command, subcommand_line
 from etcd_cluster.components.bridge.operation_input import DesiredInput, member_input
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.remote.host import SshTarget
@@ -41,7 +41,7 @@ class Lifecycle(Component):
         self.shutdown = local_command(
             f"{name}-shutdown",
             stdin=stdin,
-            delete=command_line("shutdown", host.name),
+            delete=subcommand_line("shutdown", host.name),
             triggers=[host.identity],
             opts=self.child(deleted_with=sentinel, depends_on=list(host.resources)),
         )
@@ -49,7 +49,7 @@ class Lifecycle(Component):
             f"{name}-guard",
             stdin=stdin,
             create=pulumi.Output.from_input(host.identity).apply(_echo_command),
-            update=command_line("guard", host.name),
+            update=subcommand_line("guard", host.name),
             # It remembers the machine, and does not wait if that is unchanged.
             remembers=True,
             opts=self.child(),

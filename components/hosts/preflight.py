@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pulumi
 
-from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.bridge.local_commands import local_command, subcommand_line
 from etcd_cluster.components.bridge.operation_input import (
     DesiredInput,
     input_with_networks,
@@ -57,8 +57,8 @@ class Preflight(Component):
         return local_command(
             f"{desired.cluster}-{host.name}-preflight",
             stdin=replace(desired, limits=limits).as_stdin(),
-            create=command_line("preflight", host.name),
-            update=command_line("preflight", host.name, "--again"),
+            create=subcommand_line("preflight", host.name),
+            update=subcommand_line("preflight", host.name, "--again"),
             triggers=[installed.preflight_trigger()],
             opts=self.child(depends_on=list(host.resources), hooks=host.boot_hooks),
         )

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 import pulumi
 
-from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.bridge.local_commands import local_command, subcommand_line
 from etcd_cluster.components.bridge.operation_input import DesiredInput, member_input
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
@@ -50,7 +50,7 @@ class ExistingHost(Component):
         uninstall = local_command(
             f"{spec.name}-{member}{VACATE}",
             stdin=desired.as_stdin(),
-            delete=command_line("vacate", member),
+            delete=subcommand_line("vacate", member),
             triggers=[target.identity],
             opts=self.child(),
         )

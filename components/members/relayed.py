@@ -11,7 +11,7 @@ from pathlib import Path
 import pulumi
 import pulumi_command as command
 
-from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.bridge.local_commands import local_command, subcommand_line
 from etcd_cluster.components.bridge.operation_input import member_input
 from etcd_cluster.components.common.base_component import gather
 from etcd_cluster.components.remote.commands import LOGIN_HOME, InstallScript
@@ -29,7 +29,7 @@ def run_script(
     opts: pulumi.ResourceOptions,
 ) -> command.local.Command:
     """Run a script on a host, and again when its text, arguments, input or trigger change."""
-    line = command_line("relay", "--", shlex.join(LOGIN_HOME))
+    line = subcommand_line("relay", "--", shlex.join(LOGIN_HOME))
     return local_command(
         name,
         stdin=_request(host, shell_input=script.shell_input(recorded_input), is_shown=shown),
@@ -53,7 +53,7 @@ def upload_file(
     return local_command(
         name,
         stdin=_request(host, file=str(file), remote_path=remote_path),
-        create=command_line("relay"),
+        create=subcommand_line("relay"),
         triggers=[trigger, remote_path],
         opts=_with_hooks(host, opts),
     )

@@ -16,7 +16,11 @@ from etcd_cluster.state.recorded import ROLLOUT
 
 
 def reason_to_check_again(accepted: Collection[str], memory: Memory) -> str:
-    """Return why a CA rotation must recheck clients, or "" if all connected ones are `accepted`."""
+    """Return why a CA rotation must repeat its check of the clients, or "" if it need not.
+
+    It must if a connected client is not among those that the last check has `accepted`, or if the
+    connected clients cannot be listed.
+    """
     try:
         clients = run_in_thread(_connected_clients(_last_desired(memory)))
     except OperationError as error:

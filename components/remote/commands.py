@@ -95,7 +95,7 @@ def script_text(*names: str, **values: str) -> str:
     return "\n".join([*assignments, as_stages(names)])
 
 
-def command_line(user: str, arguments: Sequence[str]) -> str:
+def root_shell_line(user: str, arguments: Sequence[str]) -> str:
     """Return the command with which `user` runs a script from stdin as root, via sudo if needed."""
     sudo = "" if user == "root" else "sudo -n "
     return " ".join([f"{sudo}bash -s --", *map(quote_argument, arguments)])
@@ -147,7 +147,7 @@ def run_script(
     return command.remote.Command(
         name,
         connection=connection_args(host),
-        create=command_line(host.user, LOGIN_HOME),
+        create=root_shell_line(host.user, LOGIN_HOME),
         stdin=script.shell_input(recorded_input),
         triggers=[trigger],
         add_previous_output_in_env=False,

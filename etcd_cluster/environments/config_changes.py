@@ -166,11 +166,10 @@ def _leaves(key: str, value: object) -> Iterator[tuple[str, str]]:
 
 
 def _own_source(own: ReleaseSource | None, running: Mapping[str, str]) -> tuple[str, str] | None:
-    """Return where to get the etcd release in `running`, by adapting this stack's release `own`.
+    """Return this stack's release source `own`, with its version replaced by the `running` one.
 
-    The result is (configuration key, path or URL), with the new version in place of `own`'s. Return
-    None if the versions are equal, or if `own` has no path or URL that contains its version and has
-    the same form (archive or directory) as the release in `running`.
+    The result is a configuration key and its path or URL. It is None if both versions are equal,
+    if the path or URL does not contain the version, or if only one of the releases is a directory.
     """
     new_version = values.release_version(running[RELEASE])
     own_version = str(getattr(own, "version", ""))  # a draft does not have values with errors

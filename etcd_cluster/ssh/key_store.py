@@ -112,8 +112,8 @@ class KeyStore:
         return int(answer["header"]["revision"]) if answer.get("succeeded") else None
 
     def _get(self, keys: KeyRange, *options: str) -> str:
-        words = ["get", f"--rev={self.revision}", *options, "--", *map(_quoted, keys)]
-        return " ".join(words)
+        arguments = ["get", f"--rev={self.revision}", *options, "--", *map(_quoted, keys)]
+        return " ".join(arguments)
 
     async def _read(self, operations: Sequence[str]) -> Any:  # noqa: ANN401  JSON
         for _ in range(READ_ATTEMPTS - 1):

@@ -423,7 +423,7 @@ def _last_attempt(host: ObservedHost) -> str:
 
 
 def by_hand_on(name: str, task: str, words: str) -> ByHand:
-    """Return a manual task on this member's host."""
+    """Return the action in which a person does what `words` says, on this member's host."""
     return ByHand(task=task, words=words, members=(name,))
 
 

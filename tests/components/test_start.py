@@ -117,7 +117,7 @@ def test_other_command_lines_need_no_installation() -> None:
 def test_the_real_package_starts_and_git_ignores_the_note() -> None:
     subprocess.run(["git", "init", "--quiet"], check=True)
     local_commands.note_installation()
-    assert start(local_commands.command_line("help")).stdout.startswith("'etcd-cluster help TOPIC'")
+    assert start(local_commands.subcommand_line("help")).stdout.startswith("'etcd-cluster help TOPIC'")
     assert subprocess.run(["git", "status", "--short"], capture_output=True, check=True).stdout == b""
 
 

@@ -15,7 +15,7 @@ import pulumi_libvirt as libvirt
 import pulumi_tls as tls
 
 from etcd_cluster.common.units import GIB
-from etcd_cluster.components.bridge.local_commands import command_line, local_command
+from etcd_cluster.components.bridge.local_commands import local_command, subcommand_line
 from etcd_cluster.components.common.base_component import Component, in_turn
 from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, disks, seed
 from etcd_cluster.components.hosts.libvirt.boot_report import boot_hooks
@@ -227,9 +227,9 @@ class Machine(Component):
         return local_command(
             f"{self.name}{ADDRESS}",
             stdin=self.hypervisor.prefix.apply(self._vm.address_input),
-            create=command_line("vm-address", "reserve"),
-            update=command_line("vm-address", "reserve"),
-            delete=command_line("vm-address", "free"),
+            create=subcommand_line("vm-address", "reserve"),
+            update=subcommand_line("vm-address", "reserve"),
+            delete=subcommand_line("vm-address", "free"),
             remembers=True,
             opts=self.child(depends_on=after),
         )

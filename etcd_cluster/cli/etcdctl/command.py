@@ -52,7 +52,7 @@ class EtcdctlOptions(CommandOptions):
         parser.add_argument("arguments", nargs="*", metavar="ARGUMENT", help=text)
 
 
-def split_arguments(words: list[str]) -> tuple[list[str], list[str]]:
+def split_arguments(argv: list[str]) -> tuple[list[str], list[str]]:
     """Return this command's own options, and the arguments for etcdctl.
 
     --cluster, --help and -h exist in both tools. They belong to this command only if they come
@@ -60,7 +60,7 @@ def split_arguments(words: list[str]) -> tuple[list[str], list[str]]:
     """
     own: list[str] = []
     passed: list[str] = []
-    remaining = iter(words)
+    remaining = iter(argv)
     for word in remaining:
         flag = word.partition("=")[0]
         is_shared = flag in (CLUSTER_OPTION, "--help", "-h")
@@ -84,15 +84,15 @@ def run_as_admin(options: EtcdctlOptions, _stdin: str) -> Answer:
     _require_files(flags)
     binary = find_etcdctl(options.stack, recorded_values(cluster.memory))
     if "endpoints" in flags and len(desired.voters) > 1 and needs_one_member(options.arguments):
-        statuses = read_etcdctl(binary, [*_flag_words(defaults), *READ_STATUSES])
+        statuses = read_etcdctl(binary, [*_flag_arguments(defaults), *READ_STATUSES])
         member = most_current_member(desired.voters, statuses)
         flags["endpoints"] = member.endpoint
         print_progress(one_member_note(member, options.arguments, options.stack))
     environment = {name: os.environ[name] for name in os.environ.keys() - IGNORED_VARIABLES}
-    exec_etcdctl(binary, [*_flag_words(flags), *options.arguments], environment)
+    exec_etcdctl(binary, [*_flag_arguments(flags), *options.arguments], environment)
 
 
-def _flag_words(flags: Mapping[str, str]) -> list[str]:
+def _flag_arguments(flags: Mapping[str, str]) -> list[str]:
     return [f"--{flag}={value}" for flag, value in flags.items()]
 
 

@@ -36,10 +36,10 @@ def etcd_flags(manifest: str) -> dict[str, str]:
     return flags
 
 
-def parse_flags(words: list[str]) -> dict[str, str]:
+def parse_flags(argv: list[str]) -> dict[str, str]:
     """Parse the --etcd-* flags, joining repeated --etcd-servers as the API server does."""
     flags: dict[str, str] = {}
-    for word in words:
+    for word in argv:
         flag, _, value = word.partition("=")
         if flag == kubeadm.SERVERS and flag in flags:
             flags[flag] += f",{value}"

@@ -32,8 +32,8 @@ def _defragments(arguments: Sequence[str]) -> bool:
 
 def _is_command(arguments: Sequence[str], *names: str) -> bool:
     """Return whether the arguments run this command, which etcdctl lets the user abbreviate."""
-    words = _without_flags(arguments)
-    return all((word := next(words, "")) and name.startswith(word) for name in names)
+    given = _without_flags(arguments)
+    return all((word := next(given, "")) and name.startswith(word) for name in names)
 
 
 def _without_flags(arguments: Sequence[str]) -> Iterator[str]:

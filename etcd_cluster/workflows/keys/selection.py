@@ -58,14 +58,14 @@ class KeySelection:
     @property
     def choice(self) -> tuple[str, ...]:
         """The arguments that repeat this selection of etcd keys in another command."""
-        words = list(self.prefixes)
+        arguments = list(self.prefixes)
         for name in self.namespaces:
-            words += ["--namespace", name]
+            arguments += ["--namespace", name]
         if self.etcd_prefix is not None:
-            words += ["--etcd-prefix", self.etcd_prefix]
+            arguments += ["--etcd-prefix", self.etcd_prefix]
         for prefix in self.without:
-            words += ["--without", prefix]
-        return tuple(words)
+            arguments += ["--without", prefix]
+        return tuple(arguments)
 
     @property
     def is_whole(self) -> bool:

@@ -149,7 +149,7 @@ def test_the_stack_keeps_its_previous_names_and_authorities_for_the_files_of_col
 
 def pre_destroy(version: str = VERSION, **variables: str) -> subprocess.CompletedProcess[str]:
     local_commands.note_installation()
-    argv = [*local_commands.interpreter(), local_commands.command_line("pre-destroy", "new", version)]
+    argv = [*local_commands.interpreter(), local_commands.subcommand_line("pre-destroy", "new", version)]
     stdin = own_files().model_dump_json()
     return subprocess.run(argv, input=stdin, env=os.environ | variables, capture_output=True, text=True)
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.components.remote.bundle import File, pack
-from etcd_cluster.components.remote.commands import command_line, script_text
+from etcd_cluster.components.remote.commands import root_shell_line, script_text
 from etcd_cluster.components.remote.shell_input import shell_input
 
 CREDENTIALS = {"peer.crt": File(content="public\n"), "peer.key": File(content="secret\n", mode="0600")}
@@ -115,7 +115,7 @@ def test_files_that_the_shell_cannot_unpack_are_an_error(name: str, content: str
 def test_arguments_and_input_arrive_unchanged(tmp_path: Path) -> None:
     arguments = ["", "a b", "$(touch no)", "it's", "~/x"]
     line, script = (
-        command_line("root", arguments),
+        root_shell_line("root", arguments),
         shell_input('printf "%s\\n" "$@"; cat # 東京', "what it reads\nitself"),
     )
     home = {"HOME": str(tmp_path)}
@@ -124,5 +124,5 @@ def test_arguments_and_input_arrive_unchanged(tmp_path: Path) -> None:
 
 
 def test_only_root_runs_scripts_without_sudo() -> None:
-    assert command_line("root", []).startswith("bash ")
-    assert command_line("admin", []).startswith("sudo -n bash ")
+    assert root_shell_line("root", []).startswith("bash ")
+    assert root_shell_line("admin", []).startswith("sudo -n bash ")
