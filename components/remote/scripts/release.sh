@@ -39,8 +39,8 @@ fetch_archive() {
   if [ -n "$uploaded" ]; then
     archive=$uploaded
     [ -f "$archive" ] ||
-      fail "the uploaded file $archive does not exist any more. Set probe to true if it is false, \
-then run the command again"
+      fail "the uploaded file $archive does not exist any more. Run the command again \
+with probe: true, which is the default"
   else
     archive=$STAGING/archive
     download "$archive"
