@@ -10,8 +10,10 @@ import json
 import logging
 import os
 import re
+import shutil
 import sys
 from dataclasses import dataclass
+from functools import cache
 from typing import Any
 from unittest.mock import AsyncMock, patch
 
@@ -54,8 +56,9 @@ class Providers(mocks.Mocks):
         if "input" in args.inputs:
             outputs["output"] = args.inputs["input"]
         own_id = f"/{args.inputs.get('size')}/{args.inputs.get('name', args.name)}"
-        if args.typ.endswith("Domain"):  # a new domain has another UUID
-            own_id = outputs["id"] = digest.strip()
+        if args.typ.endswith("Domain"):  # a new domain has another UUID, and a new root volume needs a new domain
+            root = json.dumps(self.inputs[args.name.removesuffix("-domain") + "-root"], sort_keys=True)
+            own_id = outputs["id"] = hashlib.sha256((digest + root).encode()).hexdigest()
         return own_id, args.inputs | outputs
 
     def call(self, args: mocks.MockCallArgs) -> tuple[dict[str, Any], list[Any]]:
@@ -209,5 +212,6 @@ def print_differences(config: dict[str, Any], *edits: dict[str, Any]) -> None:
 
 if __name__ == "__main__":
     gc.disable()
+    shutil.which = cache(shutil.which)  # the lab can install xsltproc between two runs
     with patch("etcd_cluster.components.pki.kept_keys.keys_to_check", return_value=[]):  # mocks have no real keys
         print_differences(*json.load(sys.stdin))
