@@ -3,16 +3,28 @@
 
 report() { printf '%4d s  %s\n' "$SECONDS" "$*"; }
 
-# report_while_running TITLE STARTED: prints the elapsed time every minute, until standard input is closed.
+# report_while_running TITLE STARTED: prints each line of standard input until that is closed, and the elapsed time after
+# each minute without a line.
 report_while_running() {
-  while read -r -t "${LAB_PROGRESS_SECONDS:-60}" || (($? > 128)); do
-    report "$1: still running after $((SECONDS - $2)) s"
+  local line
+  while true; do
+    if IFS= read -r -t "${LAB_PROGRESS_SECONDS:-60}" line; then
+      printf '        %s\n' "$line"
+    elif (($? > 128)); then
+      report "$1: still running after $((SECONDS - $2)) s"
+    else
+      return 0
+    fi
   done
 }
 
 # run_logged LOG COMMAND...: only this shell keeps its standard output open, so a daemon of COMMAND does not.
+# If `shows_log` is set, it prints the log while COMMAND writes it.
 run_logged() {
-  ("${@:2}") >"$1" 2>&1 </dev/null 9<&-
+  local shell=$BASHPID
+  : >"$1"
+  [[ -z ${shows_log:-} ]] || tail --lines +1 --follow --sleep-interval 0.2 --pid "$shell" "$1" 9<&- &
+  ("${@:2}") >>"$1" 2>&1 </dev/null 9<&-
   return
 }
 

@@ -154,15 +154,17 @@ def test_python_pulumi_etcd_and_the_image_are_prepared_at_the_same_time(staged: 
     assert len(re.findall(r": done in \d+ s\n", done.stdout)) == 9
 
 
-def test_a_long_stage_reports_its_elapsed_time_and_ends_although_its_daemon_stays(staged: Workstation) -> None:
+def test_pulumi_shows_its_progress_or_the_elapsed_time_and_ends_although_its_daemon_stays(staged: Workstation) -> None:
     os.mkfifo(go_on := staged.home / "go-on")
     os.mkfifo(stop := staged.home / "stop")
-    staged.install("checkout/lab/stack", "cat ~/stop & cat ~/go-on")
+    staged.install("checkout/lab/stack", "echo creating m1; cat ~/stop & cat ~/go-on; echo created")
     environment = staged.environment | {"LAB_PROGRESS_SECONDS": "0.1"}
     argv = ["timeout", "200", staged.checkout / "lab/cluster"]
     with subprocess.Popen(argv, env=environment, stdout=subprocess.PIPE, text=True) as running:
+        assert any(line.strip() == "creating m1" for line in running.stdout)
         assert any(re.search(r"pulumi up: still running after \d+ s$", line) for line in running.stdout)
         go_on.write_text("")
+        assert any(line.strip() == "created" for line in running.stdout)
         assert any("pulumi up: done in" in line for line in running.stdout)
         stop.write_text("")
         assert running.wait() == 0
