@@ -75,7 +75,7 @@ For each key, "edit" shows the most disruptive effect that changing it has on a 
 | --- | --- |"""
 EFFECTS = {
     Effect.RUNS: "Affects only how this tool connects, checks, waits or decides. "
-    "Members are not touched.",
+    "It changes no member itself, but can let a waiting change continue.",
     Effect.LIVE: "The change is applied while all members keep running.",
     Effect.RESTART: "The members restart, one at a time.",
     Effect.NEW_VM: "The VMs are replaced, one at a time. They keep their data.",

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from etcd_cluster.cli.shared.catalog import MODULES
 from etcd_cluster.config.parse import parse
 from tests.config.fixtures import SHA256, FakeFiles, filled_in
 
@@ -62,3 +63,14 @@ def test_the_words_by_which_people_find_their_trouble_are_those_of_the_program()
     quoted = re.findall(r'"([^"]+)"', index)
     assert quoted
     assert [words for words in quoted if words not in source] == []
+
+
+@pytest.mark.parametrize("name", ["troubleshooting.md", "recovery.md", "recovery-by-hand.md", "keys.md"])
+def test_each_command_for_an_incident_can_be_pasted_and_names_its_stack(name: str) -> None:
+    page = (PROJECT / "docs" / name).read_text()
+    in_blocks = re.findall(r"^ *((?:pulumi|etcd-cluster) .*)", page, re.MULTILINE)
+    in_sentences = re.findall(r"\b(?:[Rr]un|then)\s+`([^`]+)`", page)
+    assert in_blocks or in_sentences
+    assert [line for line in in_sentences if line.split()[0] in MODULES] == []
+    ours = [line for line in in_blocks + in_sentences if re.match("pulumi (?!stack init)|etcd-cluster ", line)]
+    assert [line for line in ours if "--stack" not in line] == []
