@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.etcd.backup_host import Host, stored
+from tests.etcd.backup_host import RESTIC, Host, stored
 
 HOUR = timedelta(hours=1)
 
@@ -111,3 +111,33 @@ def test_ssh_gets_the_login_of_the_store_and_never_asks(host: Host, repository: 
     [call] = host.calls("snapshots")
     assert login in call
     assert "-o BatchMode=yes" in call
+
+
+def before_each_call(host: Host, commands: str) -> None:
+    """Lets the stand-in for restic run these commands in the store first."""
+    no_output = '[[ "$*" != *" list "* && "$*" != */drill.json ]] || exit 0'
+    host.program(host.root / "backup/restic", RESTIC.replace("case ", f"{no_output}\n{commands}\ncase ", 1))
+
+
+@pytest.mark.parametrize(
+    "fault",
+    ["echo 'Fatal: dial tcp: connection refused' | tee error >&2; exit 1", "exit 124"],
+    ids=["the store stops", "the time is up"],
+)
+def test_a_repair_that_has_not_read_the_whole_store_fails(host: Host, fault: str) -> None:
+    host.has(stored(1, HOUR))
+    before_each_call(host, "")
+    assert host.run("repair").stdout == "the store contains the data of all backups\n"
+    assert len(host.calls("--read-data")) == 1
+    before_each_call(host, f'if [[ "$*" == *--read-data* ]]; then {fault}; fi')
+    done = host.run("repair")
+    assert (done.returncode, done.stdout) == (1, "")
+    assert "not all backups are known to be whole" in done.stderr
+
+
+@pytest.mark.parametrize("is_damaged", [False, True])
+def test_one_failed_request_is_no_reason_to_delete_a_backup(host: Host, is_damaged: bool) -> None:
+    host.has(stored(1, HOUR))
+    fails = "true" if is_damaged else '[[ "$(grep -c " stats " calls)" == 1 ]]'
+    before_each_call(host, f'if [[ "$*" == *" stats "* ]] && {fails}; then exit 1; fi')
+    assert ("bin/forget 00000001" in host.run("repair").stderr) == is_damaged
