@@ -17,6 +17,7 @@ from etcd_cluster.common.quantities import format_duration
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.common.units import duration_text, size_text
 from etcd_cluster.state.backups.store_causes import cause_named_in
+from etcd_cluster.state.inspection import HostSetup
 
 SHORT_ID_LENGTH = 8  # characters of an ID that people see, and that restic accepts
 MAX_INTERVALS = 2  # a backup is too old after so many intervals
@@ -102,6 +103,7 @@ class HostBackups(HostReport):
     since: AwareDatetime | None = None  # the host has the timers since this time
     restored: bool = False  # the data of the cluster came from a restore
     read_only: bool = False  # the host writes nothing into the store
+    setup: HostSetup | None = Field(default=None, exclude=True)  # it depends on a password
     other: Backup | None = None  # the newest backup of another cluster with the same name
     backup: BackupAttempt | None = None
     drill: Drill | None = None

@@ -9,6 +9,7 @@ from etcd_cluster.advice.errors import OperationError, RefusalError, ScriptError
 from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe
+from etcd_cluster.plan.findings.missed_changes import outdated_hosts
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.backups.reports import BACKUP_LIST, Backup, lines_by_cause
 from etcd_cluster.state.backups.store_causes import split_advice
@@ -19,10 +20,20 @@ from etcd_cluster.workflows.backups.program import run_program
 
 
 def members_with_backups(observation: Observation) -> list[str]:
-    """Return the reachable members that make backups, with healthy followers before the leader."""
+    """Return the reachable members that make backups, with healthy followers before the leader.
 
-    def rank(host: ObservedHost) -> tuple[bool, bool, bool, str]:
-        return not is_healthy_voter(host), is_corrupt(host), host.is_leader, host.name
+    A host that has missed a `pulumi up` follows the others, because it may have a previous store.
+    """
+    setups = {
+        host.name: host.backups.setup
+        for host in observation.hosts
+        if host.backups and host.backups.setup
+    }
+    current = setups.keys() - outdated_hosts(setups)
+
+    def rank(host: ObservedHost) -> tuple[bool, bool, bool, bool, str]:
+        has_missed = host.name not in current
+        return not is_healthy_voter(host), is_corrupt(host), has_missed, host.is_leader, host.name
 
     return [host.name for host in sorted(observation.hosts, key=rank) if host.backups]
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import os
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
@@ -18,6 +19,7 @@ from etcd_cluster.state.observed import Observation
 from etcd_cluster.workflows.backups import store
 from tests.cli.backup_hosts import DRILL, ENDLESS, NEW, OLD, appears, connections, observed
 from tests.cli.calls import answer_on
+from tests.etcd.backup_host import Host
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.wrapping import one_line
 
@@ -168,3 +170,17 @@ def test_the_backups_of_another_cluster_are_listed_apart(programs) -> None:
     assert (OLD["id"] in own, NEW["id"] in own, NEW["id"] in other) == (True, False, True)
     assert other.endswith("\n  /opt/etcd/backup/bin/forget --cluster f0")
     assert [backup["own"] for backup in json.loads(answered("backups", "--json").text)] == [False, True]
+
+
+def test_a_host_that_missed_a_run_is_the_last_to_use_its_store(tmp_path: Path) -> None:
+    """m2 was off while backup.store was changed, so it still has the previous store."""
+    hosts = []
+    for one in confirmed()[0].hosts:
+        machine = Host(tmp_path / one.name)
+        digest = machine.root / "installed.digest"
+        digest.write_text("0ld\n" if one.name == "m2" else "0123456789abcdef\n")
+        os.utime(digest, (0, 1000 if one.name == "m2" else 2000 + len(hosts)))
+        hosts.append(copy_with(one, backups=HostBackups.model_validate(machine.state())))
+    seen = Observation(hosts=tuple(hosts))
+    assert store.members_with_backups(seen) == ["m3", "m1", "m2"]
+    assert "0123456789abcdef" not in seen.model_dump_json()
