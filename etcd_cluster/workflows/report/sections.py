@@ -15,6 +15,7 @@ from etcd_cluster.stack.pulumi_cli import run_pulumi
 from etcd_cluster.state.accounts import ROOT, Accounts
 from etcd_cluster.state.client_hosts.hosts import all_logins
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.observed import Observation
 from etcd_cluster.version import VERSION
 from etcd_cluster.workflows.logs import read_journal
 from etcd_cluster.workflows.report.anonymous import Placeholders, anonymize_text
@@ -42,11 +43,7 @@ async def read_sections(
         asyncio.to_thread(_read_configuration, stack),
         asyncio.to_thread(_pulumi_output, "version"),
     )
-    # The status quotes the journal of an unhealthy member.
-    reduced = [
-        copy_with(host, journal=harmless_journal(host.journal)) for host in observation.hosts
-    ]
-    status = build_status(observation.with_hosts(*reduced), desired)
+    status = build_status(_with_harmless_journals(observation), desired)
     accounts = (observation.authentication and observation.authentication.accounts) or Accounts()
     journals = await asyncio.gather(*(_journal_text(name, lines, hosts) for name in desired.names))
     versions = (
@@ -60,6 +57,16 @@ async def read_sections(
     texts = {*private.texts, *_recorded_texts(desired, accounts)} - {ROOT}
     anonymize = partial(anonymize_text, names=names, texts=texts, known=Placeholders())
     return {anonymize(title): anonymize(part.strip()) for title, part in parts.items()}
+
+
+def _with_harmless_journals(observation: Observation) -> Observation:
+    """Reduce the lines that the status quotes: those of an unhealthy member, and of a crash."""
+    hosts = [copy_with(host, journal=harmless_journal(host.journal)) for host in observation.hosts]
+    inspections = {}
+    for name, one in observation.inspections.items():
+        ends = tuple(copy_with(end, error=harmless_journal(end.error)) for end in one.past.ends)
+        inspections[name] = copy_with(one, past=copy_with(one.past, ends=ends))
+    return copy_with(observation.with_hosts(*hosts), inspections=inspections)
 
 
 async def _journal_text(name: str, lines: int, hosts: Hosts) -> str:

@@ -12,6 +12,7 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.accounts import READ, Accounts, ObservedAccounts, Permission
 from etcd_cluster.state.desired import DesiredUser
+from etcd_cluster.state.inspection import Inspection, ProcessEnd, RecentPast
 from etcd_cluster.workflows.report.anonymous import anonymize_text
 from tests.cli.calls import answer_on
 from tests.helpers.generated_observations import confirmed
@@ -146,6 +147,16 @@ def test_status_and_plan_have_no_user_role_or_prefix(report, monkeypatch: pytest
 
 def test_the_status_quotes_no_key_from_the_journal_of_an_unhealthy_member(report, monkeypatch) -> None:
     seen = changed(confirmed()[0], "m2", status=None, journal='error: cannot apply: key "/payroll/1"')
+    monkeypatch.setattr("etcd_cluster.workflows.report.sections.observe_for_status", lambda *_: asyncio.sleep(0, seen))
+    text = report({})
+    assert "cannot apply" in text
+    assert "payroll" not in text
+
+
+def test_the_status_quotes_no_key_from_the_error_of_a_recent_crash(report, monkeypatch) -> None:
+    seen = confirmed()[0]
+    end = ProcessEnd(time=seen.clock, result="exit-code", status="2", error='panic: cannot apply: key "/payroll/1"')
+    seen = copy_with(seen, inspections={"m2": Inspection(past=RecentPast(ends=(end,)))})
     monkeypatch.setattr("etcd_cluster.workflows.report.sections.observe_for_status", lambda *_: asyncio.sleep(0, seen))
     text = report({})
     assert "cannot apply" in text
