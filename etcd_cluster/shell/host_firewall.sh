@@ -4,6 +4,7 @@
 source "$LIBRARY/files.sh"
 source "$LIBRARY/host_firewall_facts.sh"
 source "$LIBRARY/host_firewall_state.sh"
+source "$LIBRARY/hosts_block.sh"
 
 UFW_PROFILES=/etc/ufw/applications.d/etcd-cluster
 
@@ -42,7 +43,8 @@ set_firewalld_openings() { # OPENINGS
   local program=firewall-offline-cmd listed zones wanted
   if is_firewalld_running; then program=firewall-cmd; fi
   listed=$(firewall_command "$program" --list-all-zones)
-  zones=$(firewalld_zones "$program" "$listed" "$1")
+  # Not the sources of OPENINGS: a client can have the address of another interface of this host.
+  zones=$(firewalld_zones "$program" "$listed" "$(members_block)")
   wanted=$(rich_rules "$zones" "$1")
   set_rich_rules "$wanted" "$listed" "$program"
   [[ "$program" == firewall-cmd ]] || return 0
