@@ -5,6 +5,7 @@ import os
 import pwd
 import shutil
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -92,11 +93,17 @@ def log_out() -> None:
 def needs_passphrase(backend: str, provider: str | None = None) -> bool:
     """Return whether to prompt for a passphrase: the stack needs one, and none is set.
 
-    Raise RefusalError if a passphrase is needed and there is no terminal.
+    Raise RefusalError if a passphrase is needed, and there is no terminal. Warn if it is empty.
     """
-    is_set = PASSPHRASE in os.environ or os.environ.get(PASSPHRASE_FILE)
     is_default = provider in (None, "default") and not backend.startswith(("https://", "http://"))
-    if is_set or not (is_default or provider == "passphrase"):
+    if not (is_default or provider == "passphrase"):
+        return False
+    if variable := _variable_with_empty_passphrase():
+        tell(
+            f"warning: the passphrase in {variable} is empty, so anybody with the stack file or "
+            "the state can read your SSH key and all other secrets. Do not commit or share them."
+        )
+    if PASSPHRASE in os.environ or os.environ.get(PASSPHRASE_FILE):
         return False
     if not is_terminal():
         raise RefusalError(
@@ -104,6 +111,17 @@ def needs_passphrase(backend: str, provider: str | None = None) -> bool:
             f"Set {PASSPHRASE} or {PASSPHRASE_FILE}, then run the command again."
         )
     return True
+
+
+def _variable_with_empty_passphrase() -> str:
+    """Return the environment variable that would give Pulumi an empty passphrase, or ""."""
+    if PASSPHRASE in os.environ:  # Pulumi prefers it to the file, even if it is empty
+        return "" if os.environ[PASSPHRASE] else PASSPHRASE
+    file = Path(os.environ.get(PASSPHRASE_FILE, ""))
+    with suppress(OSError):  # Pulumi reports a file that it cannot read
+        if file.is_file() and not file.read_bytes().strip():
+            return PASSPHRASE_FILE
+    return ""
 
 
 def ask_for_passphrase() -> str:

@@ -144,6 +144,19 @@ def test_the_secrets_provider_decides_whether_a_passphrase_is_needed(monkeypatch
             backend.needs_passphrase(url, provider)
 
 
+@pytest.mark.parametrize("variable", ["PULUMI_CONFIG_PASSPHRASE", "PULUMI_CONFIG_PASSPHRASE_FILE"])
+def test_an_empty_passphrase_gets_a_warning(monkeypatch: pytest.MonkeyPatch, capsys, variable: str) -> None:
+    Path("empty").write_text("\n")
+    monkeypatch.delenv("PULUMI_CONFIG_PASSPHRASE")
+    monkeypatch.setenv(variable, "empty" if variable.endswith("FILE") else "")
+    assert not backend.needs_passphrase("file://~")
+    assert f"the passphrase in {variable} is empty" in capsys.readouterr().err
+    assert not backend.needs_passphrase("file://~", "hashivault://etcd")
+    monkeypatch.setenv("PULUMI_CONFIG_PASSPHRASE", "some words")  # Pulumi prefers it to the file
+    assert not backend.needs_passphrase("file://~")
+    assert not capsys.readouterr().err
+
+
 def test_pulumi_gets_the_secrets_provider_with_the_case_of_its_key(calls: Path) -> None:
     request = options_of("init", "db1", "--secrets-provider", " HashiVault://Etcd ")
     NewStack("prod", secrets_provider=request.secrets_provider).create()
