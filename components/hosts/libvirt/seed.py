@@ -99,6 +99,8 @@ def _hooks(path: Path, documents: SeedDocuments) -> pulumi.ResourceHookBinding:
 
     async def write(_: pulumi.ResourceHookArgs) -> None:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        # The private host key stays here if the upload fails or is interrupted.
+        path.with_name(".gitignore").write_text("*\n")
         await _write_image(path, documents)
 
     def remove(_: pulumi.ResourceHookArgs) -> None:

@@ -1,6 +1,7 @@
 """The seed, which a VM reads at its first boot."""
 
 import asyncio
+import subprocess
 from pathlib import Path
 
 import pulumi
@@ -101,6 +102,16 @@ def test_the_image_of_a_seed_exists_only_during_the_upload_and_only_for_its_owne
     assert image.read_text() == "instance-id: a\nversion: 2\nthe key\n"
     remove(None)
     assert not image.parent.exists()
+
+
+@pytest.mark.needs("git")
+def test_git_ignores_the_host_key_that_a_failed_upload_leaves_behind(tmp_path, monkeypatch) -> None:
+    (tmp_path / "mkisofs").symlink_to("/bin/true")
+    monkeypatch.setenv("PATH", f"{tmp_path}:/usr/bin:/bin")
+    project = tmp_path / "project"
+    subprocess.run(["git", "init", "--quiet", project], check=True)
+    asyncio.run(written(project / seed.FOLDER / "prod/m1"))
+    assert subprocess.check_output(["git", "ls-files", "--others", "--exclude-standard"], cwd=project) == b""
 
 
 def test_without_mkisofs_the_error_has_the_name_of_its_package(tmp_path, monkeypatch) -> None:
