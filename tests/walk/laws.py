@@ -115,11 +115,8 @@ def a_destroy_keeps_what_it_promises(before: World, after: World, outcome: "Outc
     """The password of the store is deleted with the stack, and exists nowhere else."""
     if outcome.line != DESTROY:
         return
-    has_backups = any(
-        before.machines[name].backups and before.machines[name].power == "on" for name in before.stack.members
-    )
     is_past_backup = before.stack.last_backup and not after.stack.last_backup
-    if is_past_backup and has_backups and after.store and not (after.has_recovery_page or after.is_last_backup_waived):
+    if is_past_backup and after.store and not (after.has_recovery_page or after.is_last_backup_waived):
         yield "law 3: the destroy continues, although it deletes the only copy of the store's password"
     for name, resources in before.stack.members.items() if not outcome.code else ():
         machine = after.machines[name]

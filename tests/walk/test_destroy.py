@@ -10,7 +10,7 @@ from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.etcd import settle
 from tests.walk.histories import assert_leads_out, cluster, damage_data, delete_data, killed_when
 from tests.walk.laws import DESTROY, writes_in
-from tests.walk.world import World
+from tests.walk.world import Machine, World
 
 
 def without_memberships(fault: Callable[[World], None], size: int) -> World:
@@ -43,3 +43,13 @@ def test_a_cluster_without_quorum_can_be_restored_after_an_interrupted_destroy()
 
 def test_a_damaged_member_can_be_rebuilt_after_an_interrupted_destroy() -> None:
     lead_out(without_memberships(damage_data, 3), UP)
+
+
+def test_a_destroy_saves_the_password_of_the_backups_after_all_hosts_were_reinstalled() -> None:
+    world = cluster()
+    assert command(world, "backup").code == 0
+    for name in world.configuration.names:
+        world.machines[name] = Machine(key=world.machines[name].key)
+    assert command(world, *DESTROY).code == 0
+    assert world.store
+    assert world.has_recovery_page

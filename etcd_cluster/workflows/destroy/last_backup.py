@@ -17,6 +17,7 @@ from etcd_cluster.stack import recovery_files
 from etcd_cluster.stack.diagnostics import inform, warn
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.stack.logins import read_current_spec
+from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.backups.reports import Backup
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
@@ -38,17 +39,15 @@ REPAIR = ByHand(task="repair_last_backup", words="fix the cause")
 async def save_last_backup(desired: Desired, hosts: Hosts, *, is_required: bool) -> None:
     """Before a destroy, save a local snapshot, a backup in the store, and restore instructions.
 
-    Do nothing if no host makes backups. If both the snapshot and the backup fail, raise
-    RefusalError if a member responds or a backup is required. Also raise it if the instructions
-    cannot be saved. The user can waive both with ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP.
+    Do nothing if `backup` was removed from the configuration. If both the snapshot and the backup
+    fail, raise RefusalError if a member responds or a backup is required. Also raise it if the
+    instructions cannot be saved. The user can waive both with ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP.
 
     Never restart a member here: without quorum, a restarted member cannot save a snapshot.
     """
     observation = await observe(desired, hosts)
     names = snapshot_members(observation, desired)
-    # An unreachable host may be making backups. But if a member responds and its host makes none,
-    # `backup` was removed from the configuration.
-    if not members_with_backups(observation) and (names or not observation.unreachable):
+    if _was_backup_removed(names, observation):
         return
     folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
     page = recovery_files.dated_path(folder, f"{desired.cluster}.md")
@@ -73,6 +72,14 @@ async def save_last_backup(desired: Desired, hosts: Hosts, *, is_required: bool)
         warn(summary)
     else:
         inform(summary)
+
+
+def _was_backup_removed(names: list[str], observation: Observation) -> bool:
+    """Return whether this run only removes `backup`. `names` are the members that respond."""
+    # Reinstalled hosts make no backups either, and then the store has the only copy of the data.
+    if current_run().is_destroy or members_with_backups(observation):
+        return False
+    return bool(names) or not observation.unreachable  # an unreachable host may be making backups
 
 
 def snapshot_members(observation: Observation, desired: Desired) -> list[str]:
@@ -125,6 +132,8 @@ async def _save_here(
 async def _save_in_store(names: list[str], observation: Observation, hosts: Hosts) -> str:
     """Make a backup in the backup store, and return a message with its ID."""
     problem = "the backup store has no last backup"
+    if not members_with_backups(observation):
+        raise OperationError(f"{problem}, because no reachable host makes backups")
     able = [
         name
         for name in members_with_backups(observation)
