@@ -47,7 +47,7 @@ def parse_arguments(arguments: Sequence[str]) -> tuple[Subcommand[Any], CommandO
         values = vars(parser.parse_args(own)) | {"arguments": passed}
     else:
         values = vars(parser.parse_intermixed_args(arguments[1:]))
-    if values.get("stack") == "" and is_terminal():
+    if values.get("stack") == "":
         # Probably an unset shell variable. Defaulting to the selected stack could be wrong.
         parser.error("the name of the stack is empty")
     if values.get("stack") is None:

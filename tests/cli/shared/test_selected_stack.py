@@ -127,6 +127,21 @@ def test_a_script_never_gets_the_selected_stack(calls: Path) -> None:
     assert not calls.read_text()
 
 
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        ["etcdctl", "del", "/app/", "--prefix", "--stack", ""],
+        ["etcdctl", "del", "/app/", "--prefix", "--stack="],
+        ["promote", "--from", "staging", "--to", ""],
+    ],
+)
+def test_an_unset_variable_in_a_script_does_not_become_the_selected_stack(calls: Path, arguments: list[str]) -> None:
+    done = run_program(*arguments)
+    assert not calls.read_text()
+    assert done.returncode == 2
+    assert "the name of the stack is empty" in done.stderr
+
+
 def test_help_neither_asks_pulumi_nor_waits_for_input(calls: Path) -> None:
     assert in_terminal("help", "recovery").returncode == 0
     assert not calls.read_text()
