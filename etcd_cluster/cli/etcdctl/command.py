@@ -51,6 +51,14 @@ class EtcdctlOptions(CommandOptions):
         )
         parser.add_argument("arguments", nargs="*", metavar="ARGUMENT", help=text)
 
+    @property
+    def conflict(self) -> str:
+        """The error message if --stack comes only after --, where `etcdctl put` would ignore it."""
+        flags = {word.partition("=")[0] for word in self.arguments}
+        if STACK.flag in flags and not self.stack:
+            return f"everything after -- goes to etcdctl, so write {STACK.flag} NAME before --"
+        return ""
+
 
 def split_arguments(argv: list[str]) -> tuple[list[str], list[str]]:
     """Return this command's own options, and the arguments for etcdctl.

@@ -83,6 +83,8 @@ def test_a_typed_stack_comes_before_the_selected_one(calls: Path) -> None:
         (["restore", "--yes"], "the following arguments are required: --stack"),
         (["promote", "--from", "staging"], "the following arguments are required: --to"),
         (["converge", "--stack", ""], "the name of the stack is empty"),
+        (["etcdctl", "put", "limit", "--", "-1", "--stack", "staging"], "write --stack NAME before --"),
+        (["etcdctl", "put", "--", "limit", "-1", "--stack=staging"], "write --stack NAME before --"),
     ],
 )
 def test_the_selected_stack_is_not_taken_where_it_could_be_a_mistake(calls: Path, arguments, error: str) -> None:
