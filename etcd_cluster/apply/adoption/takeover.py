@@ -18,6 +18,7 @@ from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.adoption.former_etcd import request_variables
 from etcd_cluster.observe.wait import wait_healthy
+from etcd_cluster.plan.adoption.settings import QUOTA
 from etcd_cluster.plan.adoption.steps import GiveBack, TakeOver, UpdatePeerUrls
 from etcd_cluster.plan.steps import Step
 from etcd_cluster.ssh.interface import Hosts
@@ -226,6 +227,7 @@ def _take_over_script(name: str, former: FormerEtcd, desired: Desired, *, is_new
         **_return_variables(name, former, desired),
         "NEEDS": "\n".join(_needed_paths(former)),
         "MINOR": minor_version(former.version),
+        "QUOTA": former.process.options.get(QUOTA, "0"),
         "METRICS_PORT": str(desired.metrics_port),
     }
     variables = {

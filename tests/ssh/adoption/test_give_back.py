@@ -40,12 +40,13 @@ def taken(place: Place) -> Iterator[Place]:
 
 
 def give_back(
-    place: Place, former_answer: str, needs: str = "/", member_list: str = "echo m1, false"
+    place: Place, former_answer: str, needs: str = "/", member_list: str = "echo m1, false", quota: str = "0"
 ) -> subprocess.CompletedProcess[str]:
     etcdctl = f'case "$*" in *--cert=1*) {former_answer} ;; *"member list"*) {member_list} ;; esac'
     write_program(place.root / "releases/1/etcdctl", etcdctl)
     any_value = dict.fromkeys(("ENDPOINT", "CLIENT_CA", "TOOLS_CRT", "TOOLS_KEY", "METRICS_PORT"), "1")
     former = {"STARTER": "stack", "FORMER_REVISION": "theirs", "PROGRAM": "/bin/sh", "MINOR": "3.6", "NEEDS": needs}
+    former["QUOTA"] = quota
     return place.run(
         "adoption_by_hand", **any_value, **former, TOKEN="new", DISK="", START_SECONDS="0", SECONDS_EACH="30"
     )
@@ -81,6 +82,14 @@ def test_no_member_stops_without_the_member_list_unless_it_has_no_leader(taken: 
     assert owner(taken) == ("ours", IDENTITY, True)
     write_program(taken.bin / "timeout", f"{TIMEOUT}; echo etcd_server_has_leader 0")
     assert give_back(taken, "true", member_list="false").returncode == 0
+
+
+@pytest.mark.parametrize(("quota", "code"), [("0", 3), (str(3 << 30), 3), (str(4 << 30), 0), ("-1", 0)])
+def test_no_member_is_given_back_with_a_database_above_the_former_quota(taken: Place, quota: str, code: int) -> None:
+    write_program(taken.bin / "timeout", f"{TIMEOUT}; echo etcd_mvcc_db_total_size_in_bytes 3.221225472e+09")
+    done = give_back(taken, "true", quota=quota)
+    assert (done.returncode, "the database has 3072 MiB" in done.stdout) == (code, bool(code)), done
+    assert owner(taken)[0] == ("ours" if code else "theirs")
 
 
 def test_no_member_stops_while_a_run_has_locked_the_host(taken: Place, tmp_path: Path) -> None:

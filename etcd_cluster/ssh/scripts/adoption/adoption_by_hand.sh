@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # This is ROOT/former/give-back, which an administrator runs. So it prints sentences. Needs what
 # adoption_return.sh needs, METRICS_PORT, and of the former etcd: its PROGRAM, its MINOR version,
-# and the paths that it NEEDS, one on a line.
+# its QUOTA option, and the paths that it NEEDS, one on a line.
 source "$LIBRARY/adoption_return.sh"
 source "$LIBRARY/etcdctl.sh"
 source "$LIBRARY/locks.sh"
@@ -50,6 +50,15 @@ require_readable_data() {
   [[ "$(new_home)" -ef "$ROOT/data" ]] || refuse "its data is not in $(new_home) any more"
 }
 
+# One member above its quota raises an alarm, and then the whole cluster refuses writes.
+require_room() {
+  local size limit=$((QUOTA ? QUOTA : 2 << 30)) # 0 is the default of etcd, and less is no limit
+  size=$(metrics | awk '$1 == "etcd_mvcc_db_total_size_in_bytes" { printf "%.0f", $2 }')
+  ((limit < 0 || ${size:-0} < limit)) ||
+    refuse "the database has $((size >> 20)) MiB, and the former etcd would stop all writes of the \
+cluster at $((limit >> 20)) MiB. Make the database smaller first"
+}
+
 require_starter() {
   [[ "$STARTER" == pod || -x "$PROGRAM" ]] || refuse "$PROGRAM does not exist any more"
   [[ "$STARTER" != stack || -d "$ROOT/revisions/$FORMER_REVISION" ]] ||
@@ -88,6 +97,7 @@ lock_out_runs
 lock
 if [[ "$(<"$KEPT/stage")" == taken* ]]; then
   require_readable_data
+  require_room
   require_former_files
   require_starter
   require_other_members
