@@ -19,10 +19,11 @@ from etcd_cluster.stack.client_hosts import (
 )
 from etcd_cluster.stack.clusters import RecordedCluster
 from etcd_cluster.stack.logins import read_current_spec, with_configured_logins, with_recorded_login
+from etcd_cluster.stack.vms import DOMAIN
 from etcd_cluster.state.desired import Desired, DesiredMember
 from etcd_cluster.state.member_notes import MemberNotes
 from etcd_cluster.state.mixups import owner_of_key
-from etcd_cluster.state.recorded import Resources
+from etcd_cluster.state.recorded import Resources, find_resource
 from etcd_cluster.state.subject import is_in_program
 
 if TYPE_CHECKING:
@@ -50,6 +51,7 @@ def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNote
         desired = with_newest_state(recorded, own, resources)
         notes = MemberNotes(
             vm_deleted=bool(own) and is_vm_deleted(recorded.target(own), resources),
+            has_domain=bool(find_resource(resources, DOMAIN, f"{desired.cluster}-{own}-domain").id),
             newcomers=tuple(name for name in desired.names if name not in recorded.names),
         )
     except OperationError as error:

@@ -86,6 +86,19 @@ def test_a_larger_data_disk_is_refused_with_steps_that_keep_the_data(user: Works
     assert run_on(user, "m1", "df -BG --output=size /opt/etcd/data").split()[-1] == "3G"
 
 
+def test_a_rebuild_is_refused_while_the_only_member_does_not_answer(user: Workstation) -> None:
+    run_on(user, "m1", "systemctl stop etcd")
+    with user.edited() as config:
+        config["members"]["m1"]["rebuild"] = 1
+    assert "m1 cannot leave" in one_line(user.fail(UP))
+    user.hypervisor.virsh(f"suspend {only_vm(user)}")
+    assert "m1 cannot leave" in one_line(user.fail(UP))
+    user.hypervisor.virsh(f"resume {only_vm(user)}")
+    with user.edited() as config:
+        del config["members"]["m1"]["rebuild"]
+    user.succeed(UP)
+
+
 def test_disks_that_were_enlarged_by_hand_are_kept_after_a_refresh(user: Workstation) -> None:
     user.hypervisor.virsh(f"blockresize {only_vm(user)} vda 9GiB", f"blockresize {only_vm(user)} vdb 4GiB")
     user.succeed(REFRESH)

@@ -128,6 +128,30 @@ def test_the_advice_leads_out_of_a_new_image_for_the_only_member() -> None:
     assert_leads_out(world)
 
 
+@pytest.mark.parametrize("power", ["on", "silent", "off"], ids=["stopped", "no_login", "off"])
+def test_the_only_member_keeps_its_vm_while_it_does_not_answer(power: str) -> None:
+    world = cluster(1, vms=Hardware())
+    machine = world.machines["m1"]
+    identity, machine.power = machine.identity, power
+    if power != "silent":
+        machine.stop()
+    settle(world)
+    configure(world, vms=NEW_IMAGE)
+    assert "m1 cannot leave" in command(world, *UP).words
+    assert world.machines["m1"].identity == identity
+    assert_leads_out(world)
+
+
+def test_the_only_member_gets_a_new_image_after_its_vm_was_deleted() -> None:
+    world = cluster(1, vms=Hardware())
+    lose_host(world, "m1")
+    settle(world)
+    refresh(world)
+    configure(world, vms=NEW_IMAGE)
+    command(world, *UP)
+    assert world.machines["m1"].power == "on"
+
+
 def test_the_advice_leads_out_of_a_new_image_while_a_later_vm_is_deleted(world: World) -> None:
     lose_host(world, "m3")
     configure(world, vms=NEW_IMAGE)

@@ -35,7 +35,8 @@ def exported_vms(vms: dict[str, RecordedVm]) -> list[dict[str, str]]:
     """Their part of `pulumi stack export`."""
     ids = {f"volume:Volume::c-{name}-data": f"/pool/{name}-data" for name in vms}
     ids |= {f"domain:Domain::c-{name}-domain": vm.domain for name, vm in vms.items() if vm.domain}
-    return [{"urn": f"libvirt:index/{name}", "id": one} for name, one in ids.items()]
+    urns = {f"libvirt:index/{name}": one for name, one in ids.items()}
+    return [{"urn": urn, "type": urn.rpartition("::")[0], "id": one} for urn, one in urns.items()]
 
 
 def written_vms(names: Iterable[str]) -> dict[str, Any]:

@@ -27,6 +27,8 @@ def plan_leave(
     """Plan to remove the member and archive its data, provided that the others keep quorum."""
     if refusal := _refuse_unseen_cluster(observation, desired, name):
         return refusal
+    if refusal := _refuse_last_vm(observation, desired, name, notes):
+        return refusal
     if why_nothing_to_leave(observation, desired, name):
         return ()
     if not observation.has_quorum:
@@ -111,6 +113,23 @@ def _refuse_unseen_cluster(observation: Observation, desired: Desired, name: str
         return None
     bring_back = bring_back_option(observation, desired, unreachable)
     return membership_refusals.leaving_unseen_cluster(name, unreachable, bring_back, desired.stack)
+
+
+def _refuse_last_vm(
+    observation: Observation, desired: Desired, name: str, notes: MemberNotes
+) -> Refusal | None:
+    """Return a refusal if no cluster is visible, but this member's VM may have its only copy.
+
+    Pulumi deletes the volumes of a VM next. An existing host keeps its data.
+    """
+    member = desired.target(name)
+    if not (member.data_volume and desired.known_cluster) or _is_cluster_seen(observation, name):
+        return None
+    if host := observation.reached.get(name):
+        may_have_data = host.data and host.identity is not None
+    else:
+        may_have_data = notes.has_domain and len(desired.members) == 1
+    return membership_refusals.leaving_last(member) if may_have_data else None
 
 
 def _refuse_removal(
