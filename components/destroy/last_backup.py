@@ -9,6 +9,7 @@ from etcd_cluster.components.bridge.operation_input import member_input
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.members import recovery_sheet
+from etcd_cluster.state.recorded import LAST_BACKUP
 
 
 def back_up_on_destroy(
@@ -27,7 +28,7 @@ def back_up_on_destroy(
     # with the stack.
     page = recovery_sheet.current_page(late, password)
     return local_command(
-        f"{late.spec.name}-last-backup",
+        f"{late.spec.name}{LAST_BACKUP}",
         stdin=replace(hosts.common_input, members=members, recovery_page=page).as_stdin(),
         delete=subcommand_line("last-backup", *options),
         opts=opts,

@@ -65,6 +65,7 @@ class ClusterParts:
             "ca_certificate": self.pki.issuers.client.trusted,  # without a company's CAs
             "risks": [*risk_warnings(late.spec), *self.pki.signatures.warnings],
             "authority_renew_days": late.spec.certificates.authority.renew_days,
+            "has_last_backup": late.spec.backup is not None,
             **origin,
             **applied_outputs(late, memory, self.rollout.applied),
             **memory.outputs,

@@ -5,7 +5,15 @@ from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.state.desired import DestroyStage
-from etcd_cluster.state.recorded import AUTHORITY, REMOVAL, ROLLOUT, VACATE, LastRun, Resources
+from etcd_cluster.state.recorded import (
+    AUTHORITY,
+    LAST_BACKUP,
+    REMOVAL,
+    ROLLOUT,
+    VACATE,
+    LastRun,
+    Resources,
+)
 
 # For each type of component, the name suffix of the child that `pulumi up` cannot bring back.
 IRREPLACEABLE = {AUTHORITY: "-key", "etcd:hosts:Machine": "-data", "etcd:hosts:Existing": VACATE}
@@ -32,6 +40,8 @@ def destroy_stage(resources: Resources, cluster: str, last: LastRun) -> DestroyS
     names = {resource.name for resource in own}
     # Release 0.1.0 recorded neither its version nor the resource that is deleted first.
     first_deleted = cluster + (REMOVAL if last.etcd_cluster_version else ROLLOUT)
+    if last.has_last_backup:
+        first_deleted = cluster + LAST_BACKUP
     if not last.cluster_id or first_deleted in names or f"{cluster}-hosts" not in names:
         return ""
     components = [resource for resource in own if resource.type in IRREPLACEABLE]

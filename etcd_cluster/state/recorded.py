@@ -32,6 +32,7 @@ ROLLOUT = "-rollout"
 MEMBERSHIP = "-membership"
 BOOTSTRAP = "-bootstrap"  # it keeps the input of its only run
 VACATE = "-vacate"  # its input has one member, on an existing host
+LAST_BACKUP = "-last-backup"
 REMOVAL = "-client-files"  # its input is not a desired state, but `ClientFiles`
 # A secret is an object that has this key with this value.
 SIGNATURE = "4dabf18193072939515e22adb298388d"
@@ -143,6 +144,7 @@ class LastRun:
     ca_certificate: str = ""
     from_arguments: bool = False  # a program describes this stack cluster
     applied_configuration: str = ""  # a secret
+    has_last_backup: bool = False  # a destroy starts with a backup. Recorded since 0.9.0
     features: Mapping[str, str] | None = None  # what `compare` shows, and no promotion copies
     risks: Sequence[str] = ()
     authority_renew_days: float = 365  # releases before 0.5.0 have not recorded it

@@ -197,6 +197,7 @@ class Up:
         stdin = self._input_with_all_hosts(recovery_page="the password")
         options = ("--required",) if configuration.before_destroy == "required" else ()
         stack.last_backup = (options, stdin) if configuration.backup else None
+        stack.has_last_backup = bool(configuration.backup)
         stack.last_cluster_id, self.world.is_destroy_wanted = stack.cluster_id, False
         stack.applied_rebuilds = {member.name: member.rebuild for member in self.configuration.members}
 

@@ -176,6 +176,8 @@ def up_succeeds_only_if_a_write_does(_: World, after: World, outcome: "Outcome")
 def a_content_status_survives_a_power_loss(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
     if outcome.line[0] != "status" or outcome.code:
         return
+    if after.stack.has_last_backup and not after.stack.last_backup:
+        yield "law 2: status has succeeded, but the next destroy would take no final backup"
     later = after.copy()
     for machine in later.machines.values():
         machine.stop()

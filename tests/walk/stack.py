@@ -12,7 +12,7 @@ from etcd_cluster.state.adoption.former_etcd import Adopted
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.client_hosts.texts import authority_digests
 from etcd_cluster.state.desired import WITH_FORMER, FileSet
-from etcd_cluster.state.recorded import COMMAND, LOCAL_COMMAND, REMOVAL, VACATE
+from etcd_cluster.state.recorded import COMMAND, LAST_BACKUP, LOCAL_COMMAND, REMOVAL, VACATE
 from etcd_cluster.version import VERSION
 from tests.walk.users import CLIENT, CLIENT_PREFIX
 from tests.walk.vm_state import Hardware, RecordedVm, exported_vms, written_vms
@@ -121,6 +121,7 @@ class Stack:
     root_tools: bool = False
     vms: dict[str, RecordedVm] = field(default_factory=dict)
     last_backup: tuple[tuple[str, ...], str] | None = None  # the options and the input of that command
+    has_last_backup: bool = False  # an output of the last run
     client_files: str | None = None  # the input of `pre-destroy`
     adoption_check: str | None = None  # the input of `check-logins`
     last_cluster_id: str = ""  # in the outputs of the last finished run, which outlive the resources
@@ -160,8 +161,9 @@ class Stack:
         return {"deployment": {"resources": [sentinel, *resources, *self._other_resources(), *exported_vms(self.vms)]}}
 
     @property
-    def last_run(self) -> dict[str, str]:
-        return {"cluster_id": self.last_cluster_id, "etcd_cluster_version": VERSION} if self.last_cluster_id else {}
+    def last_run(self) -> dict[str, Any]:
+        outputs = {"etcd_cluster_version": VERSION, "has_last_backup": self.has_last_backup}
+        return {"cluster_id": self.last_cluster_id, **outputs} if self.last_cluster_id else {}
 
     def _other_resources(self) -> Iterator[dict[str, Any]]:
         """Yield the resources that show how far a destroy has got."""
@@ -170,6 +172,8 @@ class Stack:
         yield _resource("etcd:pki:Authority", "c-peer-ca")
         if self.has_authorities:
             yield _resource("tls:index/privateKey:PrivateKey", "c-peer-ca-key")
+        if self.last_backup:
+            yield _resource(LOCAL_COMMAND, f"c{LAST_BACKUP}")
         if self.client_files:
             yield _resource(LOCAL_COMMAND, f"c{REMOVAL}", inputs={"stdin": self.client_files})
         for name in sorted(self.members.keys() - self.vms.keys()):

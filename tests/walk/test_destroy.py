@@ -53,3 +53,10 @@ def test_a_destroy_saves_the_password_of_the_backups_after_all_hosts_were_reinst
     assert command(world, *DESTROY).code == 0
     assert world.store
     assert world.has_recovery_page
+
+
+def test_status_reports_a_destroy_that_was_interrupted_right_after_its_final_backup() -> None:
+    world = killed_when(lambda now: not now.stack.last_backup, cluster(), DESTROY)
+    status = command(world, *STATUS)
+    assert (status.code, status.fix[-1].note) == (4, "It takes no new final backup.")
+    assert_leads_out(world)
