@@ -48,6 +48,7 @@ remove_installed() { # DIRECTORY
 
 remove_keys() {
   remove_installed "$ROOT/credentials"
+  rm -rf "$ROOT"/.incoming.* # a killed `install` leaves the backup password there
   # Without bin/check, this program has not created the directory.
   [[ ! -e "$ROOT/backup/bin/check" ]] || rm -rf "$ROOT/backup"
 }
