@@ -141,3 +141,13 @@ def test_one_failed_request_is_no_reason_to_delete_a_backup(host: Host, is_damag
     fails = "true" if is_damaged else '[[ "$(grep -c " stats " calls)" == 1 ]]'
     before_each_call(host, f'if [[ "$*" == *" stats "* ]] && {fails}; then exit 1; fi')
     assert ("bin/forget 00000001" in host.run("repair").stderr) == is_damaged
+
+
+@pytest.mark.parametrize(("kind", "creates"), [("xfs", False), ("nfs4", True)])
+def test_a_later_member_creates_no_repository_on_its_own_disk(host: Host, kind: str, creates: bool) -> None:
+    """/srv can be a local partition, below which the share of the other hosts is not mounted."""
+    (host.store / "config").unlink()
+    (host.root / "backup/repository").write_text("/srv/nfs/etcd")
+    host.program(host.root / "path/findmnt", f'#!/bin/bash\n[[ "$*" == *FSTYPE* ]] && echo {kind} || echo /srv\n')
+    assert host.run("check").returncode == (0 if creates else 1)
+    assert bool(host.calls("init")) == creates
