@@ -9,7 +9,7 @@ from tests.walk.client_histories import ALL, status_of, steps, up, with_clients
 from tests.walk.client_hosts import ClientShell, working
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.events import NETWORKS, WRONG_NETWORKS
-from tests.walk.histories import assert_leads_out, cluster, configure, delete_data, killed_when, lose_host
+from tests.walk.histories import assert_leads_out, cluster, configure, delete_data, killed_when, lose_host, remove_m1
 from tests.walk.hosts import Connections
 from tests.walk.stack import CLIENT_HOSTS
 from tests.walk.world import Connection, World
@@ -21,8 +21,8 @@ def with_users() -> World:
     return world
 
 
-def users(world: World) -> set[str]:
-    return {name for name in world.machines["m1"].data.users.roles_of if name.startswith(("apiserver", "db"))}
+def users(world: World, member: str = "m1") -> set[str]:
+    return {name for name in world.machines[member].data.users.roles_of if name.startswith(("apiserver", "db"))}
 
 
 def firewalls(world: World) -> list[str]:
@@ -64,6 +64,14 @@ def test_a_renamed_client_connects_again_before_its_old_user_is_deleted() -> Non
         "update db-b on db1 with a reload (client.crt)",
     ]
     assert (working(world), users(world)) == (ALL, {"apiserver-b", "db-b"})
+
+
+def test_a_client_gets_its_new_user_before_its_new_name_also_if_a_member_leaves() -> None:
+    world = with_users()
+    remove_m1(world)
+    configure(world, suffix="-b")
+    up(world)
+    assert (working(world), users(world, "m2")) == (ALL, {"apiserver-b", "db-b"})
 
 
 def test_a_client_that_is_renamed_before_authentication_is_enabled_keeps_working() -> None:

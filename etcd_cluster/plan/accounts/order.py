@@ -6,6 +6,7 @@ previous files.
 """
 
 from collections.abc import Iterable, Iterator
+from itertools import takewhile
 
 from etcd_cluster.advice.actions import AGAIN, Wait
 from etcd_cluster.advice.fixes import fix_option
@@ -19,6 +20,7 @@ from etcd_cluster.plan.accounts.steps import (
     TakeRights,
 )
 from etcd_cluster.plan.adoption.accounts import refuse_enabling
+from etcd_cluster.plan.client_hosts.steps import UpdateClient
 from etcd_cluster.plan.refusals import refusal
 from etcd_cluster.plan.steps import Bootstrap, Plan, Refusal, Step
 from etcd_cluster.state.accounts import (
@@ -60,7 +62,8 @@ def with_account_steps(
     opening, closing = _plan_changes(observed, observed.accounts, desired, is_restore=False)
     if is_settled and len(observation.identities) == len(reachable.members):
         return (*opening, *plan, *closing)
-    return (*plan, *opening, *closing)
+    repair = tuple(takewhile(lambda step: not isinstance(step, UpdateClient), plan))
+    return (*repair, *opening, *plan[len(repair) :], *closing)
 
 
 def plan_restored_accounts(observation: Observation, desired: Desired) -> Plan | Refusal:

@@ -26,9 +26,9 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
         yield those
 
 
-def configure_client(stack: Stack, machines: Machines, prefix: str = "/app/") -> None:
+def configure_client(stack: Stack, machines: Machines, prefix: str = "/app/", name: str = "app") -> None:
     client = {"hosts": logins(machines, *HOSTS), "directory": "/etc/app", "check": CHECK, "timeout": "8s"}
-    stack.configure({"clients": {"app": client | {"access": {"write": [prefix]}}}})
+    stack.configure({"clients": {name: client | {"access": {"write": [prefix]}}}})
 
 
 @pytest.fixture(scope="module")
@@ -153,3 +153,14 @@ def test_a_pause_in_the_last_phase_keeps_the_previous_cas(stack: Stack, machines
     assert "phase 'done'" in stack.up()
     assert previous_key not in stack.pulumi("stack", "export")
     assert (status(stack)[0], working(machines)) == (0, [*HOSTS])
+
+
+def test_a_client_gets_a_new_name_while_a_member_leaves(stack: Stack, machines: Machines) -> None:
+    stack.configure({"authentication": True, "allow": ["no_backups", "even_size"]})
+    stack.up()
+    set_members(stack, machines, named("m2", "m3"))
+    configure_client(stack, machines, name="shop")
+    stack.up()
+    assert (status(stack)[0], working(machines)) == (0, [*HOSTS])
+    users = machines.run("m2", "etcdctl user list").split()
+    assert ("shop" in users, "app" in users) == (True, False)
