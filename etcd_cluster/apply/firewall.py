@@ -8,6 +8,7 @@ from etcd_cluster.advice.errors import OperationError, ScriptError, UnreachableE
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.apply.client_hosts.checks import try_client_port
 from etcd_cluster.apply.scripts import firewall_variables
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.etcd.firewall import client_sources, excludes
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.plan.client_hosts.problems import (
@@ -54,14 +55,19 @@ async def _update_or_undo(
     targets = [target for target, _ in clients_in_use(observation, desired)]
     connecting, _ = await _try_connections(targets, name, desired, hosts)
     previous = (await hosts.run(name, Script("update_firewall", variables))).rstrip("\n")
-    if previous in {"", variables["FIREWALL"]}:
+    outcome = f"The firewall of {name} has its previous rules again."
+    if not previous:  # after an adoption, the host has had no rules
+        unlimited = copy_with(desired, client_networks=(), open_firewall=False)
+        previous = desired_firewall(observation, unlimited).firewall
+        outcome = f"The firewall of {name} accepts clients from any address."
+    if previous == variables["FIREWALL"]:
         return  # the step has only loaded the rules again
     _, blocked = await _try_connections(connecting, name, desired, hosts)
     untested = _probably_blocked(previous, variables["FIREWALL"], observation, desired)
     if blocked or untested:
         await hosts.run(name, Script("update_firewall", {**variables, "FIREWALL": previous}))
         error = _blocked_error(name, blocked or untested, desired, is_tested=bool(blocked))
-        raise error.with_outcome(f"The firewall of {name} has its previous rules again.")
+        raise error.with_outcome(outcome)
 
 
 async def _try_connections(

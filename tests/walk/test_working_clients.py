@@ -8,7 +8,7 @@ from tests.helpers.bounds import KILL_STEP
 from tests.walk.client_histories import ALL, status_of, steps, up, with_clients
 from tests.walk.client_hosts import ClientShell, working
 from tests.walk.commands import KILLED, STATUS, UP, command
-from tests.walk.events import NETWORKS, WRONG_NETWORKS
+from tests.walk.events import NETWORKS, WRONG_NETWORKS, lose_state
 from tests.walk.histories import assert_leads_out, cluster, configure, delete_data, killed_when, lose_host, remove_m1
 from tests.walk.hosts import Connections
 from tests.walk.stack import CLIENT_HOSTS
@@ -124,6 +124,20 @@ def test_a_firewall_rule_that_locks_out_a_client_is_undone() -> None:
     assert "these clients cannot connect to m1: apiserver on cp1, db on db1" in failed.words
     assert "`client_networks`, so that it includes 198.51.100.1" in failed.words
     assert (failed.code, firewalls(world), working(world)) == (1, firewalls(before), ALL)
+    assert_leads_out(world)
+
+
+def test_the_first_firewall_of_an_adopted_cluster_does_not_lock_out_a_client() -> None:
+    world = with_clients()
+    cluster_id = world.stack.cluster_id
+    lose_state(world)
+    for machine in world.machines.values():
+        machine.files = ""  # as on the hosts of any other installer
+    configure(world, adopt=cluster_id, networks=WRONG_NETWORKS)
+    failed = command(world, *UP)
+    assert (failed.code, working(world)) == (1, ALL)
+    assert "these clients cannot connect to m1: apiserver on cp1, db on db1" in failed.words
+    assert "The firewall of m1 accepts clients from any address" in failed.words
     assert_leads_out(world)
 
 
