@@ -11,6 +11,7 @@ from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.events import NETWORKS, WRONG_NETWORKS, lose_state
 from tests.walk.histories import assert_leads_out, cluster, configure, delete_data, killed_when, lose_host, remove_m1
 from tests.walk.hosts import Connections
+from tests.walk.observed import CLOCK
 from tests.walk.stack import CLIENT_HOSTS
 from tests.walk.world import Connection, World
 
@@ -233,6 +234,23 @@ def test_a_revocation_reaches_the_other_hosts_before_it_fails_for_a_broken_one(h
     for phase in ("trust", "sign", "done"):
         up(world)
         assert world.stack.completed.phase == phase
+
+
+@pytest.mark.parametrize("host", ["cp1", "db1"])
+def test_a_broken_client_does_not_get_its_expired_certificate_back(host: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    world, observe = with_clients(), ClientShell._observe
+
+    def observe_later(shell: ClientShell) -> str:
+        has_expired = shell.node.files["client.crt"].split()[1] == "1"
+        return f"clock {CLOCK + 420 * 86400}\n" * has_expired + observe(shell)
+
+    monkeypatch.setattr(ClientShell, "_observe", observe_later)
+    world.nodes[host].is_broken = True
+    configure(world, leaf=2)
+    failed, second = command(world, *UP), command(world, *UP)
+    assert [node.files["client.crt"].split()[1] for node in world.nodes.values()] == ["2"] * 3
+    assert (failed.code, second.code, status_of(world)[0]) == (1, 0, 4)
+    assert "It keeps its new files, because its previous certificate has expired" in failed.words
 
 
 def test_a_revocation_in_the_last_phase_of_a_rotation_does_not_wait_for_a_broken_client() -> None:

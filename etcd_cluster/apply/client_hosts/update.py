@@ -50,7 +50,7 @@ from etcd_cluster.state.client_hosts.hosts import (
     with_only_endpoints,
 )
 from etcd_cluster.state.client_hosts.manifest import with_flags
-from etcd_cluster.state.client_hosts.texts import CA, PASSWORD
+from etcd_cluster.state.client_hosts.texts import CA, CERTIFICATE, PASSWORD
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
 
@@ -185,16 +185,19 @@ class _ClientChange:
             raise await self._roll_back(f"its files cannot be written: {error.reason}") from None
         except ClientFailedError as failure:
             if self.desired.revokes_clients and CA in self.step.files:
-                raise await self._keep_new_files(str(failure)) from None
+                raise await self._keep_new_files(str(failure), "the others are revoked") from None
+            if self.before.has_expired and CERTIFICATE in self.step.files:
+                why = "its previous certificate has expired"
+                raise await self._keep_new_files(str(failure), why) from None
             raise await self._roll_back(str(failure)) from None
         await self._finish()
 
-    async def _keep_new_files(self, reason: str) -> ClientUpdateError:
-        """End a failed update without a return to revoked files, and return the error to raise."""
+    async def _keep_new_files(self, reason: str, why: str) -> ClientUpdateError:
+        """End a failed update without restoring unusable files, and return the error to raise."""
         name = self.target.name
         await checks.record_result(self.target, self.hosts, has_failed=not self.target.is_kubeadm)
         await self._finish()
-        outcome = f"{name} does not work. It keeps its new files, because the others are revoked."
+        outcome = f"{name} does not work. It keeps its new files, because {why}.{self._others}"
         return ClientUpdateError(name, f"{name}: {reason}", *self._fix()).with_outcome(outcome)
 
     async def _finish(self) -> None:
