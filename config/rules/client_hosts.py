@@ -111,8 +111,26 @@ def check_outside_of_member(draft: Draft) -> Iterator[Violation]:
             )
 
 
+def check_outside_of_kubernetes(draft: Draft) -> Iterator[Violation]:
+    """Check that no plain client's directory is the one in which Kubernetes has its own ca.crt."""
+    for name, client in draft.clients.items():
+        if client.kind == "plain" and client.directory == kubeadm.PKI:
+            yield Violation(
+                key=key_path(("clients", name, "directory")),
+                value=format_value(client.directory),
+                problem="would replace the CA of Kubernetes, whose file is also named ca.crt",
+                fix="write another directory. For API servers, write kind: kubeadm instead",
+            )
+
+
 def _violation(place: tuple[str, ...], problem: str, fix: str) -> Violation:
     return Violation(key=key_path(place), value=None, problem=problem, fix=fix)
 
 
-RULES = (check_keys_of_kind, check_logins, check_distinct_places, check_outside_of_member)
+RULES = (
+    check_keys_of_kind,
+    check_logins,
+    check_distinct_places,
+    check_outside_of_member,
+    check_outside_of_kubernetes,
+)
