@@ -253,6 +253,17 @@ def test_a_broken_client_does_not_get_its_expired_certificate_back(host: str, mo
     assert "It keeps its new files, because its previous certificate has expired" in failed.words
 
 
+def test_a_reload_that_fails_in_a_revocation_is_repeated(monkeypatch: pytest.MonkeyPatch) -> None:
+    world = with_clients()
+    configure(world, generation=2, revoke=True)
+    with monkeypatch.context() as patch:
+        patch.setattr(ClientShell, "_command", lambda shell: "127\n" if shell["COMMAND"] == "reload" else "0\n")
+        codes = [command(world, *UP).code for _ in range(2)]
+    assert signers(world) == ["1g2"] * 3
+    up(world)
+    assert (working(world), codes) == (ALL, [1, 1])
+
+
 def test_a_revocation_in_the_last_phase_of_a_rotation_does_not_wait_for_a_broken_client() -> None:
     world = with_clients()
     configure(world, generation=2)

@@ -27,6 +27,10 @@ class ClientFailedError(Exception):
     """A client failed its reload or its check."""
 
 
+class ReloadFailedError(ClientFailedError):
+    """A client's `reload` command failed, so the client may not have read its files."""
+
+
 async def try_files(target: ClientTarget, endpoints: Sequence[str], hosts: Hosts) -> str:
     """Test the client's new TLS certificates from its host, and return the connection errors.
 
@@ -71,10 +75,10 @@ async def record_result(target: ClientTarget, hosts: Hosts, *, has_failed: bool)
 
 
 async def reload_client(target: ClientTarget, hosts: Hosts) -> None:
-    """Run the client's `reload` command once. Raise ClientFailedError if it fails."""
+    """Run the client's `reload` command once. Raise ReloadFailedError if it fails."""
     client = target.client
     if failure := await _run_command(target, client.reload, client.timeout, hosts):
-        raise ClientFailedError(f"{key_path(client_key(client.name))}.reload {failure}")
+        raise ReloadFailedError(f"{key_path(client_key(client.name))}.reload {failure}")
 
 
 async def wait_until_working(

@@ -11,7 +11,7 @@ from etcd_cluster.advice.actions import UP, ByHand, SetKey
 from etcd_cluster.advice.errors import ClientUpdateError, ScriptError, UnreachableError
 from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.apply.client_hosts import checks
-from etcd_cluster.apply.client_hosts.checks import ClientFailedError
+from etcd_cluster.apply.client_hosts.checks import ClientFailedError, ReloadFailedError
 from etcd_cluster.apply.client_hosts.kubeadm_config import update_kubeadm_config
 from etcd_cluster.apply.client_hosts.names import require_names
 from etcd_cluster.config.namespace import key_path
@@ -185,20 +185,23 @@ class _ClientChange:
             raise await self._roll_back(f"its files cannot be written: {error.reason}") from None
         except ClientFailedError as failure:
             if self.desired.revokes_clients and CA in self.step.files:
-                raise await self._keep_new_files(str(failure), "the others are revoked") from None
+                raise await self._keep_new_files(failure, "the others are revoked") from None
             if self.before.has_expired and CERTIFICATE in self.step.files:
                 why = "its previous certificate has expired"
-                raise await self._keep_new_files(str(failure), why) from None
+                raise await self._keep_new_files(failure, why) from None
             raise await self._roll_back(str(failure)) from None
         await self._finish()
 
-    async def _keep_new_files(self, reason: str, why: str) -> ClientUpdateError:
+    async def _keep_new_files(self, failure: ClientFailedError, why: str) -> ClientUpdateError:
         """End a failed update without restoring unusable files, and return the error to raise."""
         name = self.target.name
         await checks.record_result(self.target, self.hosts, has_failed=not self.target.is_kubeadm)
         await self._finish()
+        if isinstance(failure, ReloadFailedError):
+            # The next run must repeat `reload`. Its rollback then returns to the new files.
+            await self._run(self._write_script())
         outcome = f"{name} does not work. It keeps its new files, because {why}.{self._others}"
-        return ClientUpdateError(name, f"{name}: {reason}", *self._fix()).with_outcome(outcome)
+        return ClientUpdateError(name, f"{name}: {failure}", *self._fix()).with_outcome(outcome)
 
     async def _finish(self) -> None:
         if kept := (await self._run(client_script("finish", self.target))).strip():
