@@ -5,6 +5,7 @@ import pytest
 from etcd_cluster.advice.actions import RevertKeys
 from etcd_cluster.advice.errors import ScriptError
 from tests.helpers.bounds import KILL_STEP
+from tests.walk import stack
 from tests.walk.client_histories import ALL, status_of, steps, up, with_clients
 from tests.walk.client_hosts import ClientShell, working
 from tests.walk.commands import KILLED, STATUS, UP, command
@@ -13,7 +14,7 @@ from tests.walk.histories import assert_leads_out, cluster, configure, delete_da
 from tests.walk.hosts import Connections
 from tests.walk.observed import CLOCK
 from tests.walk.stack import CLIENT_HOSTS
-from tests.walk.world import Connection, World
+from tests.walk.world import Connection, Node, World
 
 
 def with_users() -> World:
@@ -236,21 +237,39 @@ def test_a_revocation_reaches_the_other_hosts_before_it_fails_for_a_broken_one(h
         assert world.stack.completed.phase == phase
 
 
-@pytest.mark.parametrize("host", ["cp1", "db1"])
-def test_a_broken_client_does_not_get_its_expired_certificate_back(host: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    world, observe = with_clients(), ClientShell._observe
+def expire_first_certificates(monkeypatch: pytest.MonkeyPatch) -> None:
+    observe = ClientShell._observe
 
     def observe_later(shell: ClientShell) -> str:
         has_expired = shell.node.files["client.crt"].split()[1] == "1"
         return f"clock {CLOCK + 420 * 86400}\n" * has_expired + observe(shell)
 
     monkeypatch.setattr(ClientShell, "_observe", observe_later)
+
+
+@pytest.mark.parametrize("host", ["cp1", "db1"])
+def test_a_broken_client_does_not_get_its_expired_certificate_back(host: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    world = with_clients()
+    expire_first_certificates(monkeypatch)
     world.nodes[host].is_broken = True
     configure(world, leaf=2)
     failed, second = command(world, *UP), command(world, *UP)
     assert [node.files["client.crt"].split()[1] for node in world.nodes.values()] == ["2"] * 3
     assert (failed.code, second.code, status_of(world)[0]) == (1, 0, 4)
     assert "It keeps its new files, because its previous certificate has expired" in failed.words
+
+
+def test_a_reload_that_keeps_failing_leaves_no_other_host_expired(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(stack, "CLIENT_HOSTS", (*CLIENT_HOSTS, "db2"))
+    world, run = with_clients(), ClientShell._command
+    world.nodes["db2"] = Node()
+    configure(world, clients=stack.CLIENT_HOSTS)
+    up(world)
+    expire_first_certificates(monkeypatch)
+    monkeypatch.setattr(ClientShell, "_command", lambda shell: "1\n" if shell.host == "db1" else run(shell))
+    configure(world, leaf=2)
+    assert [command(world, *UP).code for _ in range(2)] == [1, 1]
+    assert [node.files["client.crt"].split()[1] for node in world.nodes.values()] == ["2"] * 4
 
 
 def test_a_reload_that_fails_in_a_revocation_is_repeated(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -119,10 +119,13 @@ def may_switch(target: ClientTarget, observation: Observation) -> bool:
     return bool(target.texts) and target.client.switch_to in observation.cluster_ids
 
 
-def _turn(host: ObservedClientHost) -> tuple[bool, bool]:
-    """Return a sort key: client hosts with unfinished updates, then unready API servers, first."""
+def _turn(host: ObservedClientHost) -> tuple[bool, bool, bool]:
+    """Return a sort key: expired certificates, unfinished updates, then unready API servers.
+
+    An update whose `reload` keeps failing stays unfinished, and must not delay a locked-out host.
+    """
     is_down = host.api_server is not None and not host.api_server.is_ready
-    return not host.is_unchecked, not is_down
+    return not host.has_expired, not host.is_unchecked, not is_down
 
 
 def _why_left_alone(
