@@ -5,7 +5,7 @@ import pytest
 from etcd_cluster.advice.actions import RevertKeys
 from etcd_cluster.advice.errors import ScriptError
 from tests.helpers.bounds import KILL_STEP
-from tests.walk import stack
+from tests.walk import client_hosts, stack
 from tests.walk.client_histories import ALL, status_of, steps, up, with_clients
 from tests.walk.client_hosts import ClientShell, working
 from tests.walk.commands import KILLED, STATUS, UP, command
@@ -74,6 +74,37 @@ def test_a_client_gets_its_new_user_before_its_new_name_also_if_a_member_leaves(
     configure(world, suffix="-b")
     up(world)
     assert (working(world), users(world, "m2")) == (ALL, {"apiserver-b", "db-b"})
+
+
+def test_a_gateway_client_that_fails_under_a_new_name_gets_its_password_back(monkeypatch: pytest.MonkeyPatch) -> None:
+    accounts, hosts, run = stack._accounts, stack._client_hosts, ClientShell._command
+
+    def with_gateway_user(*arguments) -> dict:
+        keys = accounts(*arguments)
+        keys["users"][-1] |= {"gateway": True, "password": f"of-{keys['users'][-1]['name']}"}
+        return keys
+
+    def with_password_file(*arguments) -> dict:
+        keys = hosts(*arguments)
+        [client] = keys["declared"]
+        client["files"]["password"] = f"of-{client['name']}"
+        return keys
+
+    def log_in_as_db(shell: ClientShell) -> str:
+        """Like Patroni, it has its user name in its own settings."""
+        is_valid = shell.world.machines["m1"].data.users.passwords["db"] == shell.node.files["password"]
+        return run(shell) if is_valid or shell["COMMAND"] == "reload" else "1\nauthentication failed"
+
+    monkeypatch.setattr(stack, "_accounts", with_gateway_user)
+    monkeypatch.setattr(stack, "_client_hosts", with_password_file)
+    monkeypatch.setattr(ClientShell, "_command", log_in_as_db)
+    monkeypatch.setattr(client_hosts, "user_of", lambda _: "")  # its certificate has no common name
+    world = cluster(clients=("db1",), authentication=True)
+    configure(world, suffix="-b")
+    for _ in range(2):
+        failed = command(world, *UP)
+        assert (failed.code, world.nodes["db1"].files["password"]) == (1, "of-db"), failed.words
+        assert "It has its previous files again, and works with them" in failed.words
 
 
 def test_a_client_that_is_renamed_before_authentication_is_enabled_keeps_working() -> None:

@@ -17,6 +17,7 @@ from etcd_cluster.apply.client_hosts.names import require_names
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.etcd import kubeadm
 from etcd_cluster.local.progress import print_progress
+from etcd_cluster.plan.client_hosts.passwords import previous_users
 from etcd_cluster.plan.client_hosts.problems import (
     remove_host_option,
     repair_action,
@@ -98,7 +99,10 @@ async def update_client(
     drops_member = len(observation.member_list) > len(step.endpoints)
     is_enabled = observation.authentication is not None and observation.authentication.is_enabled
     logs_in = is_enabled and PASSWORD in target.texts and not uses_other_etcd(host, desired)
-    keeps_password = logs_in and restore_password is None
+    # After a renaming, the previous password works until the previous user is deleted.
+    accounts = observation.authentication.accounts if observation.authentication else None
+    is_renamed = accounts and accounts.users.keys() & previous_users(target, host, desired)
+    keeps_password = logs_in and restore_password is None and not is_renamed
     await _ClientChange(
         step, target, host, desired, hosts, drops_member, keeps_password, restore_password
     ).apply()

@@ -76,7 +76,7 @@ def _refuse_lock_out(step: Step, observation: Observation, desired: Desired) -> 
     pairs = {host.name: (target, host) for target, host in observed_pairs(observation, desired)}
     for problem in hosts_without_files(observation, desired):
         target, host = pairs[problem.name]
-        for user in _previous_users(target, host, desired):
+        for user in previous_users(target, host, desired):
             is_deleted = isinstance(step, TakeRights) and step.user == user
             if is_deleted or isinstance(step, EnableAuthentication):
                 return refuse_previous_user(user, problem)
@@ -85,7 +85,7 @@ def _refuse_lock_out(step: Step, observation: Observation, desired: Desired) -> 
     return None
 
 
-def _previous_users(target: ClientTarget, host: ObservedClientHost, desired: Desired) -> list[str]:
+def previous_users(target: ClientTarget, host: ObservedClientHost, desired: Desired) -> list[str]:
     """Return the etcd users that a client host may still use, but that are not configured."""
     last = target.last_delivered(desired)
     users = {host.common_name, last.previous_user if last else ""}
