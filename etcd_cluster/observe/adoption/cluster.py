@@ -3,6 +3,7 @@
 import asyncio
 import shlex
 from collections.abc import Mapping
+from datetime import timedelta
 
 from etcd_cluster.observe.accounts import observe_with_accounts
 from etcd_cluster.observe.adoption.former_etcd import read_values
@@ -49,6 +50,14 @@ def _former_backups(formers: Mapping[str, FormerEtcd], records: Records) -> Form
         if former.process.starter == "stack" and values["password"]:
             settings = dict(line.split("=", 1) for line in shlex.split(values["settings"]))
             return FormerBackups(
-                cluster=settings["CLUSTER"], store=values["repository"], password=values["password"]
+                cluster=settings["CLUSTER"],
+                store=values["repository"],
+                password=values["password"],
+                every=timedelta(seconds=int(settings["EVERY"])),
+                keep={
+                    key.removeprefix("KEEP_").lower(): int(value.removesuffix("h"))
+                    for key, value in settings.items()
+                    if key.startswith("KEEP_")
+                },
             )
     return None

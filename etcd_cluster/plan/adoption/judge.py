@@ -1,14 +1,17 @@
 """Checks an adoption against the whole configuration, for `init`, previews and `up`. Pure."""
 
 import math
+import re
 from collections.abc import Iterable, Mapping
+from datetime import timedelta
 from itertools import islice
+from urllib.parse import unquote
 
 from etcd_cluster.advice.actions import AGAIN, UP, ByHand, RemoveKey, SetKey
 from etcd_cluster.advice.fixes import fix_option
-from etcd_cluster.common.quantities import SIZES, format_size
+from etcd_cluster.common.quantities import SIZES, format_duration, format_size
 from etcd_cluster.config.rules.names import is_member_name
-from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.plan.adoption.look import OLDEST_MINOR
 from etcd_cluster.plan.adoption.losses import refuse_losses
@@ -24,6 +27,7 @@ from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
 
 ROOM_TO_GROW = 1.25
+HOUR = timedelta(hours=1)
 LATER = "You can change this after the adoption."
 
 
@@ -117,4 +121,36 @@ def _refuse_lost_backups(spec: ClusterSpec, backups: FormerBackups) -> Refusal |
             f"so a cluster with the name {spec.name} would not find them.",
             fix_option(SetKey(key=("name",), value=backups.cluster), UP),
         )
-    return None
+    return _refuse_shorter_retention(spec.backup, backups)
+
+
+def _refuse_shorter_retention(backup: BackupSpec, backups: FormerBackups) -> Refusal | None:
+    """Return a refusal if a default of backup.keep would delete backups that the hosts keep."""
+    if backup.read_only or _store_parts(backup.store) != _store_parts(backups.store):
+        return None
+    keep = backup.keep
+    counts = {"last": keep.last, "within": keep.within // HOUR}
+    units = {"last": backups.every, "daily": 24 * HOUR, "weekly": 7 * 24 * HOUR}
+    unset = {key: count for key, count in backups.keep.items() if key not in keep.model_fields_set}
+    if not any(
+        count > counts.get(key, 0) and count * units.get(key, HOUR) > keep.within
+        for key, count in unset.items()
+    ):
+        return None
+    actions = [
+        SetKey(
+            key=("backup", "keep", key),
+            value=format_duration(count * HOUR) if key == "within" else str(count),
+        )
+        for key, count in unset.items()
+    ]
+    return refusal(
+        "the hosts keep backups for longer than the defaults of backup.keep, "
+        "so the next backup would delete the older ones.",
+        fix_option(*actions, UP, note=LATER),
+    )
+
+
+def _store_parts(store: str) -> list[str]:
+    """Return the words of a backup store, which are the same in its URL on the hosts."""
+    return re.findall(r"\w+", unquote(store))

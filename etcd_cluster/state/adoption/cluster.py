@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from datetime import timedelta
 
 from etcd_cluster.state.adoption.former_etcd import FormerEtcd
 from etcd_cluster.state.observed import Observation
@@ -14,6 +15,8 @@ class FormerBackups:
     cluster: str  # their name in the store
     store: str
     password: str = field(repr=False)
+    every: timedelta
+    keep: Mapping[str, int]  # by key of backup.keep; `within` in hours
 
 
 @dataclass(frozen=True, kw_only=True)

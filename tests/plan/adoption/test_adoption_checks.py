@@ -8,10 +8,12 @@ import pytest
 import yaml
 
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.components.members.backup import plain_files
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd.render import render_config
 from etcd_cluster.etcd.versions import Version
+from etcd_cluster.observe.adoption.cluster import _former_backups
 from etcd_cluster.observe.adoption.process import options_in_file
 from etcd_cluster.plan.adoption.judge import judge_adoption
 from etcd_cluster.plan.adoption.losses import refuse_lost_names
@@ -210,3 +212,41 @@ def test_a_takeover_that_has_recorded_no_names_keeps_those_that_the_members_serv
     assert "add it to members.m2.names" in str(refuse_lost_names(configured(), cluster))
     members = MEMBERS | {"m2": MEMBERS["m2"] | {"names": ["db2.test"]}}
     assert refuse_lost_names(configured(members=members), cluster) is None
+
+
+def with_backups(**keys: Any) -> ClusterSpec:
+    restic = {"url": "https://example.org/restic.bz2", "sha256": "ab" * 32}
+    return configured(backup={"store": "/mnt/backups", "restic": restic, **keys})
+
+
+def keep_to_set(former: dict[str, Any], **keys: Any) -> dict[str, str]:
+    """The printed values of backup.keep, if the hosts have the `backup` of a lost stack."""
+    lost = with_backups(**former)
+    files = {name: file.content for name, file in plain_files(lost, lost.backup, lost.etcd_members[0]).items()}
+    formers = former_etcds(with_process(running(), "m1", starter="stack"))
+    backups = _former_backups(formers, {"m1": files | {"password": "secret"}})
+    cluster = FormerCluster(observation=running(), formers=formers, backups=backups)
+    text = "\n".join(map(str, judge_adoption(cluster, WANTED, with_backups(**keys))))
+    return dict(re.findall(r"backup\.keep\.(\w+)'? (\w+)", text))
+
+
+@pytest.mark.parametrize("keep", [{"within": "365d"}, {"last": 500}, {"within": "6h", "hourly": 48, "weekly": 52}])
+def test_the_default_retention_deletes_no_backups_of_a_lost_stack(keep: dict[str, Any]) -> None:
+    printed = keep_to_set({"keep": keep})
+    assert printed.items() >= {key: str(value) for key, value in keep.items()}.items()
+    fixed = {key: int(value) if value.isdecimal() else value for key, value in printed.items()}
+    assert not keep_to_set({"keep": keep}, keep=fixed)
+
+
+@pytest.mark.parametrize(
+    ("keep", "keys"),
+    [
+        ({}, {}),
+        ({"last": 20, "within": "6h", "daily": 14}, {}),
+        ({"within": "365d"}, {"keep": {"within": "30d"}}),
+        ({"within": "365d"}, {"store": "/mnt/other"}),
+        ({"within": "365d"}, {"read_only": True}),
+    ],
+)
+def test_a_retention_that_is_written_or_deletes_nothing_is_accepted(keep: dict[str, Any], keys: dict[str, Any]) -> None:
+    assert not keep_to_set({"keep": keep}, **keys)
