@@ -124,6 +124,9 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
         "KEEP_WITHIN": f"{backup.keep.within // timedelta(hours=1)}h",
         "TURN": str(sum(name < member.name for name in spec.members)),  # to create the repository
     }
+    if backup.store.startswith("/"):
+        earlier = [one for one in spec.etcd_members if one.name < member.name]
+        settings["EARLIER"] = " ".join(f"{one.address}/{spec.ports.client}" for one in earlier)
     for key, count in backup.keep.thinning.items():
         settings[f"KEEP_{key.upper()}"] = str(count)
     if backup.read_only:

@@ -65,8 +65,9 @@ def test_the_hosts_of_a_rehearsal_only_read_the_store() -> None:
 
 def test_one_member_creates_the_repository() -> None:
     settings = [plain(spec(store="/srv/backups"), member)["settings"] for member in range(3)]
-    assert [text.splitlines()[-1] for text in settings] == ["TURN=0", "TURN=1", "TURN=2"]
-    assert settings[1].splitlines()[:-1] == [
+    assert [text.splitlines()[-2] for text in settings] == ["TURN=0", "TURN=1", "TURN=2"]
+    assert settings[1].splitlines()[-1] == "EARLIER=192.0.2.21/2379"
+    assert settings[1].splitlines()[:-2] == [
         "CLUSTER=c",
         "MEMBER=m2",
         "ENDPOINT=https://127.0.0.1:2379",

@@ -1,6 +1,7 @@
 """Reading the backup store and trying it, with a stand-in for restic that answers as both versions do."""
 
 import json
+import socket
 from datetime import timedelta
 from pathlib import Path
 
@@ -143,11 +144,16 @@ def test_one_failed_request_is_no_reason_to_delete_a_backup(host: Host, is_damag
     assert ("bin/forget 00000001" in host.run("repair").stderr) == is_damaged
 
 
-@pytest.mark.parametrize(("kind", "creates"), [("xfs", False), ("nfs4", True)])
-def test_a_later_member_creates_no_repository_on_its_own_disk(host: Host, kind: str, creates: bool) -> None:
-    """/srv can be a local partition, below which the share of the other hosts is not mounted."""
+@pytest.mark.parametrize("is_up", [True, False])
+def test_a_later_member_creates_a_repository_in_a_directory_only_if_the_earlier_ones_are_down(
+    host: Host, is_up: bool
+) -> None:
+    """Otherwise, a host that lacks the mount of the share would get a repository of its own."""
     (host.store / "config").unlink()
-    (host.root / "backup/repository").write_text("/srv/nfs/etcd")
-    host.program(host.root / "path/findmnt", f'#!/bin/bash\n[[ "$*" == *FSTYPE* ]] && echo {kind} || echo /srv\n')
-    assert host.run("check").returncode == (0 if creates else 1)
-    assert bool(host.calls("init")) == creates
+    with socket.socket() as earlier:
+        earlier.bind(("127.0.0.1", 0))
+        if is_up:
+            earlier.listen()
+        host.settings(TURN="1", EARLIER=f"127.0.0.1/{earlier.getsockname()[1]}")
+        assert host.run("check").returncode == is_up
+    assert bool(host.calls("init")) != is_up
