@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.workflows.members import guard, shutdown
 from tests.helpers.bounds import KILL_STEP, bound
 from tests.walk.commands import KILLED, UP, command
@@ -140,6 +141,23 @@ def test_the_only_member_keeps_its_vm_while_it_does_not_answer(power: str) -> No
     assert "m1 cannot leave" in command(world, *UP).words
     assert world.machines["m1"].identity == identity
     assert_leads_out(world)
+
+
+def test_the_only_member_keeps_its_vm_if_the_passphrase_was_typed(monkeypatch: pytest.MonkeyPatch) -> None:
+    def export_stack(*_: object, secrets: bool) -> object:
+        if secrets:
+            raise OperationError("passphrase must be set")
+        return world.stack.exported()
+
+    world = cluster(1, vms=Hardware())
+    identity = world.machines["m1"].identity
+    world.machines["m1"].stop()
+    settle(world)
+    rebuild_m1(world)
+    monkeypatch.setattr("etcd_cluster.stack.export.export_stack", export_stack)
+    words = command(world, *UP).words
+    assert world.machines["m1"].identity == identity
+    assert "m1 cannot leave" in words
 
 
 def test_the_only_member_gets_a_new_image_after_its_vm_was_deleted() -> None:

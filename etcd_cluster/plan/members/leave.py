@@ -123,7 +123,9 @@ def _refuse_last_vm(
     Pulumi deletes the volumes of a VM next. An existing host keeps its data.
     """
     member = desired.target(name)
-    if not (member.data_volume and desired.known_cluster) or _is_cluster_seen(observation, name):
+    # The input of `leave` has no cluster ID. Only the export of the stack does.
+    may_have_cluster = desired.known_cluster or notes.export_error
+    if not (member.data_volume and may_have_cluster) or _is_cluster_seen(observation, name):
         return None
     if host := observation.reached.get(name):
         may_have_data = host.data and host.identity is not None
