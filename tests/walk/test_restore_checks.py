@@ -103,3 +103,22 @@ def test_expired_certificates_are_renewed_before_a_restore(monkeypatch: pytest.M
     configure(world, renewals=1)
     command(world, *UP, "--skip-preview")
     assert command(world, *RESTORE).code == 0
+
+
+def test_no_second_cluster_is_restored_while_a_majority_that_is_named_as_lost_still_runs() -> None:
+    world, line = cluster(), (*RESTORE, "--lost", "m2,m3")
+    for name in ("m2", "m3"):
+        world.machines[name].power = "silent"  # only SSH fails
+    refused = command(world, *line)
+    assert (refused.code, "still has quorum" in refused.words) == (3, True)
+    for name in ("m2", "m3"):
+        lose_host(world, name)
+    settle(world)
+    assert (command(world, *line).code, world.serving) == (0, ["m1"])
+
+
+@pytest.mark.parametrize("size", [2, 3])
+def test_a_running_member_that_has_no_quorum_alone_can_be_named_as_lost(size: int) -> None:
+    world = cluster(size)
+    world.machines["m2"].power = "silent"
+    assert command(world, *RESTORE, "--lost", "m2").code == 0

@@ -17,7 +17,7 @@ from etcd_cluster.advice.actions import (
 from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.plan.lost_quorum import install_before_restore, restore_options
-from etcd_cluster.plan.questions import restoring_members, with_only
+from etcd_cluster.plan.questions import quorum_of, restoring_members, voting_entries, with_only
 from etcd_cluster.plan.refusals import RESTORE, comma_list, mixed_up_hosts, refusal
 from etcd_cluster.plan.restore.unfinished import (
     abort_obstacle,
@@ -74,6 +74,8 @@ def _participants_of_new(
         observation, desired, lost, expected=configured, usable=usable
     ):
         return wrong_lost
+    if running := _refuse_running_majority(observation, desired, set(lost) - bare):
+        return running
     if remaining := configured - set(lost) - bare:
         return with_only(desired, remaining)
     return _refuse_no_host(observation, desired, lost)
@@ -125,6 +127,22 @@ def refuse_wrong_lost(
         relevant = Observation(hosts=observation.hosts, unreachable=unreachable)
         return refuse_unreachable_hosts(relevant, desired, lost)
     return None
+
+
+def _refuse_running_majority(
+    observation: Observation, desired: Desired, lost: Collection[str]
+) -> Refusal | None:
+    """Return a refusal if the `lost` members are a majority, but the cluster still has quorum."""
+    voters = voting_entries(observation.member_list)  # empty without quorum
+    members = tuple(sorted(entry.name for entry in voters if entry.name in lost))
+    if len(members) < quorum_of(len(voters)):
+        return None
+    return refusal(
+        f"{desired.cluster} still has quorum, so etcd runs on at least one of "
+        f"{comma_list(members)}. After a restore without them, two clusters could accept writes.",
+        fix_option(BringBack(members=members), Again(remove=("--lost",))),
+        fix_option(SwitchOff(members=members), AGAIN, when="you want to restore without them"),
+    )
 
 
 def refuse_unreachable_hosts(

@@ -52,6 +52,22 @@ def test_a_deleted_user_gets_a_fix_without_conditions(cluster: Stack, machines: 
     cluster.operation("status")
 
 
+def test_hosts_that_only_lack_ssh_are_not_lost(cluster: Stack, machines: Machines) -> None:
+    before = ids(machines)
+    for name in ("m2", "m3"):
+        machines.run(name, "nft 'add table inet away; add chain inet away in { type filter hook input priority 0; }'")
+        machines.run(name, "nft add rule inet away in tcp dport 22 ct state new reject with tcp reset")
+    try:
+        refused = cluster.attempt_operation("restore", "--yes", "--from", "m1", "--lost", "m2,m3")
+        assert (refused.returncode, "still has quorum" in one_line(shown(refused.stderr))) == (3, True)
+    finally:
+        for name in ("m2", "m3"):
+            lab("machines", "kill", name, "--set", machines.name)
+            lab("machines", "start", name, "--set", machines.name)
+    assert "3 of 3 members healthy" in cluster.up()
+    assert ids(machines) == before
+
+
 def test_noexec_is_named(cluster: Stack, machines: Machines) -> None:
     machines.run("m2", "mount -o bind,noexec /opt/etcd /opt/etcd")
     try:
