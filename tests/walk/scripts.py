@@ -38,6 +38,7 @@ READING = {
     "find_keys",
     "keys",
     "last_good",
+    "previous_firewall",
     "logs",
     "clock",
     "open_store",
@@ -343,6 +344,9 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         restore.beside = snapshot._replace(cluster=cluster.number, member=entry.member, users=users)
         ids = {"revision": 1, "cluster_id": f"{cluster.number:x}", "member_id": f"{entry.member:x}"}
         restore.prepared = json.dumps(json.loads(self["RECORD"]) | ids)
+
+    def _previous_firewall(self) -> str:
+        return (self.machine.restore.saved or self.machine).files
 
     def _abandon_restore(self) -> None:
         if not self.machine.restore.begun:

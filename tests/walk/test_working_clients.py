@@ -364,3 +364,17 @@ def test_a_change_for_clients_that_is_killed_anywhere_is_finished(keys: dict) ->
             break
         assert_leads_out(world)
     assert changes > 6
+
+
+@pytest.mark.parametrize("is_interrupted", [False, True])
+def test_a_restore_does_not_bring_back_a_firewall_rule_that_was_undone(*, is_interrupted: bool) -> None:
+    world, restore = with_clients(), ("restore", "--yes", "--from", "m1")
+    before = firewalls(world)
+    configure(world, networks=WRONG_NETWORKS)
+    assert command(world, *UP).code == 1
+    world.configuration = world.previous
+    if is_interrupted:
+        world = killed_when(lambda later: all(later.machines[name].closed for name in world.serving), world, restore)
+    assert (command(world, *restore).code, working(world)) == (0, ALL)
+    up(world)
+    assert firewalls(world) == before

@@ -1,4 +1,4 @@
-"""Finds the clients that are connected to the members."""
+"""Finds the clients that are connected to the members, and those that their firewalls allow."""
 
 import asyncio
 import re
@@ -6,6 +6,10 @@ import re
 from etcd_cluster.advice.actions import AGAIN, ByHand
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import fix_option
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.etcd.firewall import client_sources, excludes
+from etcd_cluster.local.progress import print_progress
+from etcd_cluster.plan.firewall import restore_firewall
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.desired import Desired
@@ -33,6 +37,27 @@ async def connected_clients(desired: Desired, hosts: Hosts) -> tuple[str, ...]:
     if local_programs:
         raise _local_programs_refusal(local_programs)
     return tuple(sorted(addresses))
+
+
+async def with_allowed_client_hosts(desired: Desired, hosts: Hosts) -> Desired:
+    """Return `desired` with `client_networks` extended by the client hosts that it would block.
+
+    The stack can have `client_networks` from a run that undid its rules. A restore cannot try them,
+    so every client host that the members allow now stays allowed until the next `pulumi up`.
+    """
+    port = desired.client_port
+    after = client_sources(restore_firewall(desired, closed=False).firewall, port)
+    addresses = {host.login.address for client in desired.declared for host in client.hosts}
+    blocked = sorted(address for address in addresses if excludes(after, address))
+    if not blocked:
+        return desired
+    script = Script("previous_firewall")
+    tables = await asyncio.gather(*(hosts.run(name, script) for name in desired.names))
+    before = [client_sources(table, port) for table in tables if table]
+    kept = [one for one in blocked if not all(excludes(sources, one) for sources in before)]
+    if kept:
+        print_progress(f"the firewalls keep allowing these client hosts: {', '.join(kept)}")
+    return copy_with(desired, client_networks=(*desired.client_networks, *kept))
 
 
 def client_addresses(printed: str, port: int) -> set[str]:

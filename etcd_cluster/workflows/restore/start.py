@@ -24,6 +24,7 @@ from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
 from etcd_cluster.workflows.restore.abort import abort_restore
+from etcd_cluster.workflows.restore.clients import with_allowed_client_hosts
 from etcd_cluster.workflows.restore.finish import PreparedRestore, finish_restore
 from etcd_cluster.workflows.restore.patroni import check_patroni
 from etcd_cluster.workflows.restore.prepare import (
@@ -53,6 +54,7 @@ async def prepare_or_continue(
     taking_part = participants(observation, desired, request.lost)
     if isinstance(taking_part, Refusal):
         raise taking_part.error()
+    taking_part = await with_allowed_client_hosts(taking_part, hosts)
     reinstalled = reinstalled_members(observation)
     if begun := begun_restore(observation):
         await refuse_other_request(request, begun, taking_part, observation, hosts)

@@ -132,3 +132,16 @@ def test_a_host_either_finishes_a_restore_or_gives_it_up(tmp_path: Path) -> None
     assert succeeds(aborting.restore())
     assert finishing.run("commit_restore").returncode == next(aborting.abort()).returncode == 0
     assert aborting.run("commit_restore").returncode == next(finishing.abort()).returncode == 65
+
+
+def test_the_previous_firewall_is_readable_while_the_client_port_is_closed(place: Place) -> None:
+    assert place.run("previous_firewall").stdout == ""
+    place.upload("firewall.nft", "open")
+    assert place.run("previous_firewall").stdout == "open"
+    for file, text in {
+        "restore/begun.json": "{}",
+        "restore/undo/firewall.nft": "open",
+        "firewall.nft": "closed",
+    }.items():
+        place.upload(file, text)
+    assert place.run("previous_firewall").stdout == "open"
