@@ -228,7 +228,7 @@ def check_copy(target: DesiredMember, facts: Facts, desired: Desired) -> Iterato
         return
     if desired.target(original).address not in facts.addresses and not facts.is_running:
         # Outside the data directory, where `check_data_directory` would report them.
-        aside = f'"$(mktemp -d {paths.ROOT}/cloned.XXXXXX)"'
+        quoted_aside = f'"$(mktemp -d {paths.ROOT}/cloned.XXXXXX)"'
         yield error(
             "data",
             f"this host has the data and the keys of {original}: it is a copy of that host's disk",
@@ -236,7 +236,7 @@ def check_copy(target: DesiredMember, facts: Facts, desired: Desired) -> Iterato
                 "use an empty host.\n"
                 f"Or stop etcd and move the copied files aside. To do so, {ON_HOST}",
                 "systemctl disable --now etcd",
-                f"mv {paths.DATA}/member {paths.IDENTITY} {paths.INITIAL} {shlex.quote(aside)}",
+                f"mv {paths.DATA}/member {paths.IDENTITY} {paths.INITIAL} {quoted_aside}",
             ),
         )
 

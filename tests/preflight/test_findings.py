@@ -1,9 +1,11 @@
+import subprocess
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.etcd import paths
 from etcd_cluster.preflight.evaluate import all_findings
 from etcd_cluster.preflight.facts import Reach, UnreachableHost
 from etcd_cluster.preflight.finding import findings_table
@@ -267,3 +269,13 @@ def test_another_hostname_never_gets_the_advice_to_rename_the_host() -> None:
     """The host may be a Kubernetes node, whose name is its hostname."""
     [finding] = bad(look(hostname="node1"))
     assert "keep the hostname" in finding.fix
+
+
+def test_the_printed_commands_move_the_files_of_a_cloned_member_aside(tmp_path: Path) -> None:
+    [found] = bad(look("member m2", "mark identity.json", "mark initial.yml", "data member"))
+    (tmp_path / "data/member").mkdir(parents=True)
+    for name in ("identity.json", "initial.yml"):
+        (tmp_path / name).touch()
+    commands = found.fix.partition("as root:\n")[2].replace(str(paths.ROOT), str(tmp_path))
+    subprocess.run(["bash", "-c", f"systemctl() {{ :; }}\n{commands}"], cwd=tmp_path, check=True)
+    assert sorted(path.name for path in tmp_path.glob("cloned.*/*")) == ["identity.json", "initial.yml", "member"]
