@@ -1,4 +1,5 @@
 import os
+import shutil
 import socket
 import subprocess
 import time
@@ -11,9 +12,11 @@ from threading import Thread
 
 import pytest
 
-from etcd_cluster.preflight.facts import parse_facts
+from etcd_cluster.preflight.facts import Facts, parse_facts
 from etcd_cluster.preflight.gather import ROUTE
 from etcd_cluster.ssh.script import Script
+from tests.helpers.directory import Place
+from tests.helpers.host_facts import bad, look
 from tests.helpers.minimal_host import path_without
 
 STUBS = {
@@ -108,6 +111,50 @@ def test_existing_data_units_and_listeners_are_reported(place: Path) -> None:
     (place / "etcd.service").write_text(f"[Service]\nExecStart={place}/opt/current/bin/etcd\n")
     facts = parse_facts(asked(place, "facts")[0])
     assert (facts.marks, facts.unit) == (("identity.json",), "")
+
+
+def facts_with_unit(host: Place, program: Path, ports: str = "1 2 3") -> Facts:
+    """The facts of a host whose etcd.service starts `program`."""
+    Path(host.values["UNIT"]).write_text(f"[Service]\nExecStart={program} --config-file {host.root}/cfg/etcd.yml\n")
+    shutil.copy(shutil.which("true") or "", host.bin / "timedatectl")
+    done = host.run("preflight", "facts\n", PORTS=ports, ADDRESS="127.0.0.1")
+    assert done.returncode == 0, done.stderr
+    return parse_facts(done.stdout)
+
+
+def test_the_unit_of_a_stopped_etcd_that_was_installed_by_hand_in_the_same_directory_is_an_error(
+    tmp_path: Path,
+) -> None:
+    host = Place(tmp_path)
+    facts = facts_with_unit(host, host.root / "bin/etcd")
+    assert [(one.check, one.level) for one in bad(look(unit=facts.unit))] == [("leftovers", "error")]
+    (host.root / "former").mkdir()  # an interrupted adoption has stopped it
+    assert not facts_with_unit(host, host.root / "bin/etcd").unit
+
+
+@pytest.mark.needs("ss")
+@pytest.mark.parametrize(
+    ("directory", "has_peer_port", "is_foreign"),
+    [("bin", False, True), ("bin", True, False), ("releases/2", False, False), ("drill", False, False)],
+    ids=["other ports", "can be adopted", "member", "drill"],
+)
+def test_an_etcd_that_was_installed_by_hand_in_the_same_directory_is_foreign_unless_it_has_the_peer_port(
+    tmp_path: Path, *, directory: str, has_peer_port: bool, is_foreign: bool
+) -> None:
+    host = Place(tmp_path)
+    program = host.root / directory / "etcd"
+    program.parent.mkdir()
+    shutil.copy(shutil.which("bash") or "", program)
+    if directory == "drill":  # in its sandbox, the file of a release has another path
+        (host.root / "releases/1/etcd").unlink()
+        os.link(program, host.root / "releases/1/etcd")
+    with (
+        socket.create_server(("127.0.0.1", 0)) as held,
+        subprocess.Popen([program, "-c", "read"], stdin=subprocess.PIPE, pass_fds=[held.fileno()]) as etcd,
+    ):
+        facts = facts_with_unit(host, program, f"1 {held.getsockname()[1] if has_peer_port else 2} 3")
+    assert (f"{etcd.pid} {program}" in facts.foreign) is is_foreign
+    assert (facts.is_running, bool(facts.unit)) == (not is_foreign, is_foreign)
 
 
 def test_the_login_shell_is_reported(place: Path) -> None:

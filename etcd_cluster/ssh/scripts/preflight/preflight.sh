@@ -62,6 +62,19 @@ synchronised() {
   report synchronised "$(timeout 5 timedatectl show --property=NTPSynchronized --value 2>/dev/null || true)"
 }
 
+# An etcd that was installed by hand can be below ROOT too. If it has the peer port, the run adopts
+# it or refuses. On other ports, only the preflight notices it.
+is_member() { # PID PROGRAM
+  local peer file
+  [[ "$2" == "$REAL/"* ]] || return 1
+  [[ "$2" != "$REAL/releases/"* ]] || return 0
+  for file in "$REAL"/releases/*/etcd; do # the sandbox of a drill mounts a release at ROOT/bin
+    [[ ! "/proc/$1/exe" -ef "$file" ]] || return 0
+  done
+  read -r _ peer _ <<<"$PORTS"
+  [[ "$(listeners "$peer" -p)" == *"pid=$1,"* ]]
+}
+
 processes() {
   local file name pid program
   for file in /proc/[0-9]*/comm; do
@@ -70,7 +83,7 @@ processes() {
     pid=${file//[!0-9]/}
     # The process may have just ended.
     program=$(readlink "/proc/$pid/exe") || continue
-    if [[ "$program" == "$REAL/"* ]]; then
+    if is_member "$pid" "$program"; then
       running=yes && report ours "$pid"
     else
       report foreign "$pid $program"
@@ -92,12 +105,19 @@ holders() {
   while read -r listener; do report holder "$listener"; done < <(listeners "$PORTS" -p)
 }
 
+# A unit that was written by hand can name ROOT too. Only an adoption keeps a copy of it.
+may_replace_unit() {
+  local place=$ROOT/current/
+  [[ -z "$running" && ! -e "$ROOT/former" ]] || place=$ROOT/
+  grep -qF "$place" "$UNIT"
+}
+
 leftovers() {
   local place packages
   # systemd calls a unit masked if its file is empty or a link to /dev/null.
   if [[ -e "$UNIT" && ! -s "$UNIT" ]]; then
     report masked yes
-  elif [[ -e "$UNIT" ]] && ! grep -q "$ROOT/" "$UNIT"; then
+  elif [[ -e "$UNIT" ]] && ! may_replace_unit; then
     report unit "$UNIT"
   fi
   for place in /usr/lib/systemd/system/etcd.service /lib/systemd/system/etcd.service; do
