@@ -14,6 +14,7 @@ from etcd_cluster.components.cluster.early_check import refuse_like_preview
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import long_output, messages, saved_plans
 from etcd_cluster.components.hosts.departures import Departures
+from etcd_cluster.components.hosts.guards import refuse_unreadable_state
 from etcd_cluster.components.hosts.hosts import check_before_vms
 from etcd_cluster.components.hosts.parallelism import handle_low_parallelism
 from etcd_cluster.components.hosts.replacements import refuse_blocked_replacements
@@ -99,6 +100,7 @@ def options_after_checks(run: PreparedRun, opts: pulumi.ResourceOptions) -> pulu
         with reviewed_refusals(late.spec.name, partial(known_changes, late, memory)):
             await refuse_blocked_replacements(late, memory)
             await handle_low_parallelism(late, memory)
+            await refuse_unreadable_state(late, memory)
             departures.vm_cautions = await check_before_vms(late.spec, memory)
             await adoption.check()
             await departures.check()

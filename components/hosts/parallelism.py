@@ -5,16 +5,12 @@ member, and so can the `join` of a new member. If no operation is left to instal
 left the cluster and cannot come back in this run.
 """
 
-import json
-
-import pulumi
-
 from etcd_cluster.advice.actions import Again
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
-from etcd_cluster.components.common.spec_with_outputs import AWAITED_ALONE, LateSpec
+from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages, sdk
-from etcd_cluster.components.hosts.ssh import machine_identity
+from etcd_cluster.components.hosts.guards import guarded_machine, is_replaced
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.stack.pulumi_run import current_run
@@ -36,8 +32,8 @@ async def _refuse_blocked_run(allowed: int, late: LateSpec, memory: Memory) -> N
     in_turn = {name for name, member in members.items() if is_new_machine(member)}
     if not in_turn or not memory.is_bootstrapped:
         return
-    guarded = {name: one for name in members if (one := _guarded_machine(name, memory))}
-    replaced = {name for name in guarded if await _is_replaced(name, guarded[name], late, memory)}
+    guarded = {name: one for name in members if (one := guarded_machine(name, memory))}
+    replaced = {name for name in guarded if await is_replaced(name, guarded[name], late, memory)}
     if REPLACE_OPTIONS & current_run().words:
         replaced |= in_turn
     added = members.keys() - guarded.keys()
@@ -49,24 +45,3 @@ async def _refuse_blocked_run(allowed: int, late: LateSpec, memory: Memory) -> N
         )
         fix = fix_option(Again(add=("--parallel", str(waiting + 1))))
         raise messages.RefusedRunError(problem_with_fix(problem, [fix]))
-
-
-def _guarded_machine(name: str, memory: Memory) -> str:
-    """Return the identity of the last machine that the member's guard has passed, or ""."""
-    printed = memory.command(f"-{name}-lifecycle-guard").stdout
-    return str(json.loads(printed or "{}").get("host_identity", ""))
-
-
-async def _is_replaced(name: str, guarded: str, late: LateSpec, memory: Memory) -> bool:
-    """Return whether this run, or an unfinished one, gives the member another machine.
-
-    CRITICAL: only a preview waits for a `machine_id` that is an Output. In `pulumi up`, that
-    machine may be created only after another member has been changed.
-    """
-    if name in late.spec.vm_members:
-        from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm  # noqa: PLC0415
-
-        return RecordedVm(name, late.spec, memory).expected_host(late).identity != guarded
-    if late.is_late(("members", name, AWAITED_ALONE)) and not pulumi.runtime.is_dry_run():
-        return False
-    return await machine_identity(late, name, memory).future() != guarded

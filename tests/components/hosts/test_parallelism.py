@@ -1,8 +1,9 @@
-"""Runs with a low `--parallel`."""
+"""Runs whose `guard` commands could not work: with a low `--parallel`, or a typed passphrase."""
 
 import asyncio
 import json
 from collections.abc import Callable
+from contextlib import nullcontext
 
 import pulumi
 import pytest
@@ -10,8 +11,11 @@ import pytest
 from etcd_cluster.components.common.spec_with_outputs import read_arguments
 from etcd_cluster.components.engine import sdk
 from etcd_cluster.components.hosts import parallelism
+from etcd_cluster.components.hosts.guards import refuse_unreadable_state
 from etcd_cluster.config.parse import parse
+from etcd_cluster.stack.passphrase import MISSING
 from etcd_cluster.stack.pulumi_run import PulumiRun
+from etcd_cluster.stack.unreadable import unreadable_error
 from etcd_cluster.state.recorded import LOCAL_COMMAND
 from tests.components.hosts.libvirt.states import recorded_state
 from tests.components.stacks import VIRTUAL, existing, host_key, memory, virtual
@@ -98,3 +102,19 @@ def test_no_guard_waits_before_the_bootstrap(lowest) -> None:
     state = state_of(VMS)
     del state["urn::c-rollout"]
     assert lowest(state, members=VMS | REBUILT) == 1
+
+
+@pytest.mark.parametrize(("after", "is_refused"), [(VMS, False), (FIVE, False), (VMS | REBUILT, True)])
+def test_no_vm_is_replaced_if_the_passphrase_was_typed(monkeypatch, after: dict, is_refused: bool) -> None:
+    def export_stack(*_, **__):
+        raise unreadable_error("the stack s", f"error: {MISSING}")
+
+    async def check() -> None:
+        late = read_arguments("Cluster", VIRTUAL | {"members": after})
+        await refuse_unreadable_state(late, memory(resources=state_of(VMS)))
+
+    monkeypatch.setattr("etcd_cluster.stack.export.export_stack", export_stack)
+    monkeypatch.setattr("etcd_cluster.components.hosts.guards.own_name", lambda: "s")
+    refusal = pytest.raises(pulumi.RunError, match=r"(?s)no VM is replaced.*export PULUMI_CONFIG_PASSPHRASE")
+    with refusal if is_refused else nullcontext():
+        asyncio.run(check())

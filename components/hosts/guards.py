@@ -1,0 +1,48 @@
+"""Finds the machines that a run replaces, and checks that their `guard` commands can work."""
+
+import asyncio
+import json
+
+import pulumi
+
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.components.common.spec_with_outputs import AWAITED_ALONE, LateSpec
+from etcd_cluster.components.engine import messages
+from etcd_cluster.components.engine.stack_state import own_name
+from etcd_cluster.components.hosts.ssh import machine_identity
+from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.stack import export
+
+
+def guarded_machine(name: str, memory: Memory) -> str:
+    """Return the identity of the last machine that the member's guard has passed, or ""."""
+    printed = memory.command(f"-{name}-lifecycle-guard").stdout
+    return str(json.loads(printed or "{}").get("host_identity", ""))
+
+
+async def is_replaced(name: str, guarded: str, late: LateSpec, memory: Memory) -> bool:
+    """Return whether this run, or an unfinished one, gives the member another machine.
+
+    CRITICAL: only a preview waits for a `machine_id` that is an Output. In `pulumi up`, that
+    machine may be created only after another member has been changed.
+    """
+    if name in late.spec.vm_members:
+        from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm  # noqa: PLC0415
+
+        return RecordedVm(name, late.spec, memory).expected_host(late).identity != guarded
+    if late.is_late(("members", name, AWAITED_ALONE)) and not pulumi.runtime.is_dry_run():
+        return False
+    return await machine_identity(late, name, memory).future() != guarded
+
+
+async def refuse_unreadable_state(late: LateSpec, memory: Memory) -> None:
+    """Raise RunError if this run replaces a VM, but its commands cannot read the stack's secrets.
+
+    They cannot if the passphrase was typed. `guard` would fail only after the member has left.
+    """
+    guarded = {name: one for name in late.spec.vm_members if (one := guarded_machine(name, memory))}
+    if any([await is_replaced(name, guarded[name], late, memory) for name in guarded]):
+        try:
+            await asyncio.to_thread(export.read_resources, own_name())
+        except OperationError as error:
+            raise messages.RefusedRunError(f"no VM is replaced, because {error}") from None
