@@ -7,7 +7,7 @@ import pytest
 from tests.engine.conftest import Machines
 from tests.engine.helpers import packages
 from tests.engine.helpers.findings import has_finding
-from tests.engine.helpers.screens import paste, status
+from tests.engine.helpers.screens import status
 from tests.engine.helpers.stack import Stack
 from tests.helpers.wrapping import one_line
 
@@ -65,7 +65,8 @@ def refuse_unusable_hosts(stack: Stack, machines: Machines) -> None:
 def repair_the_damage_of_an_earlier_release(stack: Stack, machines: Machines) -> None:
     whole = machines.run("m1", "cat /etc/hosts")
     machines.run("m1", "sed -zi 's/mine\\n#/mine#/' /etc/hosts")
-    paste(stack, status(stack))
+    assert "plan: update the firewall on m1" in status(stack)
+    stack.up()
     assert machines.run("m1", "cat /etc/hosts") == whole
 
 
