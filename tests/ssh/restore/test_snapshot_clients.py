@@ -92,6 +92,12 @@ def test_a_lock_with_a_binary_value_is_named(place: Place, tmp_path: Path) -> No
     assert clients_in(place, tmp_path / "etcd.db").locks == ("/a/",)
 
 
+def test_the_search_ends_for_a_free_page_with_the_rest_of_a_large_text(place: Place, tmp_path: Path) -> None:
+    """Its line break looks like the start of a key."""
+    (file := tmp_path / "etcd.db").write_bytes(b"\0" + b"\na line of a deleted value" * 50_000 + b"\0")
+    assert clients_in(place, file) == SnapshotClients()
+
+
 def test_a_search_that_fails_is_reported_and_ends_no_restore(place: Place, tmp_path: Path) -> None:
     assert "No such file" in clients_in(place, tmp_path / "missing").unread
 

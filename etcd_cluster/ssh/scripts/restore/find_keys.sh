@@ -34,4 +34,5 @@ print_records() { # WORD
 }
 
 search "$start\\n$number\\K(?:$MARKS)$versions" | print_records marks
-search "$start\\K\\n$number$prefix$versions|$lease" -n | with_names | print_records leased
+# After $prefix, $versions would read a long text value again for each of its bytes.
+search "$start\\K\\n$number$versions$prefix|$lease" -n | with_names | print_records leased
