@@ -20,7 +20,7 @@ ROWS = (
     ("m1", "reach", "error", "m2 cannot connect to port 2379"),
     ("m1", "reach", "error", "its packets to the other members leave from"),
     ("m1", "reach", "error", LOST),
-    ("m1", "system", "error", "/etc/hosts is mounted read-only"),
+    ("m1", "system", "error", "/etc/hosts is read-only"),
     ("m1", "sandbox", "error", "etcd.service does not start: systemd cannot set up the mounts"),
     ("m2", "architecture", "error", "riscv64"),
     ("m2", "ports", "error", "peer port 2380 is used by python3"),

@@ -293,8 +293,8 @@ def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_bac
         stack.operation("status")
         preview = stack.pulumi("preview")
         assert not re.search("(restart|remove) m|to (create|replace|delete)", preview)
-        # The first records the version of the program. The installations get other messages, and a check for noexec.
-        expected = {"test-client-files", *(f"test-{name}-install" for name in NAMES)}
+        # They record the program's version, the text of the recovery page, and the scripts of the installations.
+        expected = {"test-client-files", "test-last-backup", *(f"test-{name}-install" for name in NAMES)}
         assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == expected
         stack.up()
         stack.pulumi("preview", "--expect-no-changes")
