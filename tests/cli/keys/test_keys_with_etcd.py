@@ -14,16 +14,16 @@ from typing import Any
 import pytest
 
 from etcd_cluster.advice.errors import OperationError, RefusalError
-from etcd_cluster.cli.keys import restore
 from etcd_cluster.cli.keys.listing import list_keys
+from etcd_cluster.cli.keys.restore import restore_keys
 from etcd_cluster.cli.shared.arguments import parse_arguments
 from etcd_cluster.common.command import Answer
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.ssh.key_store import KeyStore
 from etcd_cluster.state.desired import DesiredPreflight
 from etcd_cluster.state.keys import KeyRange, KeyWrite
+from etcd_cluster.workflows.keys import restore, undo
 from etcd_cluster.workflows.keys import source as sources
-from etcd_cluster.workflows.keys import undo
 from tests.etcd.cases import EACH_RELEASE, RELEASES
 from tests.etcd.releases import clean, release
 from tests.helpers.kubernetes_objects import ENCRYPTED, below, built_in, custom
@@ -96,7 +96,7 @@ class Cluster:
 
     def answer(self, *arguments: str) -> Answer:
         _, options = parse_arguments([*arguments, "--stack", "s"])
-        work = list_keys if arguments[0] == "keys" else restore.restore_keys
+        work = list_keys if arguments[0] == "keys" else restore_keys
         wanted = copy_with(confirmed()[1], preflight=DesiredPreflight(quota=self.quota))
         return asyncio.run(work(options, wanted, self))
 
