@@ -23,7 +23,8 @@ SHARED = {"settings": {"quota": "2GiB", "snapshot_count": 5}, "certificates": {"
 OWN = {"members": {DOTTED: {"address": "192.0.2.1"}, "m2": {"address": "192.0.2.2"}}, "probe": False}
 PROGRAM = """
     import json, pulumi
-    from etcd_cluster.advice.fixes import DESTROY, RemoveKey, SetKey, fix_option
+    from etcd_cluster.advice.actions import DESTROY, RemoveKey, SetKey
+    from etcd_cluster.advice.fixes import fix_option
     from etcd_cluster.components.stack.neighbours import advice_for_stack
 
     with advice_for_stack():
