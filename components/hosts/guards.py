@@ -11,7 +11,11 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.hosts.ssh import machine_identity
 from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.stack import export
+from etcd_cluster.stack.pulumi_run import current_run
+
+REPLACE_OPTIONS = {"--replace", "--target-replace"}
 
 
 def guarded_machine(name: str, memory: Memory) -> str:
@@ -20,7 +24,7 @@ def guarded_machine(name: str, memory: Memory) -> str:
     return str(json.loads(printed or "{}").get("host_identity", ""))
 
 
-async def is_replaced(name: str, guarded: str, late: LateSpec, memory: Memory) -> bool:
+async def _is_replaced(name: str, guarded: str, late: LateSpec, memory: Memory) -> bool:
     """Return whether this run, or an unfinished one, gives the member another machine.
 
     CRITICAL: only a preview waits for a `machine_id` that is an Output. In `pulumi up`, that
@@ -35,14 +39,25 @@ async def is_replaced(name: str, guarded: str, late: LateSpec, memory: Memory) -
     return await machine_identity(late, name, memory).future() != guarded
 
 
+async def replaced_machines(late: LateSpec, memory: Memory) -> set[str]:
+    """Return the members whose machines this run replaces, or may replace with `--replace`."""
+    members = late.spec.members
+    guarded = {name: one for name in members if (one := guarded_machine(name, memory))}
+    replaced = {name for name in guarded if await _is_replaced(name, guarded[name], late, memory)}
+    if REPLACE_OPTIONS & current_run().words:
+        replaced |= {name for name, member in members.items() if is_new_machine(member)}
+    return replaced
+
+
 async def refuse_unreadable_state(late: LateSpec, memory: Memory) -> None:
-    """Raise RunError if this run replaces a VM, but its commands cannot read the stack's secrets.
+    """Raise RunError if this run replaces a machine, but commands cannot read the stack's secrets.
 
     They cannot if the passphrase was typed. `guard` would fail only after the member has left.
     """
-    guarded = {name: one for name in late.spec.vm_members if (one := guarded_machine(name, memory))}
-    if any([await is_replaced(name, guarded[name], late, memory) for name in guarded]):
+    if not memory.is_bootstrapped or not any(map(is_new_machine, late.spec.members.values())):
+        return
+    if await replaced_machines(late, memory):
         try:
             await asyncio.to_thread(export.read_resources, own_name())
         except OperationError as error:
-            raise messages.RefusedRunError(f"no VM is replaced, because {error}") from None
+            raise messages.RefusedRunError(f"no machine is replaced, because {error}") from None

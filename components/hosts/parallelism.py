@@ -10,12 +10,9 @@ from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages, sdk
-from etcd_cluster.components.hosts.guards import guarded_machine, is_replaced
+from etcd_cluster.components.hosts.guards import guarded_machine, replaced_machines
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.late import is_new_machine
-from etcd_cluster.stack.pulumi_run import current_run
-
-REPLACE_OPTIONS = {"--replace", "--target-replace"}
 
 
 async def handle_low_parallelism(late: LateSpec, memory: Memory) -> None:
@@ -32,11 +29,8 @@ async def _refuse_blocked_run(allowed: int, late: LateSpec, memory: Memory) -> N
     in_turn = {name for name, member in members.items() if is_new_machine(member)}
     if not in_turn or not memory.is_bootstrapped:
         return
-    guarded = {name: one for name in members if (one := guarded_machine(name, memory))}
-    replaced = {name for name in guarded if await is_replaced(name, guarded[name], late, memory)}
-    if REPLACE_OPTIONS & current_run().words:
-        replaced |= in_turn
-    added = members.keys() - guarded.keys()
+    replaced = await replaced_machines(late, memory)
+    added = {name for name in members if not guarded_machine(name, memory)}
     waiting = bool(replaced & in_turn) + len((replaced - in_turn) | added)
     if replaced and allowed <= waiting:
         problem = (

@@ -10,7 +10,7 @@ import pytest
 
 from etcd_cluster.components.common.spec_with_outputs import read_arguments
 from etcd_cluster.components.engine import sdk
-from etcd_cluster.components.hosts import parallelism
+from etcd_cluster.components.hosts import guards, parallelism
 from etcd_cluster.components.hosts.guards import refuse_unreadable_state
 from etcd_cluster.config.parse import parse
 from etcd_cluster.stack.passphrase import MISSING
@@ -60,7 +60,7 @@ def lowest(monkeypatch: pytest.MonkeyPatch) -> Callable[..., int]:
         return allowed
 
     def find(state: dict, *options: str, **config: object) -> int:
-        monkeypatch.setattr(parallelism, "current_run", lambda: PulumiRun(words=frozenset(options)))
+        monkeypatch.setattr(guards, "current_run", lambda: PulumiRun(words=frozenset(options)))
         return asyncio.run(search(state, config))
 
     return find
@@ -104,8 +104,13 @@ def test_no_guard_waits_before_the_bootstrap(lowest) -> None:
     assert lowest(state, members=VMS | REBUILT) == 1
 
 
-@pytest.mark.parametrize(("after", "is_refused"), [(VMS, False), (FIVE, False), (VMS | REBUILT, True)])
-def test_no_vm_is_replaced_if_the_passphrase_was_typed(monkeypatch, after: dict, is_refused: bool) -> None:
+@pytest.mark.parametrize(
+    ("after", "option", "is_refused"),
+    [(VMS, "", False), (FIVE, "", False), (VMS | REBUILT, "", True), (VMS, "--replace", True)],
+)
+def test_no_machine_is_replaced_if_the_passphrase_was_typed(
+    monkeypatch, after: dict, option: str, is_refused: bool
+) -> None:
     def export_stack(*_, **__):
         raise unreadable_error("the stack s", f"error: {MISSING}")
 
@@ -115,6 +120,7 @@ def test_no_vm_is_replaced_if_the_passphrase_was_typed(monkeypatch, after: dict,
 
     monkeypatch.setattr("etcd_cluster.stack.export.export_stack", export_stack)
     monkeypatch.setattr("etcd_cluster.components.hosts.guards.own_name", lambda: "s")
-    refusal = pytest.raises(pulumi.RunError, match=r"(?s)no VM is replaced.*export PULUMI_CONFIG_PASSPHRASE")
+    monkeypatch.setattr(guards, "current_run", lambda: PulumiRun(words=frozenset([option])))
+    refusal = pytest.raises(pulumi.RunError, match=r"(?s)no machine is replaced.*export PULUMI_CONFIG_PASSPHRASE")
     with refusal if is_refused else nullcontext():
         asyncio.run(check())
