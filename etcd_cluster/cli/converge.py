@@ -42,7 +42,7 @@ async def converge_cluster(options: ConvergeOptions, desired: Desired, hosts: Ho
     forget_no_cluster(lock_name(desired))
     if options.bootstrap:
         return Answer((await bootstrap_cluster(desired, hosts)).as_json())
-    result = await roll_out(desired, hosts, options.stack, may_interrupt=options.allow_interruption)
+    result = await roll_out(options.with_consent(desired), hosts, options.stack)
     code = code_after_change(result.problems or ()) if options.stack else 0
     return Answer(result.as_json(), code)
 

@@ -1,6 +1,7 @@
 """`report`: prints the facts for a bug report, without secrets, names or addresses."""
 
 from argparse import ArgumentParser
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from etcd_cluster.cli.logs import add_lines_option
@@ -31,17 +32,14 @@ class ReportOptions(CommandOptions):
         add_lines_option(parser)
 
 
-async def report_text(stack: str, lines: int, desired: Desired, hosts: Hosts) -> str:
-    """Return the anonymized report: versions, configuration, status, plan and journals."""
-    sections = await read_sections(stack, lines, desired, hosts, wide_table)
+def report_text(sections: Mapping[str, str]) -> str:
+    """Lay out the sections of a report as Markdown."""
     return "\n\n".join(f"## {title}\n{text}" for title, text in sections.items())
 
 
 async def _show_report(options: ReportOptions, desired: Desired, hosts: Hosts) -> Answer:
-    if options.json:
-        sections = await read_sections(options.stack, options.lines, desired, hosts, wide_table)
-        return Answer.of_json(sections)
-    return Answer(await report_text(options.stack, options.lines, desired, hosts))
+    sections = await read_sections(options.stack, options.lines, desired, hosts, wide_table)
+    return Answer.of_json(sections) if options.json else Answer(report_text(sections))
 
 
 COMMAND = Subcommand(

@@ -27,18 +27,16 @@ async def bootstrap_cluster(desired: Desired, hosts: Hosts) -> RolloutOutput:
     return RolloutOutput(cluster_id=observation.cluster_ids[0])
 
 
-async def roll_out(
-    desired: Desired, hosts: Hosts, typed_stack: str, *, may_interrupt: bool
-) -> RolloutOutput:
+async def roll_out(desired: Desired, hosts: Hosts, typed_stack: str) -> RolloutOutput:
     """Change the cluster until it matches `desired`. `typed_stack` is empty in `pulumi up`."""
     if typed_stack:
         await _check_unchanged(typed_stack, desired)
     await warn_of_rejections(desired, hosts)
     # When run by hand or by a script, `converge` reports an unreachable host in its exit code.
-    planner = plan if typed_stack and not may_interrupt else plan_reachable
+    planner = plan if typed_stack and not desired.may_interrupt else plan_reachable
     is_new = not (typed_stack or desired.adopt or RolloutOutput.parse(previous_output()).cluster_id)
     result = await converge(
-        copy_with(desired, may_interrupt=may_interrupt),
+        desired,
         hosts,
         warn,
         planner,
@@ -51,7 +49,10 @@ async def roll_out(
 
 async def _check_unchanged(stack: str, desired: Desired) -> None:
     recorded = await asyncio.to_thread(export.read_desired, stack, desired.cluster)
-    if copy_with(recorded, departed=desired.departed) != desired:
+    if (
+        copy_with(recorded, departed=desired.departed, may_interrupt=desired.may_interrupt)
+        != desired
+    ):
         raise RefusalError(
             f"another run changed the desired state of {stack} after this command had read it.",
             fix_option(Command(arguments=("status",), stack=stack), AGAIN),

@@ -8,12 +8,14 @@ from pathlib import Path
 import pytest
 
 from etcd_cluster.cli.report import report_text
+from etcd_cluster.cli.status.table import wide_table
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.accounts import READ, Accounts, ObservedAccounts, Permission
 from etcd_cluster.state.desired import DesiredUser
 from etcd_cluster.state.inspection import Inspection, ProcessEnd, RecentPast
 from etcd_cluster.workflows.report.anonymous import anonymize_text
+from etcd_cluster.workflows.report.sections import read_sections
 from tests.cli.calls import answer_on
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.observations import changed
@@ -75,7 +77,7 @@ def test_a_report_has_versions_configuration_status_and_journals(
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     before = world(3)
     place = Talking(wanted=before.wanted, machines=before.machines)
-    text = asyncio.run(report_text("production", 10, place.wanted, place))
+    text = report_text(asyncio.run(read_sections("production", 10, place.wanted, place, wide_table)))
     for title in ("Versions", "Configuration", "Status", "Journal of name-"):
         assert f"## {title}" in text
     assert "Pulumi v3" in text
@@ -101,7 +103,8 @@ def report(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., str
         (tmp_path / "printed").write_text(json.dumps(entries))
         before = world(3)
         place = Talking(wanted=before.wanted, machines=before.machines)
-        return asyncio.run(report_text("production", 10, copy_with(confirmed()[1], **recorded), place))
+        desired = copy_with(confirmed()[1], **recorded)
+        return report_text(asyncio.run(read_sections("production", 10, desired, place, wide_table)))
 
     return report
 
