@@ -8,7 +8,7 @@
 #                         that needs the store
 #   require_writing       fails with `backup.read_only`
 #   explain WORDS ERROR   prints the cause of this error of restic, with its fix. bin/causes has all
-#                         known ones: 'pulumi up' writes it from operations/state/store_causes.py
+#                         known ones: 'pulumi up' writes it from state/backups/store_causes.py
 #   entries               prints the backups in the store, the one made last first, one a line, with
 #                         the words of `entry`. If it fails, it prints the reason instead
 #   entry WORDS           prints such a line as JSON

@@ -3,6 +3,9 @@
 A cause is reported only if restic's last error shows it. Hosts need the causes without this
 program, for the journal of their timers and the output of `install`. So they get `causes_table()`
 as a file, in which `cause_of` in shell/restic.sh finds the first matching pattern.
+
+CRITICAL: do not reword a problem or its advice. Hosts of every release report a cause only with
+these sentences, also in their records, and `split_advice` finds the typed fix by them.
 """
 
 from dataclasses import dataclass, replace
@@ -36,7 +39,7 @@ class StoreCause:
 
 
 def _one_line(option: FixOption) -> str:
-    """Format a fix option on one line. Do not change it: `split_advice` finds it on older hosts."""
+    """Format a fix option on one line, as hosts print it."""
     *first, last = (ON_ONE_LINE.get(action, str(action)) for action in option.actions)
     steps = f"{', '.join(first)}, then {last}" if first else last
     text = sentence(f"If {option.when}, {steps}" if option.when else steps)

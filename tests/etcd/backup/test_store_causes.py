@@ -3,6 +3,7 @@
 import shutil
 import socket
 import subprocess
+import sys
 from collections.abc import Callable
 from pathlib import Path
 
@@ -13,6 +14,7 @@ from etcd_cluster.state.backups.store_causes import CAUSES, cause_named_in, caus
 from tests.etcd.backup_host import Host
 from tests.etcd.drill_host import Drilled
 from tests.etcd.real_store import RESTICS, RealStore, data, flip_a_bit_at
+from tests.helpers.released import EIGHTH, checkout
 
 KNOWN = {cause.name: cause for cause in CAUSES}
 OPEN = "Fatal: unable to open config file: {}\nIs there a repository at the following location?\ns3:https://s.example/b"
@@ -242,3 +244,13 @@ def test_a_backup_works_again_after_the_advice_for_a_damaged_lock(tmp_path: Path
     (host.place / "locks" / ("a" * 64)).write_bytes(b"x" * 155)
     assert host.run("unlock").stdout == "the backup store has no locks\n"
     assert host.has_whole(host.back_up(data(1, 1)), data(1, 1))
+
+
+@pytest.mark.slow
+def test_each_error_that_a_host_of_the_last_release_prints_gets_its_fix(tmp_path: Path) -> None:
+    """The sentences are a stored format: hosts and their records have no other name for a cause."""
+    program = "from etcd_cluster.state.backups.store_causes import *; print(causes_table(is_bucket=True), end='')"
+    table = subprocess.check_output([sys.executable, "-c", program], cwd=checkout(tmp_path, EIGHTH), text=True)
+    assert table
+    for name, _, problem, advice in (line.split("\t") for line in table.splitlines()):
+        assert split_advice(f"{problem}: an error. {advice}") == (f"{problem}: an error", KNOWN[name].fix)
