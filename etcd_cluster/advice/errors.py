@@ -166,29 +166,25 @@ class ScriptError(OperationError):
     """A script on a host failed.
 
     `code` is its exit code, and `stderr` is the end of its error output. If the script reported a
-    `fault`, `stderr` contains the message of that fault.
+    `fault`, `stderr` contains its problem, and `fix` is its fix.
     """
 
     def __init__(
         self, name: str, script: str, code: int, stderr: str, fault: "Fault | None" = None
     ) -> None:
-        failed = f"{script} failed on the host (exit code {code})"
-        self.detail = f"{failed}: {stderr or 'no error output'}"  # the message without the name
-        super().__init__(f"{name}: {self.detail}")
+        failed = f"{script} failed on the host (exit code {code}): {stderr or 'no error output'}"
+        super().__init__(f"{name}: {failed}", *(fault.fix(name) if fault else ()))
+        self.detail = problem_with_fix(failed, self.fix)  # the message without the name
         self.name = name
         self.script = script
         self.code = code
         self.stderr = stderr
         self.fault = fault
-        if fault and (fix := fault.fix(name)):  # str(self) keeps the fault's own advice
-            self.problem = f"{name}: {failed}: {fault.in_output(fault.problem, len(stderr))}"
-            self.parts = (self.problem,)
-            self.fix = fix
 
     @property
     def reason(self) -> str:
-        """The script's error output, or its exit code if there was none."""
-        return self.stderr or f"exit code {self.code}"
+        """The script's error output and the fix, or the exit code if there was no output."""
+        return problem_with_fix(self.stderr or f"exit code {self.code}", self.fix)
 
     @property
     def retryable(self) -> bool:

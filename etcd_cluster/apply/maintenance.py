@@ -3,9 +3,7 @@
 import asyncio
 from contextlib import suppress
 
-from etcd_cluster.advice.actions import AGAIN, FreeSpace
 from etcd_cluster.advice.errors import ChangedError, ScriptError, UnreachableError
-from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.apply.leader import keep_snapshot
 from etcd_cluster.apply.scripts import etcdctl_seconds
@@ -54,10 +52,7 @@ async def _save_snapshot(observation: Observation, desired: Desired, hosts: Host
         await keep_snapshot("before-compaction", observation, desired, hosts)
     except ScriptError as error:
         if error.fault and error.fault.kind.startswith("no_space_"):
-            free_up = fix_option(
-                FreeSpace(member=error.name, path=error.fault.values["path"]), AGAIN
-            )
-            error.reword(error.parts, free_up, *without_snapshot_fix(observation))
+            error.reword(error.parts, *error.fix, *without_snapshot_fix(observation))
         raise
 
 

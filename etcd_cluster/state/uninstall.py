@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from etcd_cluster.advice.actions import ByHand, OnHost
-from etcd_cluster.advice.faults import reported_fault
+from etcd_cluster.advice.faults import reported_fault, with_sentences
 from etcd_cluster.advice.fixes import Action, FixOption, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page
@@ -48,8 +48,7 @@ def failed_parts_warnings(name: str, failures: Sequence[str], desired: Desired) 
     errors = {}
     for failure in failures:
         part, _, printed = failure.partition(" ")
-        fault = reported_fault(printed)
-        error = f"{fault.before}{fault.problem}" if fault else printed.partition(". ")[0]
+        error = with_sentences(printed) if reported_fault(printed) else printed.partition(". ")[0]
         errors[part] = error or "no error output"
     serious = [error for part, error in errors.items() if part not in LEFTOVERS]
     if serious:

@@ -3,7 +3,8 @@
 import subprocess
 from pathlib import Path
 
-from etcd_cluster.advice.faults import with_sentences
+from etcd_cluster.advice.faults import reported_fault, with_sentences
+from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.ssh.script import BEGUN, Script
 
 SYSTEMCTL = """#!/bin/bash
@@ -73,7 +74,7 @@ class Place:
         text = Script(name, self.values | values).shell_input + requests
         done = subprocess.run(["bash", "-s"], input=text, capture_output=True, text=True, env=self.environment)
         done.stdout = done.stdout.removeprefix(BEGUN)
-        done.stderr = with_sentences(done.stderr.removeprefix(BEGUN))
+        done.stderr = as_printed(done.stderr.removeprefix(BEGUN))
         return done
 
     def bootstrap(self, file_set: str, settings: str, release: str = "1") -> subprocess.CompletedProcess[str]:
@@ -86,3 +87,10 @@ class Place:
 
     def update_firewall(self, **values: str) -> subprocess.CompletedProcess[str]:
         return self.run("update_firewall", **CLUSTER_FILES | values)
+
+
+def as_printed(stderr: str) -> str:
+    """Return a script's error output as the user reads it, with the fix for m1 below its fault."""
+    fault, text = reported_fault(stderr), with_sentences(stderr)
+    fix = fault.fix("m1") if fault else ()
+    return f"{problem_with_fix(text.rstrip(), fix)}\n" if fix else text

@@ -1,32 +1,36 @@
-"""Scripts of commands report faults, and Python has a sentence for each."""
+"""Scripts of commands report faults, and Python has a problem and a fix for each."""
 
 import re
 import subprocess
-from dataclasses import replace
 from pathlib import Path
 from string import Formatter
 
 import pytest
 
+from etcd_cluster.advice.actions import UP, Again
 from etcd_cluster.advice.errors import ScriptError
-from etcd_cluster.advice.faults import SENTENCES, Fault, reported_fault
+from etcd_cluster.advice.faults import FAULT_KINDS, OTHER_SOURCE, Fault, reported_fault
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.shell import library
 from etcd_cluster.ssh.script import FOLDER
-from etcd_cluster.ssh.session import ERROR_LENGTH, error_text
+from etcd_cluster.ssh.session import ERROR_LENGTH, error_text, script_error
 from etcd_cluster.workflows.restore import script_errors
 from tests.helpers.directory import Place
 
 SCRIPTS = "".join(library.script_text("for_commands", path) for path in sorted(FOLDER.rglob("*.sh")))
 CALL = re.compile(r"\bfault \d+ (\w+)(.*)")
-OWN_VALUES = {"up", "typed", "again"}  # Fault fills these in, not the script
 
 
 def value_names(kind: str) -> frozenset[str]:
-    return frozenset(name for _, name, _, _ in Formatter().parse("".join(SENTENCES[kind])) if name) - OWN_VALUES
+    return frozenset(name for _, name, _, _ in Formatter().parse(FAULT_KINDS[kind].problem) if name)
 
 
 def example(kind: str) -> Fault:
     return Fault(kind, {name: str(3 << 20 + index) for index, name in enumerate(sorted(value_names(kind)))})
+
+
+def call_line(fault: Fault) -> str:
+    return " ".join(["etcd-cluster: fault", fault.kind, *map("=".join, fault.values.items())])
 
 
 def call(functions: str, fault: Fault) -> subprocess.CompletedProcess[str]:
@@ -39,7 +43,7 @@ def test_each_fault_has_a_sentence_with_its_values_and_each_sentence_is_used() -
     calls = CALL.findall(SCRIPTS)
     assert len(calls) == len(re.findall(r"(?<!: )\bfault ", SCRIPTS)), "write the code and the kind as they are"
     reported = {(kind, frozenset(re.findall(r' (\w+)="', values))) for kind, values in calls}
-    assert reported == {(kind, value_names(kind)) for kind in SENTENCES}
+    assert reported == {(kind, value_names(kind)) for kind in FAULT_KINDS}
 
 
 def test_no_script_of_a_command_prints_an_error_of_its_own() -> None:
@@ -73,22 +77,23 @@ def test_an_unknown_kind_and_other_output_are_quoted_and_get_no_fix(stderr: str)
     assert script_errors.with_fix(error, ()) is error
 
 
-def test_a_typed_fix_replaces_the_advice_of_a_kind_that_exists() -> None:
-    kinds = re.findall(r'(?:case |\| |^ +)"(\w+)"', Path(script_errors.__file__).read_text(), re.MULTILINE)
-    assert kinds
-    for fault in map(example, kinds):
-        reported = replace(fault, before="before\n")
-        error = script_errors.with_fix(ScriptError("m1", "stop", 66, f"before\n{fault}", reported), ())
-        assert f"{error.problem}. {fault.advice}" == f"m1: before\n{fault}"
+@pytest.mark.parametrize("kind", FAULT_KINDS)
+def test_a_fix_in_a_restore_needs_no_quorum_and_names_the_sources_of_that_restore(kind: str) -> None:
+    fault, others = example(kind), (fix_option(Again(add=("--from", "m2"))),)
+    error = script_errors.with_fix(script_error("m1", "stop", 66, call_line(fault)), others)
+    assert error.problem.endswith(str(fault))
+    assert bool(error.fix) == bool(fault.fix("m1"))
+    assert (error.fix == others) == (fault.fix("m1") == OTHER_SOURCE)
+    assert not any(UP in option.actions for option in error.fix)
 
 
 @pytest.mark.parametrize("kind", [kind for kind, _ in CALL.findall((library.FOLDER / "defragment.sh").read_text())])
-def test_the_timer_has_the_words_of_the_command(kind: str) -> None:
+def test_the_timer_reports_the_problem_of_the_command(kind: str) -> None:
     timer = (library.FOLDER.parent / "etcd/defrag/run").read_text()
     [function] = re.findall(r"^fault\(\) .*?^}", timer, re.MULTILINE | re.DOTALL)
     done = call(library.script_text("errors") + library.script_text("space") + function, example(kind))
     assert (done.returncode, done.stderr) == (1, "")
-    assert f"{done.stdout.rstrip()}, then run the command again" == str(example(kind))
+    assert done.stdout.startswith(f"{example(kind)}. ")
 
 
 @pytest.mark.parametrize(("mount", "detail"), [("true", ""), ("printf 'no disk\\nmore\\n'; false", " (no disk)")])
@@ -100,11 +105,11 @@ def test_a_failed_mount_has_the_first_line_of_its_output(tmp_path: Path, mount: 
     place.upload("restore/undo/state", "possible\n")
     done = place.run("begin_abort", TOKEN="t")
     assert done.returncode == 66
-    assert done.stderr.startswith(f"{place.root}/data cannot be mounted{detail}. Attach its disk and mount it, then")
+    assert done.stderr.startswith(f"{place.root}/data cannot be mounted{detail}")
 
 
-def test_a_script_error_has_its_advice_once_in_its_text_and_once_as_data() -> None:
-    fault = example("not_mounted")
-    error = ScriptError("m1", "start", 66, str(fault), fault)
-    assert str(error) == f"{error.problem}. {fault.advice}"
-    assert [fix_option.actions[0].empty for fix_option in error.fix] == [False, True]
+def test_a_script_error_has_its_fix_once_in_each_text_and_as_data() -> None:
+    error = script_error("m1", "start", 66, call_line(example("not_mounted")))
+    assert [text.count("attach the disk") for text in (str(error), error.detail, error.reason)] == [1, 1, 1]
+    assert "attach" not in error.problem
+    assert [option.actions[0].empty for option in error.fix] == [False, True]

@@ -8,8 +8,10 @@ from typing import Any
 import asyncssh
 import pytest
 
+from etcd_cluster.advice.actions import UP
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
 from etcd_cluster.advice.faults import Fault
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.ssh import connections
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.script import Script
@@ -154,7 +156,7 @@ def test_the_error_of_a_script_has_its_fault_and_the_sentence(start: Callable[..
             await start(hosts, "m1", Script("backup_program", {"ROOT": "/no where", "PROGRAM": "drill"}))
         path = "/no where/backup/bin/drill"
         assert (failed.value.code, failed.value.fault) == (65, Fault("not_installed", {"path": path}))
-        assert failed.value.stderr == f"{path} does not exist. Run 'pulumi up', which installs it"
+        assert (failed.value.stderr, failed.value.fix) == (f"{path} does not exist", (fix_option(UP),))
 
     with_host(use)
 
@@ -169,7 +171,7 @@ def test_a_session_that_ends_with_a_fault_has_the_sentence_as_its_reason(tmp_pat
         with pytest.raises(ScriptError) as failed:
             await session.ask("", 20)
         assert failed.value.reason == (
-            f"{file} did not arrive on this host as it was sent: its checksum is wrong. Run the command again"
+            f"{file} did not arrive on this host as it was sent: its checksum is wrong.\nRun the command again."
         )
 
     with_host(use)

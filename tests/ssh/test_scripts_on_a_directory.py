@@ -45,7 +45,7 @@ def test_a_missing_upload_is_named_and_the_file_set_is_not_switched(place: Place
     place.bootstrap("one", "s")
     done = place.bootstrap("two", "s", release="2")
     assert done.returncode == 66
-    assert "releases/2/etcd does not exist. Run 'pulumi up'" in done.stderr
+    assert "releases/2/etcd does not exist.\nIn the project directory, run:\n  pulumi up" in done.stderr
     assert (place.root / "current").readlink() == Path("revisions/one")
 
 
@@ -55,7 +55,7 @@ def test_a_foreign_file_is_named_and_the_file_set_is_not_switched(place: Place) 
     done = place.bootstrap("one", "s")
     assert done.returncode == 66
     assert done.stderr == (
-        f"{place.root}/cfg exists, but this program did not create it. Move it away, then run the command again\n"
+        f"{place.root}/cfg exists, but this program did not create it.\nMove it away, then run the command again.\n"
     )
     assert not (place.root / "current").exists()
 
@@ -67,7 +67,7 @@ def test_a_snapshot_needs_free_space(place: Place) -> None:
     assert "old snapshots" not in done.stderr
     place.upload("snapshots/before-etcd-3.6.db", "")
     done = place.run("snapshot", ENDPOINT="", NAME="before.db", SIZE=str(1 << 60), SECONDS_EACH="1")
-    assert "that directory contains old snapshots. Delete those that you do not need" in done.stderr
+    assert "that directory contains old snapshots.\nDelete those that you do not need" in done.stderr
 
 
 @pytest.mark.parametrize("trace", ["data/member/wal/0.wal", "identity.json"])

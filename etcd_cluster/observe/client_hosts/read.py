@@ -4,6 +4,8 @@ import asyncio
 from collections.abc import Sequence
 
 from etcd_cluster.advice.errors import ScriptError, UnreachableError
+from etcd_cluster.advice.fixes import fix_option
+from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe.links import with_links
 from etcd_cluster.observe.roster import observe_roster
@@ -106,9 +108,8 @@ async def observe_client(
     except UnreachableError as error:
         reason = error.reason
     except ScriptError as error:
-        problem = error.reason
-        if fault := error.fault:  # the fix already says to run the command again
-            problem = fault.in_output(fault.text(again=False), len(problem))
+        repairs = [fix_option(one.actions[0]) for one in error.fix]  # the caller adds the rerun
+        problem = problem_with_fix(error.stderr, repairs) if repairs else error.reason
         reason = f"its files cannot be read: {problem}"
         return ObservedClientHost(name=target.name, unreachable=reason, is_unreadable=True)
     except TimeoutError:

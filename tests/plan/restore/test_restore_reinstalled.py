@@ -162,12 +162,12 @@ def test_other_members_join_without_the_reminder() -> None:
             Fault("no_space_for_restore", {"needed": "2", "path": "/my data", "free": "1"}),
             (FreeSpace(member="m1", path="/my data"), AGAIN),
         ),
-        ("rescue_snapshot", Fault("data_damaged", {"member": "m1"}), (UP,)),
+        ("rescue_snapshot", Fault("data_damaged", {"member": "m1"}), (AGAIN,)),
     ],
 )
 def test_the_advice_of_a_script_becomes_a_fix(script: str, fault: Fault, actions: tuple[object, ...]) -> None:
     assert f"fault 66 {fault.kind} " in Script(script).text
-    error = with_fix(ScriptError("m1", script, 66, str(fault), fault), (fix_option(UP),))
+    error = with_fix(ScriptError("m1", script, 66, str(fault), fault), (fix_option(AGAIN),))
     assert [one.actions for one in error.fix] == [actions]
 
 

@@ -57,5 +57,5 @@ def test_a_run_that_does_not_read_the_answer_any_more_is_over(tmp_path: Path) ->
 
 def test_a_host_without_the_program_says_so(tmp_path: Path) -> None:
     done = Place(tmp_path).run("backup_program", PROGRAM="drill", ARGUMENTS="", SILENCE="1")
-    text = f"{tmp_path}/opt/backup/bin/drill does not exist. Run 'pulumi up', which installs it\n"
+    text = f"{tmp_path}/opt/backup/bin/drill does not exist.\nIn the project directory, run:\n  pulumi up\n"
     assert (done.returncode, done.stderr) == (65, text)

@@ -94,7 +94,7 @@ def test_damaged_data_are_refused_with_the_reason_of_etcd(place: Place) -> None:
     done = rescue(place, version)
     assert done.returncode == 66
     assert done.stderr.startswith("etcd did not start with a copy of the data of m1: ")
-    assert done.stderr.endswith("Use another member or a backup\n")
+    assert done.stderr.endswith("Use another member or backup.\n")
     assert not list((place.root / "snapshots").iterdir())
     assert not (place.root / "data/rescue").exists()
 
@@ -132,7 +132,7 @@ def test_a_member_that_may_serve_clients_is_not_stopped(place: Place) -> None:
     done = rescue(place, state="active")
     assert done.returncode == 65
     assert done.stderr.startswith(
-        "etcd on m1 runs and may still serve clients, so it is not stopped. If it hangs, run "
+        "etcd on m1 runs and may still serve clients, so it is not stopped.\nIf etcd hangs, on m1, run as root"
     )
     assert not asked(place)
 

@@ -101,7 +101,7 @@ def test_without_nft_the_error_names_the_missing_package(place: Place) -> None:
     (place.bin / "nft").unlink()
     done = place.update_firewall()
     assert done.returncode == 66
-    assert "install the package nftables" in done.stderr
+    assert "Install the package nftables" in done.stderr
 
 
 def observed_peers(place: Place) -> tuple[str, ...]:

@@ -155,7 +155,7 @@ def test_a_snapshot_with_damaged_pages_is_an_error_without_a_traceback(snapshots
 def test_a_damaged_snapshot_is_refused(place: Place, snapshots: Snapshots, damage: Damage) -> None:
     done = prepare(place, damage(snapshots[RELEASES[0]]), RELEASES[0])
     assert done.returncode == 66
-    assert done.stderr == "the snapshot is damaged: its own checksum is wrong. Choose another backup\n"
+    assert done.stderr == "the snapshot is damaged: its own checksum is wrong.\nUse another member or backup.\n"
     assert not restored(place)
 
 
@@ -179,7 +179,7 @@ def test_a_restore_that_has_begun_comes_first(place: Place) -> None:
     done = prepare(place, b"snapshot")
     assert (done.returncode, done.stderr) == (
         65,
-        "another restore has started on this host. Run the command of that restore again: it continues\n",
+        "another restore has started on this host.\nRun the command again.\n",
     )
     assert restored(place) == ["begun.json", "restored-t1"]
     assert prepare(place, b"snapshot", restore="t1").returncode == 0
@@ -188,13 +188,13 @@ def test_a_restore_that_has_begun_comes_first(place: Place) -> None:
 def test_the_snapshot_has_to_be_that_of_the_restore_and_needs_space(place: Place) -> None:
     place.upload("releases/1/etcdutl", "")
     assert prepare(place, b"snapshot", SHA256="0").stderr == (
-        f"{place.root}/restore/etcd.db is not the snapshot of this restore. Run the command again\n"
+        f"{place.root}/restore/etcd.db is not the snapshot of this restore.\nRun the command again.\n"
     )
     place.upload("data/restored-t1.new/member/snap/db", "of a run that was killed")
     (place.bin / "df").write_text("#!/bin/bash\necho Avail\necho $((9 << 20))\n")
     (place.bin / "df").chmod(0o755)
     done = prepare(place, b"snapshot")
-    assert f"needs 128 MiB in {place.root}/data, but only 9 MiB are free. Free up space" in done.stderr
+    assert f"needs 128 MiB in {place.root}/data, but only 9 MiB are free.\nOn m1, free up space" in done.stderr
     assert not restored(place)
 
 
