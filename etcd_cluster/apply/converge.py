@@ -136,7 +136,7 @@ def rollout_result(
         members=members,
         waiting=paused,
         left_out=sorted(observation.why_unreachable),
-        client_hosts=delivered_hosts(observation.client_hosts, desired),
+        client_hosts=delivered_hosts(observation.known_client_hosts, desired),
     )
 
 

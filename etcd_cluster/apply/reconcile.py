@@ -110,7 +110,7 @@ async def _do_steps(
         )
         observation = await with_vm_states(observation, desired)
         peer_urls.update(entry.peer_url for entry in observation.member_list)
-        if turn >= _most_turns(len(peer_urls), len(observation.client_hosts), done):
+        if turn >= _most_turns(len(peer_urls), len(observation.known_client_hosts), done):
             break
 
         observation = (
@@ -228,7 +228,7 @@ async def _plan_with_links(
     planned = planner(observation, desired)
     if needs_links(planned):
         observation = await with_links(observation, desired, hosts)
-    if observation.broken_links:
+    if observation.known_broken_links:
         planned = unless_links_block(planner(observation, desired), observation)
     return observation, planned
 

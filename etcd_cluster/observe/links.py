@@ -30,7 +30,7 @@ async def with_links(observation: Observation, desired: Desired, hosts: Hosts) -
         observation.links_worked_at is not None
         and hosts.clock() < observation.links_worked_at + FRESH_SECONDS
     ):
-        return observation
+        return copy_with(observation, broken_links=())
     everyone, desired = await _with_departed_voters(observation, desired, hosts)
     joining = _joining_routes(observation, desired)
     routes = _expected_routes(everyone, desired) | joining

@@ -29,7 +29,7 @@ async def without_stopped_vms(observation: Observation, desired: Desired) -> Obs
         observation.without_inspections(stopped),
         hosts=tuple(host for host in observation.hosts if host.name not in stopped),
         unreachable=(*observation.unreachable, *stopped.values()),
-        broken_links=_without_hosts(observation.broken_links, stopped),
+        broken_links=observation.broken_links and _without_hosts(observation.broken_links, stopped),
         closed_ports=_without_hosts(observation.closed_ports, stopped),
     )
 

@@ -50,7 +50,7 @@ def unless_links_block(planned: Plan | Refusal, observation: Observation) -> Pla
     Steps are checked only up to the first one that repairs a member, since a repair may be urgent.
     Later steps are checked when the cluster is planned again after that repair.
     """
-    if isinstance(planned, Refusal) or not observation.broken_links:
+    if isinstance(planned, Refusal) or not observation.known_broken_links:
         return planned
     leader = leader_name(observation)
     joining = {step.members[0] for step in planned if isinstance(step, AddLearner)}
@@ -80,14 +80,14 @@ def unless_links_block(planned: Plan | Refusal, observation: Observation) -> Pla
 
 def refuse_translated_links(name: str, observation: Observation) -> Refusal | None:
     """Return a refusal to rebuild the member if source NAT breaks one of its links."""
-    own = [link for link in observation.broken_links if name in {link.source, link.target}]
+    own = [link for link in observation.known_broken_links if name in {link.source, link.target}]
     is_translated = any(link.strangers for link in own)
     return _refusal(CANNOT_JOIN.format(name), observation) if is_translated else None
 
 
 def _without_links_of(name: str, observation: Observation) -> Observation:
     links = tuple(
-        link for link in observation.broken_links if name not in {link.source, link.target}
+        link for link in observation.known_broken_links if name not in {link.source, link.target}
     )
     return copy_with(observation, broken_links=links)
 
@@ -142,7 +142,7 @@ def _refuse_useless_wait(step: Step, observation: Observation) -> Refusal | None
 
 
 def _refusal(problem: str, observation: Observation) -> Refusal:
-    links = observation.broken_links
+    links = observation.known_broken_links
     return refusal(
         f"{problem}: {describe_links(links)}.", fix_option(repair_links_action(links), AGAIN)
     )

@@ -21,7 +21,7 @@ def broken_pairs(links: Collection[BrokenLink]) -> list[tuple[str, ...]]:
 
 def unlinked_members(observation: Observation, name: str) -> set[str]:
     """Return the members whose link with this member is broken."""
-    pairs = [pair for pair in broken_pairs(observation.broken_links) if name in pair]
+    pairs = [pair for pair in broken_pairs(observation.known_broken_links) if name in pair]
     return {other for pair in pairs for other in pair} - {name}
 
 
@@ -42,7 +42,9 @@ def link_cause(host: ObservedHost, observation: Observation) -> Cause | None:
     )
     if can_get_leader:
         return None
-    own = [link for link in observation.broken_links if host.name in {link.source, link.target}]
+    own = [
+        link for link in observation.known_broken_links if host.name in {link.source, link.target}
+    ]
     problem = f"etcd has no quorum, because {describe_links(own)}"
     return Cause(words=problem, fix=(fix_option(repair_links_action(own)),))
 
@@ -92,11 +94,11 @@ def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
 
 def link_findings(observation: Observation) -> Iterator[ClusterFinding]:
     """Yield one finding that covers all broken links, if there are any."""
-    if not observation.broken_links:
+    if not observation.known_broken_links:
         return
-    repair = repair_links_action(observation.broken_links)
+    repair = repair_links_action(observation.known_broken_links)
     words = (
-        f"{describe_links(observation.broken_links)}. "
+        f"{describe_links(observation.known_broken_links)}. "
         "A member without a link to the leader cannot serve clients."
     )
     yield ClusterFinding(

@@ -348,10 +348,10 @@ class Observation(Record):
     failed: tuple[str, ...] = ()  # peer URLs of leaving members that do not answer
     # None: etcd was not asked. It logs each such request, so health checks skip it.
     authentication: ObservedAccounts | None = Field(default=None, exclude_if=_is_none)
-    # Only if a plan needs them: no health check waits for a client.
-    client_hosts: tuple[ObservedClientHost, ...] = Field(default=(), exclude_if=not_)
-    # Only if a plan needs them: no health check judges the links.
-    broken_links: tuple[BrokenLink, ...] = Field(default=(), exclude_if=not_)
+    # None: not read. No health check waits for a client.
+    client_hosts: tuple[ObservedClientHost, ...] | None = Field(default=None, exclude_if=not_)
+    # None: not tested. No health check judges the links.
+    broken_links: tuple[BrokenLink, ...] | None = Field(default=None, exclude_if=not_)
     links_worked_at: float | None = Field(default=None, exclude=True)  # by `Hosts.clock`
     # The hosts of `Desired.departed`. No health check reads them either.
     departed: "Observation | None" = Field(default=None, exclude_if=_is_none)
@@ -388,6 +388,16 @@ class Observation(Record):
         """Return a copy without the inspections of these hosts."""
         others = {name: one for name, one in self.inspections.items() if name not in names}
         return copy_with(self, inspections=others)
+
+    @property
+    def known_client_hosts(self) -> tuple[ObservedClientHost, ...]:
+        """The client hosts that were read. An empty result does not prove that there are none."""
+        return self.client_hosts or ()
+
+    @property
+    def known_broken_links(self) -> tuple[BrokenLink, ...]:
+        """The links that failed a test. An empty result does not prove that all links work."""
+        return self.broken_links or ()
 
     @cached_property
     def reached(self) -> dict[str, ObservedHost]:
@@ -517,7 +527,7 @@ class Observation(Record):
     @property
     def has_failed_client(self) -> bool:
         """Whether a client's `check` failed in an earlier run. Only a rollout tries it again."""
-        return any(host.has_failed_check for host in self.client_hosts)
+        return any(host.has_failed_check for host in self.known_client_hosts)
 
     @property
     def awaits_restore(self) -> bool:

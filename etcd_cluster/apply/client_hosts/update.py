@@ -69,7 +69,7 @@ async def apply_client_step(
     if isinstance(step, UpdateClient) and step.keeps_certificates:
         desired = with_only_endpoints(desired)
     targets = client_targets(desired)
-    observed = {host.name: host for host in observation.client_hosts}
+    observed = {host.name: host for host in observation.known_client_hosts}
     match step:
         case UpdateClient():
             await update_client(step, observation, desired, hosts)
@@ -94,7 +94,7 @@ async def update_client(
 
     `restore_password` is called before the rollback, to restore the previous password in etcd.
     """
-    [host] = [host for host in observation.client_hosts if host.name in step.members]
+    [host] = [host for host in observation.known_client_hosts if host.name in step.members]
     target = client_targets(desired)[host.name]
     drops_member = len(observation.member_list) > len(step.endpoints)
     is_enabled = observation.authentication is not None and observation.authentication.is_enabled

@@ -44,7 +44,7 @@ async def wait_for_api_servers(
 async def wait_for_new_machines(observation: Observation, desired: Desired, hosts: Hosts) -> bool:
     """Wait for unreachable client hosts on new machines, and return whether any came up."""
     targets = client_targets(desired)
-    silent = [targets[host.name] for host in observation.client_hosts if host.unreachable]
+    silent = [targets[host.name] for host in observation.known_client_hosts if host.unreachable]
     booting = [one for one in silent if one.host.patience and not one.last_delivered(desired)]
     return any(await asyncio.gather(*(_wait_for_boot(one, desired, hosts) for one in booting)))
 

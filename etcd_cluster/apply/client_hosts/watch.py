@@ -115,7 +115,7 @@ def _with_untried(observation: Observation, names: Collection[str]) -> Observati
         ObservedClientHost(name=host.name, unreachable=reason, is_unreadable=True)
         if host.name in names and not host.unreachable
         else host
-        for host in observation.client_hosts
+        for host in observation.known_client_hosts
     ]
     return copy_with(observation, client_hosts=tuple(hosts))
 

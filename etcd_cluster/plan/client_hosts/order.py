@@ -180,7 +180,7 @@ def _with_ending_names(observation: Observation, desired: Desired) -> set[str]:
         return set()
     return {
         host.name
-        for host in observation.client_hosts
+        for host in observation.known_client_hosts
         if host.is_unchecked or ending_endpoints(host.endpoints, observation, desired)
     }
 
@@ -204,7 +204,7 @@ def _users_of(entries: Sequence[Entry], observation: Observation, desired: Desir
     urls = {url for entry in entries for url in endpoints_of(entry, observation, desired)}
     return {
         host.name
-        for host in observation.client_hosts
+        for host in observation.known_client_hosts
         if host.is_unchecked or not urls.isdisjoint(host.endpoints)
     }
 
@@ -255,7 +255,7 @@ def _with_steps_before_removal(
 
 def _serving_entries(planned: Plan, observation: Observation, desired: Desired) -> list[Entry]:
     """Return the members that the plan removes while they are still serving clients."""
-    if not observation.client_hosts or any(
+    if not observation.known_client_hosts or any(
         status.errors for status in observation.statuses.values()
     ):
         return []
@@ -299,7 +299,7 @@ def _refuse_removal(
 
 
 def _last_endpoints(name: str, observation: Observation, desired: Desired) -> tuple[str, ...]:
-    [host] = [host for host in observation.client_hosts if host.name == name]
+    [host] = [host for host in observation.known_client_hosts if host.name == name]
     last = client_targets(desired)[name].last_delivered(desired)
     return last.endpoints if host.unreachable and last else host.endpoints
 

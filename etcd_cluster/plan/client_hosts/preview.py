@@ -19,7 +19,9 @@ def describe_leaving(
     for entry in _leaving_entries(observation, desired, joining):
         urls = endpoints_of(entry, observation, desired)
         users = [
-            host.name for host in observation.client_hosts if urls.intersection(host.endpoints)
+            host.name
+            for host in observation.known_client_hosts
+            if urls.intersection(host.endpoints)
         ]
         if users:
             texts.append(f"remove {entry.name} from the endpoints of {comma_list(users)}")
@@ -41,7 +43,7 @@ def with_steps_after_leaving(
             return refusal
     gone = {url for entry in leaving for url in endpoints_of(entry, observation, desired)}
     hosts = []
-    for host in observation.client_hosts:
+    for host in observation.known_client_hosts:
         endpoints = tuple(url for url in host.endpoints if url not in gone)
         hosts.append(copy_with(host, endpoints=endpoints))
     expected = copy_with(observation, client_hosts=tuple(hosts))

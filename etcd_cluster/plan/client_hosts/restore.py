@@ -59,7 +59,7 @@ def _start_step(
     names: Iterable[str], client_urls: Sequence[str], observation: Observation, desired: Desired
 ) -> StartApiServers:
     members = tuple(names)
-    known = [set(host.endpoints) for host in observation.client_hosts if host.name in members]
+    known = [set(host.endpoints) for host in observation.known_client_hosts if host.name in members]
     # This step cannot be rolled back, so it gives no host a DNS name that it does not use yet.
     common = set.intersection(*known)
     endpoints = named_endpoints(client_urls, common, observation, desired, adds_names=False)

@@ -42,7 +42,11 @@ class ClientUpdates:
 def observed_pairs(observation: Observation, desired: Desired) -> list[Pair]:
     """Return (desired state, observed state) for each observed client host."""
     targets = client_targets(desired)
-    return [(targets[host.name], host) for host in observation.client_hosts if host.name in targets]
+    return [
+        (targets[host.name], host)
+        for host in observation.known_client_hosts
+        if host.name in targets
+    ]
 
 
 def clients_in_use(observation: Observation, desired: Desired) -> list[Pair]:

@@ -118,8 +118,8 @@ def preview(
     fix = _options_to_continue(steps, observation, desired) or _option_for_clients(
         observation, desired
     )
-    if not fix and observation.broken_links:  # a separate warning prints the text
-        fix = (fix_option(repair_links_action(observation.broken_links)),)
+    if not fix and observation.known_broken_links:  # a separate warning prints the text
+        fix = (fix_option(repair_links_action(observation.known_broken_links)),)
     return copy_with(result, fix=fix)
 
 

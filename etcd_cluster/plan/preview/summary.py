@@ -77,7 +77,7 @@ def health_summary(observation: Observation, desired: Desired) -> str:
     parts = [f"{healthy} of {size} {noun} healthy"]
     parts += [
         f"broken link between {one} and {other}"
-        for one, other in broken_pairs(observation.broken_links)
+        for one, other in broken_pairs(observation.known_broken_links)
     ]
     parts += [f"learner {name}" for name in sorted(learners)]
     leader_ids = {host.status.leader for host in observation.hosts_with_quorum if host.status}

@@ -165,7 +165,7 @@ def build_status(observation: Observation, desired: Desired) -> ClusterStatus:
         denied=denied_users(observation, desired),
         authentication=authentication_status(observation, desired),
         expiring=expiry_warnings(desired, observation.clock),
-        broken_links=observation.broken_links,
+        broken_links=observation.known_broken_links,
         warnings=tuple(str(finding) for finding in found if finding.kind not in WITH_OWN_KEY),
         renewal=desired.renewal,
         backups=observation.backups,
