@@ -143,3 +143,16 @@ def test_a_cluster_that_loses_its_quorum_is_rebooted_with_consent(size):
     place = maintained(size)
     place.command("reboot", "--yes")
     assert place.boots == dict.fromkeys(place.names, 1)
+
+
+@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("words", [("defrag",), ("free-space",), ("reboot", "--yes")])
+def test_nothing_is_done_while_only_the_process_of_a_member_has_its_data(words, size, monkeypatch):
+    place = maintained(size)
+    seen = place._seen
+    monkeypatch.setattr(
+        place, "_seen", lambda name: seen(name).replace("mark data\nthere\n", "") if name == "m1" else seen(name)
+    )
+    with pytest.raises(RefusalError, match="the data of m1 is missing on disk"):
+        place.command(*words)
+    assert not place.done

@@ -18,7 +18,7 @@ from etcd_cluster.plan.links import unless_links_block
 from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.maintenance.steps import Compact, Defragment, Reboot, SaveSnapshot, TryWrite
 from etcd_cluster.plan.planner import refuse_any_change, refuse_foreign
-from etcd_cluster.plan.questions import unhealthy_members
+from etcd_cluster.plan.questions import names_of, unhealthy_members
 from etcd_cluster.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.plan.rollout.rollout import plan_leader_move, restart_order
 from etcd_cluster.plan.steps import DisarmAlarms, Plan, Refusal, Step
@@ -146,11 +146,25 @@ def _refuse_unhealthy(
         issue for issue in health_issues(observation, desired) if issue.member not in tolerated
     ]
     if not issues:
-        return None
+        return _refuse_missing_data(observation)
     has_fix = any(issue.fix for issue in issues)
     return refusals.refusal(
         "not all members are healthy, and this command would interrupt one more.",
         fix_option(repair_action(issues) if has_fix else UP, AGAIN),
         *restore_options(observation, desired),
         issues=issues,
+    )
+
+
+def _refuse_missing_data(observation: Observation) -> Refusal | None:
+    """Return a refusal if a member runs without data on its disk. It passes the health check."""
+    names = names_of(
+        host for host in observation.hosts if host.status and not (host.data or host.has_other_etcd)
+    )
+    if not names:
+        return None
+    return refusals.refusal(
+        f"the data of {refusals.comma_list(names)} is missing on disk. "
+        "Do not stop etcd: it cannot start again, and its process may have the only copy.",
+        fix_option(UP, AGAIN),
     )
