@@ -251,7 +251,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
             return "foreign"
         if old.disk == "mounted" and (old.initial or old.identity):
             old.archive()
-        if old.disk == "mounted" and self["DATA"] == "delete":
+        if old.disk == "mounted" and self["DATA"] == "delete" and (old.current or old.initial or old.identity):
             old.archived, old.restore.previous = (), None
         kept = {part: getattr(old, part) for part in ("key", "disk", "full", "data", "archived", "kept")}
         kept["archived"] += (old.restore.previous,) if old.restore.previous else ()

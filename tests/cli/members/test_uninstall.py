@@ -93,16 +93,18 @@ def test_nothing_stays_if_the_data_are_deleted_too(place: Place) -> None:
     assert not place.root.exists()
 
 
-def test_the_copies_of_a_restore_are_deleted_and_the_data_before_it_are_archived_data(place: Place) -> None:
+@pytest.mark.parametrize("data", ["keep", "delete"])
+def test_the_copies_of_a_restore_are_deleted_and_the_data_before_it_are_archived_data(place: Place, data: str) -> None:
     for name in ("restore/etcd.db", f"data/restored-{TOKEN}/member/x", f"data/restored-{TOKEN}.new/x", "data/rescue/x"):
         place.upload(name, "a copy")
     place.upload(f"data/before-{TOKEN}/wal/0.wal", "x")
     place.upload("snapshots/rescued.db", "x")
-    assert place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stderr == ""
+    assert place.run("uninstall", DATA=data, TOKEN_PREFIX="").stderr == ""
+    if data == "delete":
+        assert not place.root.exists()
+        return
     assert sorted(path.name for path in place.root.iterdir()) == ["data", "snapshots"]
     assert sorted(path.name.partition("-")[0] for path in (place.root / "data").iterdir()) == ["before", "left"]
-    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").stderr == ""
-    assert not place.root.exists()
 
 
 def test_archived_data_can_be_deleted_too(place: Place) -> None:
@@ -280,3 +282,14 @@ def test_a_rejected_login_or_a_failed_script_is_an_error() -> None:
         failing(UnreachableError("m1", "the host rejects the SSH user or key", refused=True))
     with pytest.raises(ScriptError):
         failing(ScriptError("m1", "uninstall", 75, "another run changes this host"))
+
+
+def test_the_data_of_a_previous_cluster_stays_on_a_host_that_never_had_a_member_of_this_one(tmp_path: Path) -> None:
+    place = Place(tmp_path)
+    place.settings("s")  # the run was stopped after the installation, and its edit is reverted
+    theirs = ["data/left-20260101T000000Z/snap/db", f"data/before-{TOKEN}/snap/db"]
+    for path in theirs:
+        place.upload(path, "the only copy")
+    done = place.run("uninstall", DATA="delete", TOKEN_PREFIX="c-other")
+    assert (done.stdout, done.stderr) == (f"kept {place.root}/data/left-20260101T000000Z\n", "")
+    assert all((place.root / path).exists() for path in theirs)

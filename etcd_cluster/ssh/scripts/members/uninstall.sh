@@ -63,8 +63,13 @@ remove_firewall() {
 
 remove_link() { [[ "$(readlink "$WRAPPER" || true)" != "$ROOT/"* ]] || rm "$WRAPPER"; }
 
+had_member() { # `current` stays when a member leaves, and an uninstall removes it
+  [[ -L "$ROOT/current" || -e "$ROOT/initial.yml" || -e "$ROOT/identity.json" ]]
+}
+
 delete_archives() { # only those with the names that this program and its manual choose
-  rm -rf "$ROOT"/data/{left-*Z,before-*restored-*,before-recovery}
+  # Otherwise, a previous cluster has left them here.
+  if had_member; then rm -rf "$ROOT"/data/{left-*Z,before-*restored-*,before-recovery}; fi
   rm -f "$ROOT"/snapshots/{before-{adoption,compaction,{downgrade-to,etcd}-3.*},last,rescued}.db{,.new,.new.part}
   rmdir "$ROOT/snapshots" 2>/dev/null || true
 }
