@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from itertools import chain
 
+from etcd_cluster.keys import kubernetes
 from etcd_cluster.keys.differences import (
     READ_BYTES,
     Difference,
@@ -30,7 +31,8 @@ async def write_keys(
     progress = KeyProgress(source.hosts, "wrote", len(writes_of(transactions)))
     for page in _pages(transactions):
         values = await source.read_ranges(ranges_of(writes_of(page)))
-        decide = partial(_decide, values, overwrites=overwrites)
+        differences = {one.key: one for one in writes_of(page)}
+        decide = partial(_decide, values, differences, overwrites=overwrites)
         for transaction in page:
             groups = list(map(_keys_of, transaction))
             await writer.write(groups, decide, are_missing=not overwrites)
@@ -73,9 +75,28 @@ def _keys_of(differences: Sequence[Difference]) -> list[bytes]:
 
 
 def _decide(
-    source: Mapping[bytes, KeyValue], key: bytes, live: KeyValue | None, *, overwrites: bool
+    source: Mapping[bytes, KeyValue],
+    differences: Mapping[bytes, Difference],
+    key: bytes,
+    live: KeyValue | None,
+    *,
+    overwrites: bool,
 ) -> KeyWrite | None:
+    if live and _is_new_claim(differences[key], source[key], live):
+        return None
     state = key_state(source[key], live)
     if state == "missing" or (overwrites and state == "changed"):
         return KeyWrite(key=key, value=source[key].value, previous=live)
     return None
+
+
+def _is_new_claim(difference: Difference, source: KeyValue, live: KeyValue) -> bool:
+    """Return whether `live` is a claim that a client has created since the comparison.
+
+    It has another volume, and overwriting the claim would only hide that.
+    """
+    stored = difference.stored
+    if stored is None or difference.kind != kubernetes.CLAIMS or stored.is_transient:
+        return False
+    now = kubernetes.stored_object(stored.parts, source.value, live)
+    return difference.state == "missing" or now.is_replaced
