@@ -290,6 +290,26 @@ def test_a_broken_client_does_not_get_its_expired_certificate_back(host: str, mo
     assert "It keeps its new files, because its previous certificate has expired" in failed.words
 
 
+@pytest.mark.parametrize("host", ["cp1", "db1"])
+@pytest.mark.parametrize("cause", ["expired", "revoked"])
+def test_an_interrupted_update_does_not_bring_unusable_files_back(
+    cause: str, host: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    world = with_clients()
+    world.nodes[host].is_broken = True
+    unusable = world.nodes[host].files["client.crt"]
+    if cause == "expired":
+        expire_first_certificates(monkeypatch)
+        configure(world, leaf=2)
+    else:
+        configure(world, generation=2, revoke=True)
+    world = killed_when(lambda later: later.nodes[host].previous, world)
+    failed = command(world, *UP)
+    assert world.nodes[host].files["client.crt"] != unusable
+    assert (failed.code, failed.words.count("It keeps its new files")) == (1, 1)
+    up(world)
+
+
 def test_a_reload_that_keeps_failing_leaves_no_other_host_expired(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(stack, "CLIENT_HOSTS", (*CLIENT_HOSTS, "db2"))
     world, run = with_clients(), ClientShell._command

@@ -60,6 +60,7 @@ POD_GRACE = 30
 KUBELET_GRACE = 60
 RESTART_SECONDS = 120  # an API server uses the whole grace period, and then has to start
 NO_OTHER = "No other host of a client was changed after it."
+WHY_KEPT = {"revoked": "the others are revoked", "expired": "its previous certificate has expired"}
 
 
 async def apply_client_step(
@@ -160,6 +161,18 @@ class _ClientChange:
         """The sentence on the other client hosts. A revocation continues with them."""
         return "" if self.desired.revokes_clients else f"\n{NO_OTHER}"
 
+    @property
+    def _unusable(self) -> str:
+        """A key of WHY_KEPT if the files that a rollback would restore cannot work, else "".
+
+        After an interrupted update, the host has the new files, and only its record shows this.
+        """
+        if self.desired.revokes_clients and CA in self.step.files:
+            return "revoked"
+        if self.before.has_expired and CERTIFICATE in self.step.files:
+            return "expired"
+        return self.before.record.previous if self.before.is_unchecked else ""
+
     async def _try_files(self) -> None:
         """Raise ClientUpdateError if no member accepts the client's new TLS certificates.
 
@@ -188,10 +201,7 @@ class _ClientChange:
                 raise
             raise await self._roll_back(f"its files cannot be written: {error.reason}") from None
         except ClientFailedError as failure:
-            if self.desired.revokes_clients and CA in self.step.files:
-                raise await self._keep_new_files(failure, "the others are revoked") from None
-            if self.before.has_expired and CERTIFICATE in self.step.files:
-                why = "its previous certificate has expired"
+            if why := WHY_KEPT.get(self._unusable):
                 raise await self._keep_new_files(failure, why) from None
             raise await self._roll_back(str(failure)) from None
         await self._finish()
@@ -202,7 +212,7 @@ class _ClientChange:
         await checks.record_result(self.target, self.hosts, has_failed=not self.target.is_kubeadm)
         await self._finish()
         if isinstance(failure, ReloadFailedError):
-            # The next run must repeat `reload`. Its rollback then returns to the new files.
+            # The next run must repeat `reload`. It also keeps the new files if that fails.
             await self._run(self._write_script())
         outcome = f"{name} does not work. It keeps its new files, because {why}.{self._others}"
         return ClientUpdateError(name, f"{name}: {failure}", *self._fix()).with_outcome(outcome)
@@ -330,6 +340,7 @@ class _ClientChange:
             stack=self.desired.token_prefix,
             check=text_digest(self.target.client.check),
             files={**recorded, **digests},
+            previous=self._unusable,
         )
 
     def _missing_files(self) -> list[str]:

@@ -181,6 +181,8 @@ class ClientRecord(Record):
     stack: str = ""  # its token prefix
     check: str = ""  # the digest of the command
     files: Mapping[str, str] = Field(default={})  # their digests
+    # "expired" or "revoked" if the files before this update were, so that no rollback may use them.
+    previous: str = Field(default="", exclude_if=lambda previous: not previous)
 
 
 class KubeadmConfig(Record):
