@@ -25,10 +25,10 @@ def up(last: dict[str, Any], end: str, phase: Rotation | None = None, **certific
     """The outputs after a run in which all clients have certificates with this end."""
     spec = parse(CONFIG | {"certificates": certificates})
     current = dict.fromkeys(spec.certificates.client_names, end)
+    last_run, phase = LastRun.parse(last), phase or Rotation()
     return {
-        COPIES_OUTPUT: copies.copies_output(
-            copies.in_use_after_run(spec, LastRun.parse(last), phase or Rotation(), current)
-        )
+        COPIES_OUTPUT: copies.copies_output(copies.in_use_after_run(spec, last_run, phase, current)),
+        "removed_copies": copies.removed_copies(spec, last_run, phase),
     }
 
 
@@ -62,6 +62,25 @@ def test_copies_of_the_previous_authority_count_until_members_refuse_them() -> N
     signed = up(up({}, FIRST), SECOND, Rotation(generation=2, phase="sign"))
     assert signed[COPIES_OUTPUT]["apiserver"] == {"1": FIRST, "2": SECOND}
     assert up(signed, SECOND, Rotation(generation=2))[COPIES_OUTPUT]["apiserver"] == {"2": SECOND}
+
+
+def test_copies_still_count_if_their_client_was_removed_and_returns(capsys: pytest.CaptureFixture[str]) -> None:
+    last = up({}, FIRST)
+    for _ in range(2):  # this list replaces the default, which has apiserver
+        last = up(last, FIRST, clients=["calico"])
+    assert "apiserver" not in last[COPIES_OUTPUT]
+    assert up(last, SECOND, Rotation(generation=2), clients=["calico"])["removed_copies"] == {}
+    assert not capsys.readouterr().err
+    last = up(last, SECOND)
+    assert (last[COPIES_OUTPUT]["apiserver"], "apiserver" in last["removed_copies"]) == ({"1": FIRST}, False)
+    assert "copies of the previous one are valid only until 2026-01-01" in capsys.readouterr().err
+
+
+@pytest.mark.slow
+def test_a_run_records_the_copies_of_a_removed_client() -> None:
+    ends = {"calico": {"1": FIRST}}
+    program = run(CONFIG, {"pulumi:pulumi:readStackOutputs": {"outputs": {COPIES_OUTPUT: ends}}})
+    assert [one.outputs["removed_copies"] for one in program.values() if COPIES_OUTPUT in one.outputs] == [ends]
 
 
 @pytest.mark.slow
