@@ -87,3 +87,21 @@ def test_advice_leads_out_of_a_fault_while_members_have_their_former_certificate
 @pytest.mark.parametrize("seed", walk_seeds(quick=4, full=20))
 def test_no_command_breaks_a_law_in_walks_with_many_adoptions(seed: int) -> None:
     walk(seed, set(), EVENTS | ADOPTION_EVENTS)
+
+
+@pytest.mark.parametrize(("replace", "phase"), [(True, "trust"), (False, "done")])
+def test_an_interrupted_run_after_the_phase_sign_can_be_reverted(*, replace: bool, phase: str) -> None:
+    """Members in `done` do not trust the certificates that members in `trust` use."""
+    signed = adopted()
+    configure(signed, replace=True)
+    assert [command(signed, *UP).code for _ in range(2)] == [0, 0]
+    configure(signed, replace=replace)
+    for changes in range(99):
+        world = signed.copy()
+        if command(world, *UP, killed_after=changes).code != KILLED:
+            break
+        configure(world, replace=not replace)
+        command(world, *UP, killed_after=1)  # the revert can be interrupted too
+        assert [command(world, *UP).words for _ in range(2)] == ["", ""]
+        assert world.stack.completed.phase == phase
+    assert changes > 5

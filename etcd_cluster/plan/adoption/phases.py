@@ -38,13 +38,26 @@ def next_adoption_phase(
 
     has_revoked = last.revoked or bool(begun and begun.revoked)
     revoked = revoked or has_revoked
-    if not replace and not has_revoked:
+    goes_back = not replace and not has_revoked
+    if begun and _must_sign_again(last, begun, goes_back=goes_back):
+        return phase("sign", revoked=revoked and not goes_back, attempt=last.attempt + 1)
+    if goes_back:
         return phase("trust")
     if last.phase == "sign":
         return Rotation(generation=last.generation)
     if revoked or (last.has_passed_check and not new_clients):
         return phase("sign", revoked=revoked)
     return phase("check", attempt=last.attempt + 1)
+
+
+def _must_sign_again(last: Rotation, begun: Rotation, *, goes_back: bool) -> bool:
+    """Return whether an unfinished run has moved members from `sign` in the other direction.
+
+    Members in `done` reject the certificates of members in `trust`. Both work with those in `sign`.
+    """
+    is_repeating = begun.phase == "sign" and begun.attempt > last.attempt
+    is_opposite = begun.phase == ("done" if goes_back else "trust")
+    return last.phase == "sign" and (is_repeating or is_opposite)
 
 
 def describe_adoption_phase(now: Rotation, quiet: str) -> str:
@@ -65,6 +78,11 @@ def describe_adoption_phase(now: Rotation, quiet: str) -> str:
             effect = (
                 "each member restarts once, with the certificates of this stack. "
                 f"Clients without their new files are refused. {again}"
+            )
+        case "sign" if now.attempt:
+            effect = (
+                "the last run was not finished, so all members first return to this phase. "
+                f"Those that no longer trust the former CAs restart. {again}"
             )
         case "sign":
             effect = (
