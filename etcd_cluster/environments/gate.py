@@ -4,7 +4,6 @@ import json
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
-from itertools import pairwise
 
 from etcd_cluster.common.quantities import format_duration
 from etcd_cluster.common.stack_names import is_outputs_file
@@ -181,27 +180,25 @@ def _periods_that_count(all_periods: Sequence[Period], value: str) -> list[Perio
     return [
         period
         for index, period in enumerate(all_periods)
-        if period.value == value and not _is_taken_back(all_periods, index)
+        if period.value == value and not _revert_of(all_periods, index)
     ]
 
 
-def _is_taken_back(all_periods: Sequence[Period], index: int) -> bool:
-    """Return whether the value at `index` in a key's history was reverted to an earlier one."""
-    if index + 1 == len(all_periods):
-        return False
-    next_value = all_periods[index + 1].value
-    return any(period.value == next_value for period in all_periods[:index])
+def _revert_of(all_periods: Sequence[Period], index: int) -> Period | None:
+    """Return the first period after `index` that returned to a value from before it, or None."""
+    earlier = {period.value for period in all_periods[:index]} - {all_periods[index].value}
+    return next((period for period in all_periods[index + 1 :] if period.value in earlier), None)
 
 
 def _why_no_period_counts(
     change: Change, other: str, all_periods: Sequence[Period], next_steps: str
 ) -> str:
-    successors = [after for period, after in pairwise(all_periods) if period.value == change.value]
-    if successors:
-        previous, _ = format_pair(change.key, successors[-1].value, change.value)
+    indexes = [index for index, period in enumerate(all_periods) if period.value == change.value]
+    if indexes and (revert := _revert_of(all_periods, indexes[-1])):
+        previous, _ = format_pair(change.key, revert.value, change.value)
         return (
             f"{other} returned from this value to {previous} "
-            f"on {format_time(successors[-1].start)}; "
+            f"on {format_time(revert.start)}; "
             f"if the value is good, make this change in {other} again{next_steps}"
         )
     running, wanted = format_pair(change.key, all_periods[-1].value, change.value)

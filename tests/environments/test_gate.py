@@ -71,6 +71,18 @@ def test_a_value_waits_if_the_other_stack_returned_to_an_earlier_one() -> None:
     assert not reason_to_wait(change, "staging", run(*returned, (60, NEWER)), DAY, after(90))
 
 
+@pytest.mark.parametrize("on_the_way", [(), ((55, NEWER),)], ids=["at once", "step by step"])
+def test_a_value_waits_if_the_other_stack_tried_another_one_before_it_returned(on_the_way: tuple) -> None:
+    change, newest = Change("release", *RUNS.values(), *NEWER.values()), {"release": "3.6.18-cccccccc"}
+    tried = ((0, RUNS), (5, NEWER), (50, newest), *on_the_way)
+    assert not reason_to_wait(change, "staging", run(*tried), DAY, after(59))
+    assert reason_to_wait(change, "staging", run(*tried, (60, RUNS)), DAY, after(90)).startswith(
+        "staging returned from this value to 3.6.16 on 2026-12-03 20:00 UTC; "
+    )
+    again = ((60, RUNS), (61, NEWER))
+    assert not reason_to_wait(change, "staging", run(*tried, *again), DAY, after(91))
+
+
 def test_a_value_that_the_other_stack_has_never_run_names_its_own() -> None:
     text = reason_to_wait(Change("settings.quota", "2GiB", "4GiB"), "staging", run((0, RUNS)), DAY, after(90))
     assert text == (
