@@ -176,6 +176,23 @@ def test_the_advice_leads_out_of_a_new_image_while_a_later_vm_is_deleted(world: 
     assert_leads_out(world)
 
 
+def test_a_revert_of_an_interrupted_rebuild_says_to_finish_that_change(world: World) -> None:
+    previous = world.configuration
+    configure(world, vms=NEW_IMAGE)
+    changed = world.configuration
+    for changes in range(60):
+        killed = world.copy()
+        command(killed, *UP, killed_after=changes)
+        if killed.serving == ["m1", "m3"]:
+            break
+    killed.configuration = previous
+    assert "If you have reverted an interrupted change" in " ".join(command(killed, *UP).words.split())
+    for configuration in (changed, previous):
+        killed.configuration = configuration
+        assert command(killed, *UP).code == 0
+    assert killed.serving == ALL
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(7, bound(quick=10, full=15)))  # other seeds meet the expected failures above
 def test_no_command_breaks_a_law_in_walks_on_vms(seed: int) -> None:

@@ -250,4 +250,6 @@ def _postpone_option(member: DesiredMember) -> FixOption:
     therefore needs a separate run without that change.
     """
     note = f"That run repairs the cluster, or shows how to. Change {member.name} again after it."
+    if member.data_volume:  # this VM may already have the change
+        note += " If you have reverted an interrupted change, make it again and finish it first."
     return fix_option(set_back_action(member), UP, note=note)
