@@ -21,6 +21,8 @@ PATTERNS = (
     ("user", re.compile(r"(://)([^/\s\"@]+)(@)")),
     ("host", re.compile(rf"(://(?:[\w.-]+@)?)({DOMAIN})()", re.IGNORECASE)),
     ("text", re.compile(r"(proxy\s+command\s[^(]*\(output:\s)(.*)(\))")),
+    # The run that has locked a host: its user, machine and stack.
+    ("text", re.compile(r"(' of )(.+?, stack \S*)(, process \d)")),
     # A backup store.
     ("user", re.compile(r"(\bsftp:)([\w.-]+)(@)")),
     ("host", re.compile(r"(\bsftp:[\w.-]+@)([\w.-]+)(:)")),

@@ -54,6 +54,7 @@ async def read_sections(
     for name, journal in zip(desired.names, journals, strict=True):
         parts[f"Journal of {name}"] = journal
     names = {stack, *private.names, *_recorded_names(desired, accounts)}
+    names.update(entry.name for entry in observation.member_list)  # some may not be configured
     texts = {*private.texts, *_recorded_texts(desired, accounts)} - {ROOT}
     anonymize = partial(anonymize_text, names=names, texts=texts, known=Placeholders())
     return {anonymize(title): anonymize(part.strip()) for title, part in parts.items()}

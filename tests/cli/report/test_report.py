@@ -11,6 +11,7 @@ from etcd_cluster.cli.report import report_text
 from etcd_cluster.cli.status.table import wide_table
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.ssh.script import Script
+from etcd_cluster.stack.lock import run_signature
 from etcd_cluster.state.accounts import READ, Accounts, ObservedAccounts, Permission
 from etcd_cluster.state.desired import DesiredUser
 from etcd_cluster.state.inspection import Inspection, ProcessEnd, RecentPast
@@ -164,3 +165,21 @@ def test_the_status_quotes_no_key_from_the_error_of_a_recent_crash(report, monke
     text = report({})
     assert "cannot apply" in text
     assert "payroll" not in text
+
+
+def test_the_status_does_not_name_the_user_or_machine_that_has_locked_a_host(report, monkeypatch) -> None:
+    monkeypatch.setattr("getpass.getuser", lambda: "carol")
+    monkeypatch.setattr("socket.gethostname", lambda: "laptop.acme.example")
+    seen = copy_with(confirmed()[0], inspections={"m2": Inspection(held=run_signature("converge", "acme/shop/eu"))})
+    monkeypatch.setattr("etcd_cluster.workflows.report.sections.observe_for_status", lambda *_: asyncio.sleep(0, seen))
+    text = report({})
+    assert "locked by 'converge' of " in text
+    assert not [word for word in ("carol", "laptop", "acme", "shop") if word in text]
+
+
+def test_the_status_does_not_name_a_member_that_was_added_by_hand(report, monkeypatch) -> None:
+    seen = confirmed()[0]
+    added = copy_with(seen.member_list[0], id="f9", name="payroll-db", peer_url="https://192.0.2.9:2380")
+    seen = seen.with_hosts(*(copy_with(host, entries=(*seen.member_list, added)) for host in seen.hosts))
+    monkeypatch.setattr("etcd_cluster.workflows.report.sections.observe_for_status", lambda *_: asyncio.sleep(0, seen))
+    assert "payroll" not in report({})
