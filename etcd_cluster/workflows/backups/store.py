@@ -7,6 +7,7 @@ from pydantic import ValidationError
 from etcd_cluster.advice.actions import UP, ByHand
 from etcd_cluster.advice.errors import OperationError, RefusalError, ScriptError, UnreachableError
 from etcd_cluster.advice.fixes import FixOption, fix_option
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.plan.findings.missed_changes import outdated_hosts
@@ -40,11 +41,24 @@ def members_with_backups(observation: Observation) -> list[str]:
 
 async def observe_with_backups(desired: Desired, hosts: Hosts) -> tuple[Observation, list[str]]:
     """Return an observation and the members that make backups. Raise OperationError if none do."""
-    observation = await observe(desired, hosts)
+    observation = _without_foreign_backups(await observe(desired, hosts), desired)
     names = members_with_backups(observation)
     if not names:
         raise _no_backups_error(desired, observation)
     return observation, names
+
+
+def _without_foreign_backups(observation: Observation, desired: Desired) -> Observation:
+    """Return a copy in which the hosts of another stack report no backups.
+
+    Their scripts back up another cluster. If no host has a member of this stack, nothing is
+    removed: the hosts may have the cluster of a lost stack, which this one is to replace.
+    """
+    own_clusters = (desired.known_cluster, desired.restored_cluster)
+    foreign = observation.foreign_hosts(desired.token_prefix, *own_clusters)
+    if not observation.identities.keys() - set(foreign):
+        return observation
+    return observation.with_hosts(*(copy_with(observation[name], backups=None) for name in foreign))
 
 
 def is_store_read_only(observation: Observation) -> bool:

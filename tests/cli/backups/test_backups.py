@@ -15,7 +15,7 @@ from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.backups.reports import HostBackups
 from etcd_cluster.state.backups.store_causes import CAUSES
-from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.observed import Identity, Observation
 from etcd_cluster.workflows.backups import store
 from tests.cli.backup_hosts import DRILL, ENDLESS, NEW, OLD, appears, connections, observed
 from tests.cli.calls import answer_on
@@ -29,7 +29,7 @@ def answered(*argv: str, meanwhile: Callable[[Connections], Awaitable[None]] | N
 
     async def use() -> Answer:
         async with connections() as hosts:
-            work = asyncio.create_task(answer_on(hosts, confirmed()[1], *argv))
+            work = asyncio.create_task(answer_on(hosts, copy_with(confirmed()[1], token_prefix="t"), *argv))
             if meanwhile:
                 await meanwhile(hosts)
                 work.cancel()
@@ -184,3 +184,32 @@ def test_a_host_that_missed_a_run_is_the_last_to_use_its_store(tmp_path: Path) -
     seen = Observation(hosts=tuple(hosts))
     assert store.members_with_backups(seen) == ["m3", "m1", "m2"]
     assert "0123456789abcdef" not in seen.model_dump_json()
+
+
+def of_another_stack(*names: str) -> Observation:
+    """These hosts were wiped and given to another stack, so they have the most recent setup."""
+    hosts = []
+    for one in confirmed()[0].hosts:
+        setup = {"time": 2000, "digest": "theirs"} if one.name in names else {"time": 1000, "digest": "ours"}
+        identity = Identity(cluster_id="f0", member_id="9", token="other") if one.name in names else one.identity
+        hosts.append(
+            copy_with(one, identity=identity, backups=HostBackups.model_validate({"every": 1, "setup": setup}))
+        )
+    return Observation(hosts=tuple(hosts))
+
+
+def test_a_host_of_another_stack_neither_makes_nor_tests_the_backup(programs, monkeypatch: pytest.MonkeyPatch) -> None:
+    programs("backup", "exit 1")
+    programs("drill", f"echo '{json.dumps(DRILL)}'")
+    observed(monkeypatch, of_another_stack("m2"))
+    assert " on m3 passed" in answered("drill").text
+    with pytest.raises(OperationError, match=r"^m3: the backup failed"):
+        answered("backup")
+    with pytest.raises(RefusalError):
+        answered("backup", "m2")
+
+
+def test_the_backups_of_a_lost_stack_can_be_tested_on_its_hosts(programs, monkeypatch: pytest.MonkeyPatch) -> None:
+    programs("drill", f"echo '{json.dumps(DRILL)}'")
+    observed(monkeypatch, of_another_stack("m1", "m2", "m3"))
+    assert " on m2 passed" in answered("drill").text
