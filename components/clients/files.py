@@ -24,8 +24,9 @@ from etcd_cluster.version import VERSION
 
 def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
     """Delete the credentials in `folder` of all clients except `clients`. Keep unrelated files."""
+    in_use = {(folder / name).resolve() for name in clients}  # a former name can be a link
     for directory in folder.glob("*/"):
-        if directory.name not in clients:
+        if directory.resolve() not in in_use:
             client_directories.remove_client(directory)
 
 

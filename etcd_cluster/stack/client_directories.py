@@ -55,10 +55,10 @@ def trusts_any(directory: Path, authorities: Collection[str]) -> bool:
 
 
 def remove_client(directory: Path) -> None:
-    """Remove the client's files, and its directory if that leaves it empty."""
+    """Remove the client's files, and its directory if that leaves it empty. A link stays."""
     for name in (PASSWORD, *reversed(FILES)):  # the CA goes last: it identifies the owner
         (directory / name).unlink(missing_ok=True)
-    if not any(directory.iterdir()):
+    if not directory.is_symlink() and not any(directory.iterdir()):
         directory.rmdir()
 
 

@@ -81,6 +81,26 @@ def test_the_files_of_a_removed_client_are_deleted_but_other_files_stay(
     assert sorted(left) == ["admin/ca.crt", "admin/client.crt", "admin/client.key", "backup/notes"]
 
 
+def test_a_link_with_the_former_name_of_a_client_does_not_delete_its_files(tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    asyncio.run(kept("web"))
+    link = tmp_path / ".clients/prod/app"
+    link.symlink_to("web")
+    asyncio.run(kept("web"))
+    assert (link / "client.key").read_text() == "key of web"
+
+
+def test_a_removed_client_whose_directory_is_a_link_does_not_block_the_others(tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    asyncio.run(kept(ca="g1"))
+    (tmp_path / "tls").mkdir()
+    (tmp_path / ".clients/prod/app").symlink_to(tmp_path / "tls")
+    asyncio.run(kept("app", ca="g1"))
+    asyncio.run(kept(ca="g2", previous_ca="g1"))
+    assert (tmp_path / ".clients/prod/admin/ca.crt").read_text() == authority("g2")
+    assert not list((tmp_path / "tls").iterdir())
+
+
 @pytest.mark.needs("git")
 def test_git_ignores_the_files_in_a_project_without_a_gitignore(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
