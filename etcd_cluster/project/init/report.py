@@ -166,6 +166,21 @@ def _choices(result: InitResult) -> Iterator[tuple[str, str]]:
         yield "secrets", f"encrypted with {provider}, which every later run needs access to"
     yield "team", f"{manual_page('team')} shows how to share the project and its state"
     yield "written", ", ".join(result.folder.new_names)
+    yield from _query_warning(result)
+
+
+def _query_warning(result: InitResult) -> Iterator[tuple[str, str]]:
+    """Yield a warning if a URL has a query, which can contain a token.
+
+    The URL is not encrypted, because `promote` cannot read a `release` that contains a secret.
+    """
+    config = result.proposal.config
+    restic = config.get("backup", {}).get("restic", {})
+    sources = {"release.url": config["release"], "backup.restic.url": restic}
+    if keys := [key for key, source in sources.items() if "?" in source.get("url", "")]:
+        found = f"{result.folder.stack_file} has the query of {' and '.join(keys)} in plain text"
+        advice = "If it is a secret, use a local `archive` instead before you commit that file"
+        yield "warning", f"{found}. {advice}"
 
 
 def _source_text(source: Keys, config: Keys) -> str:

@@ -63,6 +63,12 @@ def test_it_shows_no_secret_of_a_url() -> None:
     assert "password" not in result_text(RESULT)
 
 
+def test_it_warns_that_the_stack_file_has_the_query_of_a_url_in_plain_text() -> None:
+    assert "has the query of release.url and backup.restic.url in plain text" in " ".join(result_text(RESULT).split())
+    config = {"release": {"version": "3.6.18", "url": "https://example.org/file"}}
+    assert "plain text" not in result_text(replace(RESULT, proposal=replace(RESULT.proposal, config=config)))
+
+
 def test_behind_a_proxy_it_prints_the_variable_that_pulumi_needs() -> None:
     behind_proxy = replace(RESULT, is_loopback_proxied=True)
     assert result_json(behind_proxy)["next"] == ["export no_grpc_proxy=127.0.0.1", *COMMANDS]
