@@ -119,7 +119,7 @@ class MemberFiles(Component):
                 script,
                 trigger=trigger,
                 recorded_input=installed.reusable_input(trigger),
-                shown=spec.backup is not None,
+                shown=spec.backup is not None or bool(spec.configuration.time.servers),
                 opts=self.child(
                     depends_on=uploads,
                     hooks=Deadline(host, spec.limits).hooks(f"{name}-install"),

@@ -54,6 +54,18 @@ To fix this:
   done
 }
 
+# chrony also lists a name that does not resolve. The name server may only be down, so this is no
+# error.
+warn_of_unknown_names() { # SERVERS
+  local server
+  for server in $1; do
+    [[ "$server" != *:* && "$server" == *[!0-9.]* ]] || continue # an address
+    timeout 10 getent hosts "$server" >/dev/null ||
+      note "${ERROR_PREFIX}warning: this host cannot resolve the time server $server, so its clock \
+may drift. Correct time.servers, or the name servers of this host"
+  done
+}
+
 add_time_servers() { # SERVERS
   resume_package chrony chronyd
   command -v chronyd >/dev/null || install_chrony
@@ -74,6 +86,7 @@ add_time_servers() { # SERVERS
 A container uses the clock of its host: there, remove 'time' from the configuration"
   chronyc reload sources >/dev/null
   require_sources "$1"
+  warn_of_unknown_names "$1"
 }
 
 if [ -n "$servers" ]; then add_time_servers "$servers"; else remove_time_servers; fi

@@ -147,6 +147,7 @@ def test_time_servers_are_arguments_of_the_installation_also_when_there_are_none
     with_servers, without = (program["c-m1-install"].script_arguments for program in (served, on_hosts))
     assert "set -- '' ntp.example.org /opt/etcd/releases/" in with_servers
     assert "set -- '' '' /opt/etcd/releases/" in without
+    assert served["c-m1-install"].inputs["logging"] == "stderr"  # for the warning about a server
     assert "c-m1-install" in on_hosts["c-m1-membership"].depends_on
 
 

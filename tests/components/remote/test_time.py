@@ -20,6 +20,8 @@ def host(tmp_path: Path) -> Path:
     for program in ("chronyd", "chronyc", "systemctl"):
         (tmp_path / "bin" / program).write_text(SOURCES if program == "chronyc" else FAKE)
         (tmp_path / "bin" / program).chmod(0o755)
+    (tmp_path / "bin/getent").write_text('#!/bin/sh\n[ "$2" = ntp.example.org ]\n')
+    (tmp_path / "bin/getent").chmod(0o755)
     (tmp_path / "chrony").mkdir()
     (tmp_path / "chrony/chrony.conf").write_text(f"pool debian iburst\nsourcedir {tmp_path}/chrony/sources.d\n")
     return tmp_path
@@ -81,6 +83,13 @@ def test_a_chrony_that_has_not_read_the_servers_is_no_success(host: Path) -> Non
     assert done.returncode == 1
     assert "chrony does not use 192.0.2.1" in done.stderr
     assert "run as root:\n       systemctl restart chrony\n" in done.stderr
+
+
+def test_a_server_name_that_does_not_resolve_gets_a_warning(host: Path) -> None:
+    done = follow(host, "ntp.exmaple.org", "ntp.example.org", "192.0.2.1", "2001:db8::1")
+    assert done.returncode == 0  # the name server may be down, which must not block a rollout
+    assert done.stderr.count("warning: ") == 1
+    assert "cannot resolve the time server ntp.exmaple.org" in done.stderr
 
 
 def test_a_chrony_that_would_not_start_with_sourcedir_gets_other_advice(host: Path) -> None:
