@@ -55,4 +55,4 @@ def test_the_directory_of_the_new_database_is_synced_after_a_defragmentation(tmp
 def test_a_defragmentation_that_does_not_reach_the_disk_is_no_success(tmp_path):
     done = defragment(Place(tmp_path), "echo 'Input/output error' >&2; exit 1")
     assert done.returncode == 66
-    assert done.stderr.startswith("the new database may not be on the disk yet: Input/output error. Check the disk")
+    assert done.stderr.startswith("the new database may not be on the disk yet: Input/output error.\nCheck the disk")

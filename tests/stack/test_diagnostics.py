@@ -14,6 +14,7 @@ from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc
 
 from etcd_cluster.advice.actions import AGAIN
 from etcd_cluster.advice.faults import Fault
+from etcd_cluster.advice.fixes import fix_text
 from etcd_cluster.cli.shared import failures
 from etcd_cluster.cli.shared.ending import CommandRun
 from etcd_cluster.common.invocation import TYPED_COMMAND
@@ -66,7 +67,7 @@ def test_advice_names_the_command_that_the_person_has_typed(run: PulumiRun, comm
     context = copy_context()
     context.run(TYPED_COMMAND.set, lambda: run.typed_command)
     assert context.run(str, AGAIN) == f"run {command} again"
-    assert context.run(str, Fault("upload_damaged", {"path": "/a"})).endswith(f"Run {command} again")
+    assert context.run(fix_text, Fault("upload_damaged", {"path": "/a"}).fix("m1")) == f"Run {command} again."
 
 
 def test_without_pulumi_a_warning_is_only_printed() -> None:
