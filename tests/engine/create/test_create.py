@@ -109,8 +109,9 @@ def test_the_group_etcd_can_read_only_the_key_of_the_tools(cluster: Stack, machi
 def test_the_peer_port_rejects_a_client_certificate(cluster: Stack, machines: Machines) -> None:  # noqa: ARG001
     address = machines.machines[0]["address"]
     client = "--cert /opt/etcd/ssl/tools.crt --key /opt/etcd/ssl/tools.key"  # signed by the client authority
-    done = machines.attempt("m2", f"curl -sS -k -m 10 {client} https://{address}:2380/members")
-    assert done.returncode in {16, 35, 56}, done.stderr  # the client can connect, but the TLS handshake fails
+    # With TLS 1.3, the rejection arrives after the client's handshake, so curl's exit code depends on timing.
+    done = machines.attempt("m2", f"curl -sS -k -m 10 --tls-max 1.2 {client} https://{address}:2380/members")
+    assert done.returncode == 35, done.stderr  # the client can connect, but the TLS handshake fails
     journal = machines.run("m1", "journalctl -u etcd --no-pager -o cat | grep 'rejected connection on peer endpoint'")
     assert "certificate signed by unknown authority" in journal
 
