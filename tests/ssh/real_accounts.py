@@ -84,7 +84,7 @@ class RealCluster:
             patch.object(client_hosts, "RECORDS", "/HOST/records"),
         ):
             seen = asyncio.run(reconcile.follow_plan(plan, desired, self, done, reads_accounts=True))
-        self.keys["delivered"] = client_hosts.delivered_hosts(seen.client_hosts, desired)
+        self.keys["delivered"] = client_hosts.delivered_hosts(seen.known_client_hosts, desired)
         return [step.action for step in done]
 
     def as_root(self, *lines: str) -> None:
