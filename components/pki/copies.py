@@ -33,24 +33,7 @@ def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[
         partial(in_use_after_run, spec, memory.last, pki.rotation, behind=behind)
     )
     memory.outputs[COPIES_OUTPUT] = in_use.apply(copies_output)
-    if removed := removed_copies(spec, memory.last, pki.rotation):
-        memory.outputs["removed_copies"] = removed
     return in_use.apply(_first_expiry)
-
-
-def removed_copies(
-    spec: ClusterSpec, last: LastRun, phase: Rotation
-) -> dict[str, Mapping[str, str]]:
-    """Return when the copies of removed clients expire, while members trust their CA.
-
-    A client that returns gets a new certificate, but its old copies keep working until they expire.
-    """
-    trusted = set(map(str, phase.trust("client").trusted))
-    return {
-        client: ends
-        for client, ends in {**last.removed_copies, **last.client_copies}.items()
-        if client not in spec.certificates.client_names and not trusted.isdisjoint(ends)
-    }
 
 
 def expiries_behind(spec: ClusterSpec, memory: Memory) -> dict[str, datetime]:
@@ -115,7 +98,7 @@ def _as_texts(ends: ExpiryByGeneration) -> dict[str, str]:
 
 
 def _in_use_before(last: LastRun, client: str) -> ExpiryByGeneration:
-    if ends := last.client_copies.get(client) or last.removed_copies.get(client):
+    if ends := last.client_copies.get(client) or last.removed_clients.get(client):
         return {int(generation): datetime.fromisoformat(end) for generation, end in ends.items()}
     # Stacks of earlier versions have recorded only the certificate of their last run.
     end = last.certificates.get(f"client-{client}")

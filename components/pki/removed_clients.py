@@ -1,6 +1,7 @@
-"""Warns if a client gets the name of a removed one, whose private key may have been stolen.
+"""Remembers the certificates of removed clients, which stay valid while members trust their CA.
 
-etcd identifies a client by name, so the old key would get the permissions of the new client.
+etcd identifies a client by name. If the name returns, the old copies work again until they expire,
+and a stolen private key gets the permissions of the new client.
 """
 
 from etcd_cluster.components.engine import messages
@@ -12,12 +13,11 @@ from etcd_cluster.state.authorities import Rotation
 def record_removed_clients(spec: ClusterSpec, memory: Memory, phase: Rotation) -> None:
     """Store the removed clients whose certificates members still accept. Warn if one returns."""
     last = memory.last
-    generations = {name: max(map(int, ends)) for name, ends in last.client_copies.items()}
-    oldest = phase.trust("client").trusted[0]
+    trusted = set(map(str, phase.trust("client").trusted))
     valid = {
-        name: generation
-        for name, generation in {**last.removed_clients, **generations}.items()
-        if generation >= oldest
+        name: ends
+        for name, ends in {**last.removed_clients, **last.client_copies}.items()
+        if not trusted.isdisjoint(ends)
     }
     configured = set(spec.certificates.client_names)
     if removed := {name: valid[name] for name in sorted(valid.keys() - configured)}:

@@ -155,10 +155,8 @@ class LastRun:
     authorities: Mapping[str, Any] = field(default_factory=dict)  # a `Rotation`
     # When each client's certificates expire, by the generation of their CA.
     client_copies: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-    # The CA generation of the last certificate of each removed client, while members trust it.
-    removed_clients: Mapping[str, int] = field(default_factory=dict)
     # The entries that `client_copies` had for removed clients, while members trust their CA.
-    removed_copies: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    removed_clients: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     certificates: Mapping[str, str] = field(default_factory=dict)  # only before 0.3.0
 
     @classmethod

@@ -7,12 +7,13 @@ import pytest
 
 from etcd_cluster.advice.actions import UP
 from etcd_cluster.components.pki import copies
+from etcd_cluster.components.pki.removed_clients import record_removed_clients
 from etcd_cluster.components.remote.shell_input import readable_input
 from etcd_cluster.config.parse import parse
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.client_copies import COPIES_OUTPUT, expiry_warnings
 from etcd_cluster.state.recorded import LastRun
-from tests.components.stacks import RELEASE, existing
+from tests.components.stacks import RELEASE, existing, memory
 from tests.helpers.desired_states import desired, with_last_run
 from tests.helpers.program import run
 
@@ -26,10 +27,10 @@ def up(last: dict[str, Any], end: str, phase: Rotation | None = None, **certific
     spec = parse(CONFIG | {"certificates": certificates})
     current = dict.fromkeys(spec.certificates.client_names, end)
     last_run, phase = LastRun.parse(last), phase or Rotation()
-    return {
-        COPIES_OUTPUT: copies.copies_output(copies.in_use_after_run(spec, last_run, phase, current)),
-        "removed_copies": copies.removed_copies(spec, last_run, phase),
-    }
+    recorded = memory(last)
+    record_removed_clients(spec, recorded, phase)
+    in_use = copies.in_use_after_run(spec, last_run, phase, current)
+    return {COPIES_OUTPUT: copies.copies_output(in_use), **recorded.outputs}
 
 
 def test_every_run_warns_until_the_copies_are_confirmed(capsys: pytest.CaptureFixture[str]) -> None:
@@ -69,10 +70,10 @@ def test_copies_still_count_if_their_client_was_removed_and_returns(capsys: pyte
     for _ in range(2):  # this list replaces the default, which has apiserver
         last = up(last, FIRST, clients=["calico"])
     assert "apiserver" not in last[COPIES_OUTPUT]
-    assert up(last, SECOND, Rotation(generation=2), clients=["calico"])["removed_copies"] == {}
+    assert "removed_clients" not in up(last, SECOND, Rotation(generation=2), clients=["calico"])
     assert not capsys.readouterr().err
     last = up(last, SECOND)
-    assert (last[COPIES_OUTPUT]["apiserver"], "apiserver" in last["removed_copies"]) == ({"1": FIRST}, False)
+    assert (last[COPIES_OUTPUT]["apiserver"], "apiserver" in last["removed_clients"]) == ({"1": FIRST}, False)
     assert "copies of the previous one are valid only until 2026-01-01" in capsys.readouterr().err
 
 
@@ -80,7 +81,7 @@ def test_copies_still_count_if_their_client_was_removed_and_returns(capsys: pyte
 def test_a_run_records_the_copies_of_a_removed_client() -> None:
     ends = {"calico": {"1": FIRST}}
     program = run(CONFIG, {"pulumi:pulumi:readStackOutputs": {"outputs": {COPIES_OUTPUT: ends}}})
-    assert [one.outputs["removed_copies"] for one in program.values() if COPIES_OUTPUT in one.outputs] == [ends]
+    assert [one.outputs["removed_clients"] for one in program.values() if COPIES_OUTPUT in one.outputs] == [ends]
 
 
 @pytest.mark.slow

@@ -27,6 +27,6 @@ def test_a_return_to_a_name_is_a_warning_until_a_rotation(
     last = LastRun()
     for client in ("stolen", "new", "new"):
         last = run_with(client, last, Rotation())
-    assert (last.removed_clients, warned) == ({"stolen": 1}, [])
+    assert (last.removed_clients, warned) == ({"stolen": {"1": ""}}, [])
     run_with("stolen", last, Rotation(generation=generation))
     assert sum("an earlier client had this name: stolen" in text for text in warned) == warnings
