@@ -40,8 +40,13 @@ async def _is_replaced(name: str, guarded: str, late: LateSpec, memory: Memory) 
 
 
 async def replaced_machines(late: LateSpec, memory: Memory) -> set[str]:
-    """Return the members whose machines this run replaces, or may replace with `--replace`."""
+    """Return the members whose machines this run replaces, or may replace with `--replace`.
+
+    The result is empty unless the cluster exists and the program creates at least one machine.
+    """
     members = late.spec.members
+    if not memory.is_bootstrapped or not any(map(is_new_machine, members.values())):
+        return set()
     guarded = {name: one for name in members if (one := guarded_machine(name, memory))}
     replaced = {name for name in guarded if await _is_replaced(name, guarded[name], late, memory)}
     if REPLACE_OPTIONS & current_run().words:
@@ -54,8 +59,6 @@ async def refuse_unreadable_state(late: LateSpec, memory: Memory) -> None:
 
     They cannot if the passphrase was typed. `guard` would fail only after the member has left.
     """
-    if not memory.is_bootstrapped or not any(map(is_new_machine, late.spec.members.values())):
-        return
     if await replaced_machines(late, memory):
         try:
             await asyncio.to_thread(export.read_resources, own_name())

@@ -27,8 +27,6 @@ async def _refuse_blocked_run(allowed: int, late: LateSpec, memory: Memory) -> N
     """Raise RunError if the commands that wait for members could occupy all of `--parallel`."""
     members = late.spec.members
     in_turn = {name for name, member in members.items() if is_new_machine(member)}
-    if not in_turn or not memory.is_bootstrapped:
-        return
     replaced = await replaced_machines(late, memory)
     added = {name for name in members if not guarded_machine(name, memory)}
     waiting = bool(replaced & in_turn) + len((replaced - in_turn) | added)
