@@ -65,7 +65,7 @@ def refuse_expelled(
     keep_voter = fix_option(
         *set_aside(expelled, DATA, IDENTITY),
         UP,
-        when=f"you removed {others} on purpose, or want to keep the data of {voter}",
+        when=f"you or a run removed {others}, or you want to keep the data of {voter}",
         note=f"The writes that only {others} received are lost.",
         loses_data=True,
     )
@@ -79,7 +79,8 @@ def refuse_expelled(
     )
     is_majority = len(expelled) >= quorum_of(len(desired.members))
     return refusal(
-        f"{voter} is the only voter left, as after a start with force-new-cluster. The data of "
-        f"{others} may contain writes that {voter} lacks, and a join would discard them.",
+        f"{voter} is the only voter left, as after an unfinished removal or a start with "
+        f"force-new-cluster. After such a start, the data of {others} may contain writes that "
+        f"{voter} lacks, and a join would discard them.",
         *((keep_voter, keep_others) if is_majority else (keep_voter,)),
     )

@@ -90,7 +90,7 @@ def test_the_user_chooses_the_data_after_the_others_were_expelled(
 
     data = {name: machines.run(name, "ls /opt/etcd/data") for name in NAMES}
     refused = cluster.failed_up()
-    assert "The data of m2, m3 may contain writes that m1 lacks" in one_line(refused)
+    assert "the data of m2, m3 may contain writes that m1 lacks" in one_line(refused)
     assert {name: machines.run(name, "ls /opt/etcd/data") for name in NAMES} == data
 
     follow_on_hosts(cluster, machines, option)
