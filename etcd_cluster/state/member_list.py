@@ -133,6 +133,17 @@ def has_lost_data(observation: Observation, host: ObservedHost, entry: Entry) ->
     return not host.data or host.initial is None
 
 
+def running_without_data(observation: Observation, desired: Desired) -> list[str]:
+    """Return the listed members whose etcd answers although their data is missing on disk."""
+    return [
+        name
+        for name in desired.names
+        if name in observation.reached and observation[name].status
+        if (entry := listed_entry(observation, desired, name))
+        and has_lost_data(observation, observation[name], entry)
+    ]
+
+
 def has_new_cluster_id(host: ObservedHost) -> bool:
     """Return whether the member's cluster ID differs from the recorded one, as after a restore."""
     if host.identity is None or host.status is None:

@@ -15,7 +15,10 @@ from etcd_cluster.state.alarms import reported_alarms
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.finding import ClusterFinding
 from etcd_cluster.state.health import health_issues
-from etcd_cluster.state.member_list import has_lost_data, listed_entry, without_members
+from etcd_cluster.state.member_list import (
+    running_without_data,
+    without_members,
+)
 from etcd_cluster.state.observed import Observation
 
 EXIT_NEEDS_ATTENTION = 4  # the exit code
@@ -128,8 +131,6 @@ def _issues_by_member(observation: Observation, desired: Desired) -> dict[str, H
     others = without_members(observation, desired, frozenset(voters.names))
     issues = [*health_issues(observation, voters), *health_issues(observation, others)]
     by_member = {issue.member: issue for issue in issues}
-    for name in observation.reached.keys() & others.names:
-        entry = listed_entry(observation, desired, name)
-        if entry and has_lost_data(observation, observation[name], entry):
-            by_member.setdefault(name, HealthIssue(member=name, words=RUNS_WITHOUT_DATA))
+    for name in running_without_data(observation, others):
+        by_member.setdefault(name, HealthIssue(member=name, words=RUNS_WITHOUT_DATA))
     return by_member

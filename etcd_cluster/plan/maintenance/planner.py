@@ -18,7 +18,7 @@ from etcd_cluster.plan.links import unless_links_block
 from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.maintenance.steps import Compact, Defragment, Reboot, SaveSnapshot, TryWrite
 from etcd_cluster.plan.planner import refuse_any_change, refuse_foreign
-from etcd_cluster.plan.questions import names_of, unhealthy_members
+from etcd_cluster.plan.questions import unhealthy_members
 from etcd_cluster.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.plan.rollout.rollout import plan_leader_move, restart_order
 from etcd_cluster.plan.steps import DisarmAlarms, Plan, Refusal, Step
@@ -26,7 +26,7 @@ from etcd_cluster.plan.unreachable import can_skip_unreachable, has_spare_member
 from etcd_cluster.state.alarms import cluster_alarms, ended_alarms, without_quota
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import health_issues, repair_action
-from etcd_cluster.state.member_list import without_unreachable
+from etcd_cluster.state.member_list import running_without_data, without_unreachable
 from etcd_cluster.state.observed import Observation
 
 
@@ -146,7 +146,7 @@ def _refuse_unhealthy(
         issue for issue in health_issues(observation, desired) if issue.member not in tolerated
     ]
     if not issues:
-        return _refuse_missing_data(observation)
+        return _refuse_missing_data(observation, desired)
     has_fix = any(issue.fix for issue in issues)
     return refusals.refusal(
         "not all members are healthy, and this command would interrupt one more.",
@@ -156,11 +156,9 @@ def _refuse_unhealthy(
     )
 
 
-def _refuse_missing_data(observation: Observation) -> Refusal | None:
+def _refuse_missing_data(observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a member runs without data on its disk. It passes the health check."""
-    names = names_of(
-        host for host in observation.hosts if host.status and not (host.data or host.has_other_etcd)
-    )
+    names = running_without_data(observation, desired)
     if not names:
         return None
     return refusals.refusal(
