@@ -10,7 +10,7 @@ from tests.engine.conftest import VERSION, Machines, lab, made
 from tests.engine.helpers import adoption_clusters as former
 from tests.engine.helpers.members import voters
 from tests.engine.helpers.releases import release
-from tests.engine.helpers.stack import PROJECT, Stack
+from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
 from tests.helpers.wrapping import one_line
 
 pytestmark = [pytest.mark.soak, pytest.mark.usefixtures("the_lab")]
@@ -123,8 +123,11 @@ def sign_and_go_back(machines: Machines, stack: Stack) -> None:
     stack.configure({"adopted_certificates": "replace", "limits": {"quiet": "4s"}})
     assert "the check passed" in stack.up()
     assert "phase 'sign'" in stack.up()
+    kill_up_at(stack, "s  restart m")  # the first member is in the phase 'done', and rejects the former certificates
     stack.configure({"adopted_certificates": "keep"})
+    assert "all members first return to this phase" in one_line(stack.up())
     stack.up()
+    assert voters(machines) == ALL
     former.former_etcdctl(machines, "endpoint health")
     stack.configure(revoked)
     assert "phase 'sign'" in stack.up()

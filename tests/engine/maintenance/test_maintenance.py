@@ -81,6 +81,18 @@ def test_a_member_continues_if_its_host_refuses_to_reboot(cluster, machines):
     machines.run("m2", "systemctl unmask --runtime reboot.target; etcdctl --command-timeout=60s endpoint health")
 
 
+def test_no_member_is_interrupted_while_one_runs_without_its_data(cluster, machines):
+    machines.run("m2", "mv /opt/etcd/data/member /opt/etcd/data/elsewhere")
+    before = processes(machines, *NAMES)
+    for command in ("reboot", "defrag", "free-space"):
+        refused = cluster.attempt_operation(command)
+        assert (refused.returncode, "the data of m2 is missing on disk" in refused.stderr) == (3, True), refused
+    assert processes(machines, *NAMES) == before
+    machines.run("m2", "rm -r /opt/etcd/data/elsewhere")
+    cluster.up()
+    cluster.operation("defrag")
+
+
 def test_a_higher_quota_for_a_full_database_does_not_pause(cluster, machines):
     assert "space exceeded" in machines.run("m1", f"for _ in $(seq 40); do {PUT} 2>&1 || break; done")
     cluster.configure({"settings": SETTINGS | {"quota": "128MiB"}, "pause_after": 1})
