@@ -23,6 +23,7 @@ NO_PEER = '{"level":"warn","msg":"prober detected unhealthy status","error":"con
 def observed(world: World, name: str, stores: list[str]) -> str:
     machine = world.machines[name]
     restore, is_mounted = machine.restore, machine.disk == "mounted"
+    has_data = machine.data and not machine.is_unlinked
     had_data = restore.saved is not None and restore.saved.data is not None
     missing = [f"/opt/etcd/{store}" for store in stores if store not in machine.installed]
     values = {
@@ -51,7 +52,7 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "beside": "there" if restore.beside and is_mounted else "",
         "files": machine.files,
         "peers": machine.files,
-        "data": "there" if (machine.data if is_mounted else machine.identity) else "",
+        "data": "there" if (has_data if is_mounted else machine.identity) else "",
         "unmounted": "/opt/etcd/data" if not is_mounted else "",
         "disk": f"{100 * GIB} {0 if machine.full else 50 * GIB} 1000000 900000",
         "snapshot_room": str(50 * GIB),

@@ -31,6 +31,7 @@ def state_of(world: World) -> int:
                 machine.has_user,
                 machine.wrong_owner,
                 machine.is_forced,
+                machine.is_unlinked,
                 bool(machine.installed),
             ),
             *(data_of(machine.data), bool(machine.identity), '"new"' in machine.initial, machine.files),

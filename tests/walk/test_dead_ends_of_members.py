@@ -11,6 +11,7 @@ from tests.walk.histories import (
     cluster,
     configure,
     damage_data,
+    delete_data,
     fill_database,
     killed_when,
     lose_host,
@@ -190,3 +191,13 @@ def test_the_advice_leads_out_when_a_host_is_lost_during_a_downgrade(later, earl
     world = killed_when(has_come_so_far, world)
     lose_host(world, lost)
     assert_leads_out(world)
+
+
+def test_a_stopped_member_is_rebuilt_before_one_that_still_runs_without_its_data() -> None:
+    """etcd refuses to remove the running member, because the quorum needs it."""
+    world = cluster()
+    world.machines["m1"].is_unlinked = True
+    delete_data(world, "m2")
+    settle(world)
+    assert command(world, *UP).code == 0
+    assert world.serving == ["m1", "m2", "m3"]

@@ -68,6 +68,7 @@ class Machine:
     installed: frozenset[str] = frozenset()  # releases, settings and credentials
     backups: bool = False  # it has the programs for backups
     data: Data | None = None
+    is_unlinked: bool = False  # the data were deleted on disk, and only the process still has them
     archived: tuple[Data, ...] = ()
     identity: str = ""
     initial: str = ""
@@ -119,6 +120,8 @@ class Machine:
     def stop(self) -> None:
         self.started, self.running, self.opened, self.error = False, None, False, ""
         self.frozen, self.stops = False, self.stops + 1
+        if self.is_unlinked:
+            self.data, self.is_unlinked = None, False
 
     def freeze(self) -> None:
         self.frozen, self.opened = self.frozen or self.opened, False

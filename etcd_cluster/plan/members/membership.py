@@ -57,9 +57,14 @@ def plan_joins(
 def _join_order(observation: Observation, desired: Desired, names: tuple[str, ...]) -> list[str]:
     """Return `names` in join order, preceded by members that etcd already lists, learners first."""
     entries = {name: listed_entry(observation, desired, name) for name in observation.reached}
-    # etcd allows one learner at a time.
-    ranked = sorted((not entry.learner, name) for name, entry in entries.items() if entry)
-    added = [name for _, name in ranked]
+    # etcd allows one learner at a time. Stopped voters are next: until they have rejoined, the
+    # quorum may need a voter that still runs without its data.
+    ranked = sorted(
+        (not entry.learner, observation[name].status is not None, name)
+        for name, entry in entries.items()
+        if entry
+    )
+    added = [name for *_, name in ranked]
     # Pulumi may still be installing on the host of another member.
     # That member joins with its own command.
     ready = [name for name in added if name in names or not observation[name].missing]

@@ -82,14 +82,16 @@ def test_a_member_continues_if_its_host_refuses_to_reboot(cluster, machines):
 
 
 def test_no_member_is_interrupted_while_one_runs_without_its_data(cluster, machines):
-    machines.run("m2", "mv /opt/etcd/data/member /opt/etcd/data/elsewhere")
+    delete = "rm /opt/etcd/data/member/wal/*.wal"  # without the directory, etcd would exit within 30 s
+    machines.run("m2", delete)
     before = processes(machines, *NAMES)
     for command in ("reboot", "defrag", "free-space"):
         refused = cluster.attempt_operation(command)
         assert (refused.returncode, "the data of m2 is missing on disk" in refused.stderr) == (3, True), refused
     assert processes(machines, *NAMES) == before
-    machines.run("m2", "rm -r /opt/etcd/data/elsewhere")
-    cluster.up()
+    machines.run("m3", f"systemctl stop etcd && {delete}")
+    repaired = cluster.up()
+    assert repaired.index("s  promote m3") < repaired.index("s  remove m2")
     cluster.operation("defrag")
 
 
