@@ -34,4 +34,4 @@ def check_layout(text: str) -> None:
                 f"words after a command: {line}\n{text}"
             )
         elif not line.startswith(" "):
-            assert not line.startswith((".", ",")), f"punctuation after a command: {line}\n{text}"
+            assert not re.match(r"[.,]( |$)", line), f"punctuation after a command: {line}\n{text}"

@@ -30,6 +30,9 @@ WEIGHTS: dict[events.Event, int] = {
     events.the_state_is_lost: 0,
     events.a_wrong_host_key_is_written: 4,
     events.certificates_of_members_are_renewed: 4,
+    events.data_are_deleted_while_etcd_runs: 3,
+    events.the_end_of_an_adoption_is_killed_and_reverted: 2,
+    events.a_revocation_is_killed_while_a_client_is_broken: 2,
 }
 REPAIRED = 0.05
 NO_LAW = "no law, but an error"

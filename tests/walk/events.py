@@ -277,6 +277,38 @@ def certificates_of_members_are_renewed(world: World, random: Random) -> None:
     _change(world, random, renewals=world.configuration.renewals + 1)
 
 
+def data_are_deleted_while_etcd_runs(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    if not machine.opened:
+        return None
+    machine.is_unlinked = True
+    return f"the data of {name} are deleted, but etcd continues with its open files"
+
+
+def the_end_of_an_adoption_is_killed_and_reverted(world: World, random: Random) -> None:
+    """From the phase `sign`, start to finish the adoption or to go back, and then do the opposite."""
+    if not world.stack.completed.adopted:
+        a_new_stack_adopts_the_cluster(world, random)
+    world.configuration = world.configuration._replace(replace=True)
+    world.history.append("the configuration gets replace=True")
+    for _ in range(3):
+        if world.stack.completed.phase != "sign":
+            command(world, *UP)
+    finishes = random.choice([True, False])
+    _change(world, random, may_wait=1, replace=finishes)
+    command(world, *UP, killed_after=random.randrange(6 * len(world.configuration.members)))
+    _change(world, random, replace=not finishes)
+
+
+def a_revocation_is_killed_while_a_client_is_broken(world: World, random: Random) -> None:
+    completed = world.stack.completed
+    if world.stack.rollout and not completed.adopted:
+        world.history.append(a_client_breaks(world, random))
+        _change(world, random, may_wait=1, generation=completed.generation + (completed.phase == "done"), revoke=True)
+        command(world, *UP, killed_after=random.randrange(12 * len(world.configuration.members)))
+        command(world, *UP)
+
+
 # users
 
 
@@ -576,6 +608,7 @@ def on_vms(weights: dict[Event, int]) -> dict[Event, int]:
         a_wrong_host_key_is_written,
         a_disk_is_not_mounted,
         the_state_is_lost,
+        the_end_of_an_adoption_is_killed_and_reverted,
         *ADOPTION_EVENTS,
     )
     own = {the_image_changes: 4, the_vms_are_resized: 5, a_vm_is_deleted_with_its_volumes: 4, pulumi_refresh: 2}

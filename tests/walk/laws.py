@@ -48,6 +48,7 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
         no_client_is_locked_out,
         a_content_status_means_ready_api_servers,
         a_revoked_ca_stays_revoked,
+        no_client_gets_revoked_files_back,
         destructive_advice_needs_proof,
     ):
         for words in law(before, after, outcome):
@@ -284,6 +285,16 @@ def a_revoked_ca_stays_revoked(before: World, after: World, outcome: "Outcome") 
         has_ended = old and new and "-revoked" in old.credentials and "-revoked" not in new.credentials
         if has_ended and before.machines[name].certificates[1][0] in after.machines[name].certificates[1]:
             yield f"law 3: {name} trusts a revoked CA again"
+
+
+def no_client_gets_revoked_files_back(before: World, after: World, _: "Outcome") -> Iterator[str]:
+    """A rollback to these files would keep the client locked out after it is repaired."""
+    begun = after.stack.begun
+    newest = f"g{begun.generation} "
+    for name, node in after.nodes.items() if begun.revoked else ():
+        had_newest = newest in before.nodes[name].files.get("client.crt", "")
+        if had_newest and newest not in node.files.get("client.crt", newest):
+            yield f"law 3: the client on {name} has got its revoked certificate back"
 
 
 def no_endless_wait(_: World, __: World, outcome: "Outcome") -> Iterator[str]:

@@ -33,6 +33,11 @@ async def nothing(*_: object) -> None:
     """Stand in for an asynchronous check."""
 
 
+def revoked_in_this_run(change) -> str:
+    """Stand in for a client update that ignores the host's record of an interrupted one."""
+    return "revoked" if change.desired.revokes_clients and "ca.crt" in change.step.files else ""
+
+
 CASES = {
     "the user etcd does not get its files back": Case(
         events.the_user_is_deleted,
@@ -129,6 +134,25 @@ CASES = {
         0,
         {"plan.maintenance.planner.refuse_forced_cluster": lambda _: None},
         "law 3: the command has started etcd with force-new-cluster",
+    ),
+    "a host is rebooted while only its process has the data": Case(
+        partial(typed_after, events.data_are_deleted_while_etcd_runs, "reboot"),
+        2,
+        {"plan.maintenance.planner.running_without_data": lambda *_: []},
+        "law 3: the only copy",
+    ),
+    "a reverted adoption skips the phase 'sign'": Case(
+        events.the_end_of_an_adoption_is_killed_and_reverted,
+        0,
+        {"plan.adoption.phases._must_sign_again": lambda *_, **__: False},
+        "law 4: a dead end",
+    ),
+    "the rollback of an interrupted update restores revoked files": Case(
+        events.a_revocation_is_killed_while_a_client_is_broken,
+        5,
+        {"apply.client_hosts.update._ClientChange._unusable": property(revoked_in_this_run)},
+        "law 3: the client on db1 has got its revoked certificate back",
+        CLIENT_HOSTS,
     ),
     "a renamed API server keeps its connections": Case(
         events.the_clients_are_renamed,
