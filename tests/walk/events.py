@@ -10,6 +10,7 @@ from random import Random
 from etcd_cluster.cli.shared.catalog import load_command
 from tests.walk.accounts import change_users
 from tests.walk.commands import UP, command
+from tests.walk.connections import user_of
 from tests.walk.laws import DESTROY
 from tests.walk.scripts import back_up
 from tests.walk.stack import GIB, NAMES, Declared, Stack
@@ -332,7 +333,8 @@ def authentication_is_switched_by_hand(world: World, random: Random) -> str | No
 
 
 def enable_by_hand(world: World, name: str) -> None:
-    for user in ("root", CLIENT, "stranger"):
+    """Enable authentication with a user for every client, but none for the tools on the members."""
+    for user in ("root", CLIENT, "stranger", *sorted({*map(user_of, world.nodes.values())} - {""})):
         if user not in world.machines[name].data.users.roles_of:
             change_users(world, name, f"user add --interactive=false {user}", password="theirs")
         change_users(world, name, f"user grant-role {user} root")
