@@ -15,10 +15,7 @@ from etcd_cluster.state.alarms import reported_alarms
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.finding import ClusterFinding
 from etcd_cluster.state.health import health_issues
-from etcd_cluster.state.member_list import (
-    running_without_data,
-    without_members,
-)
+from etcd_cluster.state.member_list import running_without_data, without_members
 from etcd_cluster.state.observed import Observation
 
 EXIT_NEEDS_ATTENTION = 4  # the exit code
