@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        python: ["3.11", "3.14"] # the oldest that is supported, and the newest
+        python: ["3.11", "3.15"] # the oldest that is supported, and the newest
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -30,9 +30,9 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.14"
+          python-version: "3.15"
       - name: Build the manual as a site
-        run: make docs PYTHON=python3.14
+        run: make docs PYTHON=python3.15
       - uses: actions/upload-artifact@v4
         with:
           name: manual
