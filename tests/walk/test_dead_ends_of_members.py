@@ -193,7 +193,7 @@ def test_the_advice_leads_out_when_a_host_is_lost_during_a_downgrade(later, earl
     assert_leads_out(world)
 
 
-def test_a_stopped_member_is_rebuilt_before_one_that_still_runs_without_its_data() -> None:
+def test_a_stopped_member_is_removed_before_one_that_still_runs_without_its_data() -> None:
     """etcd refuses to remove the running member, because the quorum needs it."""
     world = cluster()
     world.machines["m1"].is_unlinked = True

@@ -57,7 +57,7 @@ def plan_joins(
 def _join_order(observation: Observation, desired: Desired, names: tuple[str, ...]) -> list[str]:
     """Return `names` in join order, preceded by members that etcd already lists, learners first."""
     entries = {name: listed_entry(observation, desired, name) for name in observation.reached}
-    # etcd allows one learner at a time. Stopped voters are next: until they have rejoined, the
+    # etcd allows one learner at a time. Stopped voters are next: until they are removed, the
     # quorum may need a voter that still runs without its data.
     ranked = sorted(
         (not entry.learner, observation[name].status is not None, name)

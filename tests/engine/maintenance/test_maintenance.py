@@ -91,7 +91,8 @@ def test_no_member_is_interrupted_while_one_runs_without_its_data(cluster, machi
     assert processes(machines, *NAMES) == before
     machines.run("m3", f"systemctl stop etcd && {delete}")
     repaired = cluster.up()
-    assert repaired.index("s  promote m3") < repaired.index("s  remove m2")
+    assert repaired.index("s  remove m3") < repaired.index("s  remove m2"), "the quorum needs m2 while m3 is listed"
+    assert voters(machines) == [*NAMES]
     cluster.operation("defrag")
 
 
