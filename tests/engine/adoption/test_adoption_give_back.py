@@ -123,7 +123,7 @@ def sign_and_go_back(machines: Machines, stack: Stack) -> None:
     stack.configure({"adopted_certificates": "replace", "limits": {"quiet": "4s"}})
     assert "the check passed" in stack.up()
     assert "phase 'sign'" in stack.up()
-    kill_up_at(stack, "s  restart m")  # the first member is in the phase 'done', and rejects the former certificates
+    kill_up_at(stack, "s  restart m")  # as the first restart of the phase 'done' begins
     stack.configure({"adopted_certificates": "keep"})
     assert "all members first return to this phase" in one_line(stack.up())
     stack.up()
