@@ -374,8 +374,11 @@ def test_authentication_is_enabled_once_while_a_host_is_down(scripts: list) -> N
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("keys", [{"suffix": "-b"}, {"networks": WRONG_NETWORKS}, {"generation": 2, "revoke": True}])
-def test_a_change_for_clients_that_is_killed_anywhere_is_finished(keys: dict) -> None:
+@pytest.mark.parametrize(
+    ("keys", "kill_points"),
+    [({"suffix": "-b"}, 22), ({"networks": WRONG_NETWORKS}, 6), ({"generation": 2, "revoke": True}, 28)],
+)
+def test_a_change_for_clients_that_is_killed_anywhere_is_finished(keys: dict, kill_points: int) -> None:
     first = with_users()
     configure(first, **keys)
     for changes in range(0, 99, KILL_STEP):
@@ -383,7 +386,7 @@ def test_a_change_for_clients_that_is_killed_anywhere_is_finished(keys: dict) ->
         if command(world, *UP, killed_after=changes).code != KILLED:
             break
         assert_leads_out(world)
-    assert changes > 6
+    assert kill_points <= changes < kill_points + KILL_STEP
 
 
 @pytest.mark.parametrize("is_interrupted", [False, True])
