@@ -138,5 +138,5 @@ def test_up_repairs_a_member_whose_host_is_too_slow_for_the_preview(cluster, mac
     finally:
         machines.run("m2", "rm /usr/local/bin/df")
     assert "not checked" not in printed
-    assert "m2: it has not answered within 10 s" in printed
+    assert "m2: the SSH login worked, but 'observe' did not end within 10 s" in printed
     assert voters(machines) == [*NAMES]
