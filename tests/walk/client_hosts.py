@@ -108,6 +108,7 @@ class ClientShell:
     world: World
     name: str
     script: Script
+    unreachable: set[str]  # the hosts that this run cannot log in to
 
     @property
     def host(self) -> str:
@@ -208,8 +209,7 @@ class ClientShell:
 
     def _cluster_that_lists(self, member: str) -> Cluster | None:
         """No run can know that an unreachable voter has lost its data."""
-        machine, declared = self.world.machines[member], self.world.configuration.member(member)
-        if machine.power == "on" and (declared is None or declared.key == machine.key):
+        if self.world.machines[member].power == "on" and member not in self.unreachable:
             return None
         return next((one for one in self.world.clusters.values() if one.leader and member in one.entries), None)
 

@@ -82,8 +82,10 @@ class Connections:
             raise error
         if script.name not in READING | client_hosts.READING or self._run.is_killed:
             self._run.change()
-        shell = client_hosts.ClientShell if client_hosts.host_of(name) else Shell
-        return shell(self._run.world, name, script).run()
+        if client_hosts.host_of(name):
+            unreachable = set(filter(self.obstacle, self.names))
+            return client_hosts.ClientShell(self._run.world, name, script, unreachable).run()
+        return Shell(self._run.world, name, script).run()
 
     async def open_session(self, name: str, script: Script) -> Session:
         return Session(await self.run(name, script))

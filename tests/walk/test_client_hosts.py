@@ -10,6 +10,7 @@ from tests.helpers.bounds import KILL_STEP, walk_seeds
 from tests.walk.client_histories import ALL, processes, status_of, steps, up, with_clients
 from tests.walk.client_hosts import MANIFEST, endpoints, kubeadm_config, members_in, url, working, write_kubeadm_config
 from tests.walk.commands import KILLED, STATUS, UP, command
+from tests.walk.etcd import settle
 from tests.walk.events import CLIENT_EVENTS, EVENTS, lose_state
 from tests.walk.histories import (
     add_m4,
@@ -478,4 +479,15 @@ def test_a_node_with_a_copy_of_its_manifest_gets_a_renewal_but_no_other_flags() 
     configure(world, leaf=2)
     assert "kube-apiserver.yaml.bak" in up(world)
     assert (world.nodes["cp1"].process, world.nodes["cp1"].files["client.crt"]) == (1, "1g1 2 apiserver")
+    assert_leads_out(world)
+
+
+def test_converge_gives_clients_the_endpoint_of_a_voter_whose_new_host_key_is_not_recorded_yet() -> None:
+    world = with_clients()
+    world.nodes["db1"].files.clear()
+    world.machines["m1"] = Machine(key=2)
+    world.configuration = world.configuration.with_member(Declared("m1", key=2))
+    settle(world)
+    assert "m1: the host has another SSH host key" in command(world, "converge").words
+    assert known_members(world) == {("m1", "m2", "m3")}
     assert_leads_out(world)
