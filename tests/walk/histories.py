@@ -7,7 +7,7 @@ from tests.walk.commands import STATUS, UP, Line, command
 from tests.walk.etcd import settle
 from tests.walk.stack import GIB, NAMES, Configuration, Declared
 from tests.walk.vm_engine import new_world
-from tests.walk.world import World
+from tests.walk.world import Machine, World
 
 
 def cluster(size: int = 3, **keys: object) -> World:
@@ -70,6 +70,11 @@ def damage_data(world: World, name: str = "m2") -> None:
 def lose_host(world: World, name: str) -> None:
     world.machines[name].power = "lost"
     world.machines[name].stop()
+
+
+def reinstall_and_write_key(world: World, name: str) -> None:
+    world.machines[name] = Machine(key=2)
+    world.configuration = world.configuration.with_member(Declared(name, key=2))
 
 
 def boot_with_disk(world: World, name: str, disk: str) -> None:

@@ -12,6 +12,7 @@ from tests.walk.histories import (
     configure,
     damage_data,
     killed_when,
+    reinstall_and_write_key,
     remove_m1,
 )
 from tests.walk.stack import NAMES, Configuration, Declared
@@ -26,12 +27,6 @@ def new_stack() -> World:
     return World(Configuration(tuple(map(Declared, NAMES[:3]))))
 
 
-def reinstall(world: World, name: str) -> None:
-    key = world.machines[name].key + 1
-    world.machines[name] = Machine(key=key)
-    world.configuration = world.configuration.with_member(Declared(name, key=key))
-
-
 def test_the_advice_leads_out_when_the_only_recorded_member_breaks_during_a_join() -> None:
     world = killed_when(lambda later: later.machines["m1"].identity, new_stack())
     add_m4(world)
@@ -43,8 +38,8 @@ def test_the_advice_leads_out_when_the_only_recorded_member_breaks_during_a_join
 @circle("`leave` sees reinstalled hosts with their previous keys, and asks for keys that are written already")
 def test_the_advice_leads_out_when_hosts_are_reinstalled_before_the_bootstrap_and_one_is_silent() -> None:
     world = killed_when(lambda later: later.machines["m1"].current, new_stack())
-    reinstall(world, "m1")
-    reinstall(world, "m2")
+    reinstall_and_write_key(world, "m1")
+    reinstall_and_write_key(world, "m2")
     world.machines["m2"].power = "silent"
     assert_leads_out(world)
 
@@ -54,7 +49,7 @@ def test_the_advice_leads_out_when_quorum_is_lost_after_a_killed_removal() -> No
     remove_m1(world)
     world = killed_when(lambda later: "m1" not in later.cluster_of("m2").entries, world)
     boot_with_disk(world, "m3", "unmounted")
-    reinstall(world, "m2")
+    reinstall_and_write_key(world, "m2")
     world.configuration = world.configuration.without("m2")
     assert_leads_out(world)
 
@@ -71,7 +66,7 @@ def test_the_advice_leads_out_of_a_restore_while_a_downgrade_and_a_bad_setting_a
 
 def test_the_advice_leads_out_when_one_of_two_members_is_lost_and_removed_and_the_other_is_down() -> None:
     world = cluster(2)
-    reinstall(world, "m1")
+    reinstall_and_write_key(world, "m1")
     settle(world)
     remove_m1(world)
     configure(world, renewals=1)
@@ -90,8 +85,8 @@ def test_the_advice_leads_out_when_a_member_is_removed_after_a_killed_run_with_a
 
 def test_the_advice_leads_out_when_the_only_member_with_data_is_off_and_removed() -> None:
     world = cluster()
-    reinstall(world, "m2")
-    reinstall(world, "m3")
+    reinstall_and_write_key(world, "m2")
+    reinstall_and_write_key(world, "m3")
     world.machines["m1"].power = "off"
     world.machines["m1"].stop()
     settle(world)

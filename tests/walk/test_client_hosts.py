@@ -21,6 +21,7 @@ from tests.walk.histories import (
     killed_when,
     lose_host,
     rebuild_m1,
+    reinstall_and_write_key,
     remove_m1,
 )
 from tests.walk.stack import CLIENT_HOSTS, Configuration, Declared, pem_names, pems
@@ -485,8 +486,7 @@ def test_a_node_with_a_copy_of_its_manifest_gets_a_renewal_but_no_other_flags() 
 def test_converge_gives_clients_the_endpoint_of_a_voter_whose_new_host_key_is_not_recorded_yet() -> None:
     world = with_clients()
     world.nodes["db1"].files.clear()
-    world.machines["m1"] = Machine(key=2)
-    world.configuration = world.configuration.with_member(Declared("m1", key=2))
+    reinstall_and_write_key(world, "m1")
     settle(world)
     assert "m1: the host has another SSH host key" in command(world, "converge").words
     assert known_members(world) == {("m1", "m2", "m3")}

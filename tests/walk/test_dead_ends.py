@@ -15,6 +15,7 @@ from tests.walk.histories import (
     fill_database,
     lose_host,
     rebuild_m1,
+    reinstall_and_write_key,
     remove_m1,
 )
 from tests.walk.stack import NAMES, Configuration, Declared, Stack
@@ -109,8 +110,7 @@ def test_a_host_that_is_lost_in_a_restore_leads_to_the_end_of_the_restore_first(
 def test_a_member_that_leaves_its_reinstalled_host_without_quorum_is_not_asked_for_its_key_again() -> None:
     world = cluster()
     for name in ("m2", "m3"):
-        world.machines[name] = Machine(key=2)
-        world.configuration = world.configuration.with_member(Declared(name, key=2))
+        reinstall_and_write_key(world, name)
     settle(world)
     refused = command(world, *UP, "--skip-preview")
     assert "host_key" not in refused.words
@@ -143,8 +143,7 @@ def test_an_unreachable_member_that_cannot_leave_is_named_too() -> None:
 def test_the_only_host_is_reinstalled_with_a_new_key_and_gets_the_backup() -> None:
     world = cluster(1)
     assert command(world, "backup").code == 0
-    world.machines["m1"] = Machine(key=2)
-    world.configuration = world.configuration.with_member(Declared("m1", key=2))
+    reinstall_and_write_key(world, "m1")
     assert_leads_out(world)
 
 
@@ -265,8 +264,7 @@ def test_a_member_waits_for_a_learner_whose_host_gets_its_files_in_the_same_run(
     add_m4(world)
     configure(world, settings="refused")
     assert command(world, *UP).code == 1
-    world.machines["m2"] = Machine(key=2)
-    world.configuration = world.configuration.with_member(Declared("m2", key=2))
+    reinstall_and_write_key(world, "m2")
     configure(world, settings="faster")
     assert command(world, *UP, "--skip-preview").code == 0
     assert world.serving == ["m1", "m2", "m3", "m4"]
@@ -275,7 +273,7 @@ def test_a_member_waits_for_a_learner_whose_host_gets_its_files_in_the_same_run(
 def test_a_new_host_key_is_not_taken_back_for_a_repair_that_brings_no_quorum() -> None:
     world = cluster()
     configure(world, settings="faster")
-    world.machines["m1"], world.machines["m3"] = Machine(key=2), Machine()
-    world.configuration = world.configuration.with_member(Declared("m1", key=2))
+    reinstall_and_write_key(world, "m1")
+    world.machines["m3"] = Machine()
     delete_user(world, "m2")
     assert_leads_out(world)

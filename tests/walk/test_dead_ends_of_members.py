@@ -16,6 +16,7 @@ from tests.walk.histories import (
     killed_when,
     lose_host,
     rebuild_m1,
+    reinstall_and_write_key,
     remove_m1,
 )
 from tests.walk.stack import Declared
@@ -171,8 +172,7 @@ def test_a_member_joins_a_paused_upgrade_with_the_release_of_the_others() -> Non
     configure(world, version="3.6.16", pause_after=1)
     assert command(world, *UP).code == 0
     [upgraded] = [name for name in world.serving if world.machines[name].current.version == "3.6.16"]
-    world.machines[upgraded] = Machine(key=2)
-    world.configuration = world.configuration.with_member(Declared(upgraded, key=2))
+    reinstall_and_write_key(world, upgraded)
     settle(world)
     assert 'release.version was "3.5.35"' in command(world.copy(), *UP).words
     assert_leads_out(world)

@@ -16,6 +16,7 @@ from tests.walk.histories import (
     delete_data,
     delete_user,
     lose_host,
+    reinstall_and_write_key,
 )
 from tests.walk.stack import Declared
 from tests.walk.world import Machine, World
@@ -37,11 +38,6 @@ def restore_killed_when(has_happened: Callable[[World], object], world: World) -
         if has_happened(copy):
             return copy
     raise AssertionError("it never happens")
-
-
-def reinstall_and_write_key(world: World, name: str) -> None:
-    world.machines[name] = Machine(key=2)
-    world.configuration = world.configuration.with_member(Declared(name, key=2))
 
 
 def test_pulumi_up_does_not_skip_an_unreachable_host_during_an_unfinished_restore() -> None:
