@@ -66,7 +66,16 @@ RELEASED_MODELS = {
         "drill": "etcd_cluster.state.backups.reports:Drill",
         "fix": "etcd_cluster.advice.fixes:FixOption",
     },
+    released.NINTH: {
+        "observe": "etcd_cluster.state.observed:Observation",
+        "status": "etcd_cluster.workflows.status.model:ClusterStatus",
+        "preflight": "etcd_cluster.preflight.finding:Finding",
+        "backups": "etcd_cluster.state.backups.reports:Backup",
+        "drill": "etcd_cluster.state.backups.reports:Drill",
+        "fix": "etcd_cluster.advice.fixes:FixOption",
+    },
 }
+SINCE_SEVENTH = [released.SEVENTH, released.EIGHTH, released.NINTH]
 PRINT_SCHEMAS = """
 import json, pkgutil, sys
 models = {command: pkgutil.resolve_name(name) for command, name in json.load(sys.stdin).items()}
@@ -163,7 +172,7 @@ def current_keys() -> set[str]:
     return printed_keys(released.PROJECT, MODELS | FIX)
 
 
-@pytest.fixture(scope="module", params=[released.SIXTH, released.SEVENTH, released.EIGHTH], ids=released.VERSIONS.get)
+@pytest.fixture(scope="module", params=[released.SIXTH, *SINCE_SEVENTH], ids=released.VERSIONS.get)
 def release(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
     return released.checkout(tmp_path_factory.mktemp("release"), request.param)
 
@@ -192,7 +201,7 @@ def test_manual_actions_keep_the_names_of_their_tasks(release: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("commit", [released.SEVENTH, released.EIGHTH], ids=released.VERSIONS.get)
+@pytest.mark.parametrize("commit", SINCE_SEVENTH, ids=released.VERSIONS.get)
 def test_the_schema_for_editors_keeps_its_file_name_and_its_keys(commit: str, tmp_path: Path) -> None:
     def schema_keys(program: Path) -> set[str]:
         name, schema = printed_json(program, PRINT_EDITOR_SCHEMA)

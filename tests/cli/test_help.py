@@ -21,7 +21,7 @@ PAGES = {path.stem: path.read_text() for path in (PROJECT / "docs").glob("*.md")
 PAGES["changelog"] = (PROJECT / "CHANGELOG.md").read_text()
 REFERENCE = re.compile(r"""(?:etcd-cluster help |manual_page\(["'])([a-z][a-z-]*)(?:#([\w-]+))?""")
 
-LIST_COMMANDS = "from etcd_cluster.cli.shared.catalog import MODULES; print(*MODULES)"  # of 0.8.0
+LIST_COMMANDS = "from etcd_cluster.cli.shared.catalog import MODULES; print(*MODULES)"  # of 0.9.0
 
 
 @pytest.fixture
@@ -80,8 +80,8 @@ def test_without_a_topic_all_topics_are_listed_with_their_titles() -> None:
     assert all(f"# {title}\n" in PAGES[topic] for topic, title in listed.items())
 
 
-def test_every_topic_of_release_0_8_0_still_leads_to_its_text(tmp_path: Path) -> None:
-    release = released.checkout(tmp_path, released.EIGHTH)
+def test_every_topic_of_release_0_9_0_still_leads_to_its_text(tmp_path: Path) -> None:
+    release = released.checkout(tmp_path, released.NINTH)
     for topic in ["changelog", *(page.stem for page in release.glob("docs/*.md"))]:
         assert topic in PAGES
         assert answer_of("help", topic).text.startswith(PAGES[topic].rstrip())

@@ -14,6 +14,7 @@ FIFTH = "34b6f3e7c4916f3f9c7714dd79a78ecdf24c3fd9"  # 0.5.0
 SIXTH = "bac8b31c09292f84942a6e4b4244cf4b6c3afe76"  # 0.6.0
 SEVENTH = "02f0764ea4e3c9df688205300aed9947bcd2c61c"  # 0.7.0
 EIGHTH = "a20ed8e7bc2d159c78dbc146719010a8e3328233"  # 0.8.0
+NINTH = "2c761e1d473eafb2e703c0ee55044e8539bf85af"  # 0.9.0
 VERSIONS = {
     FIRST: "0.1.0",
     SECOND: "0.2.0",
@@ -23,6 +24,7 @@ VERSIONS = {
     SIXTH: "0.6.0",
     SEVENTH: "0.7.0",
     EIGHTH: "0.8.0",
+    NINTH: "0.9.0",
 }
 
 

@@ -15,10 +15,12 @@ from tests.engine.helpers.members import etcdctl, ids, named, processes, set_mem
 from tests.engine.helpers.sshd import PROXY
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
 from tests.helpers.company_ca import LAST_CA, root_ca
-from tests.helpers.released import EIGHTH, FIFTH, FOURTH, SECOND, SEVENTH, SIXTH, THIRD, VERSIONS, checkout
+from tests.helpers.released import EIGHTH, FIFTH, FOURTH, NINTH, SECOND, SEVENTH, SIXTH, THIRD, VERSIONS, checkout
 from tests.soak.events import DAMAGE
 
 ELSEWHERE = ("/usr/local/bin", "/etc/systemd/system", "/etc/chrony", "/root")
+# The resources that record the text of the recovery page, and the scripts of the installations.
+PAGE_AND_SCRIPTS = {"test-last-backup", *(f"test-{name}-install" for name in NAMES)}
 
 
 @pytest.fixture(scope="module")
@@ -273,10 +275,15 @@ def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_it
 
 @pytest.mark.usefixtures("the_lab")
 @pytest.mark.parametrize(
-    "commit", [pytest.param(SEVENTH, marks=pytest.mark.soak, id="0.7.0"), pytest.param(EIGHTH, id="0.8.0")]
+    ("commit", "updated"),
+    [
+        pytest.param(SEVENTH, PAGE_AND_SCRIPTS, marks=pytest.mark.soak, id="0.7.0"),
+        pytest.param(EIGHTH, PAGE_AND_SCRIPTS, marks=pytest.mark.soak, id="0.8.0"),
+        pytest.param(NINTH, set(), id="0.9.0"),
+    ],
 )
 def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_backup(
-    commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+    commit: str, updated: set[str], tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     lab("restic")
     settings = {"heartbeat_interval": "200ms", "election_timeout": "2s"}  # the preflight records the heartbeat
@@ -293,8 +300,7 @@ def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_bac
         stack.operation("status")
         preview = stack.pulumi("preview")
         assert not re.search("(restart|remove) m|to (create|replace|delete)", preview)
-        # They record the program's version, the text of the recovery page, and the scripts of the installations.
-        expected = {"test-client-files", "test-last-backup", *(f"test-{name}-install" for name in NAMES)}
+        expected = {"test-client-files", *updated}  # the first records the version of the program
         assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == expected
         stack.up()
         stack.pulumi("preview", "--expect-no-changes")
@@ -308,7 +314,7 @@ def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_bac
 
 @pytest.mark.soak
 @pytest.mark.usefixtures("the_lab")
-@pytest.mark.parametrize("commit", [SEVENTH, EIGHTH], ids=VERSIONS.get)
+@pytest.mark.parametrize("commit", [SEVENTH, EIGHTH, NINTH], ids=VERSIONS.get)
 def test_destroy_removes_a_cluster_of_a_recent_release_without_an_up(
     commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
