@@ -76,4 +76,4 @@ def _warn_if_plan_is_refused() -> None:
 
 def is_bound_to_plan() -> bool:
     """Return whether this run saves or applies a Pulumi update plan (`--save-plan`, `--plan`)."""
-    return bool(OPTIONS & current_run().words or VARIABLES & os.environ.keys())
+    return bool(OPTIONS & current_run().options.keys() or VARIABLES & os.environ.keys())

@@ -49,7 +49,7 @@ async def replaced_machines(late: LateSpec, memory: Memory) -> set[str]:
         return set()
     guarded = {name: one for name in members if (one := guarded_machine(name, memory))}
     replaced = {name for name in guarded if await _is_replaced(name, guarded[name], late, memory)}
-    if REPLACE_OPTIONS & current_run().words:
+    if REPLACE_OPTIONS & current_run().options.keys():
         replaced |= {name for name, member in members.items() if is_new_machine(member)}
     return replaced
 

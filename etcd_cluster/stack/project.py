@@ -16,6 +16,7 @@ from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.common.decoding import MALFORMED, read_user_text
 from etcd_cluster.common.stack_names import full_name
 from etcd_cluster.stack.pulumi_cli import CONFIG_FILE
+from etcd_cluster.stack.pulumi_run import current_run
 
 PROJECT_FILES = ("Pulumi.yaml", "Pulumi.yml")
 
@@ -35,8 +36,9 @@ def configuration_file(stack: str) -> Path:
 
 
 def chosen_configuration_file() -> Path | None:
-    """Return the file that PULUMI_OPTION_CONFIG_FILE selects instead of the stack file, if any."""
-    return Path(os.environ[CONFIG_FILE]) if os.environ.get(CONFIG_FILE) else None
+    """Return the file that --config-file or its variable selects instead of the stack file."""
+    inherited = Path(os.environ[CONFIG_FILE]) if os.environ.get(CONFIG_FILE) else None
+    return current_run().config_file or inherited
 
 
 def project_file() -> Path:

@@ -15,6 +15,7 @@ from threading import Thread
 
 from etcd_cluster.stack.checkpoint import read_between_writes
 from etcd_cluster.stack.passphrase import ask_after, passphrase_variables, typed_passphrase
+from etcd_cluster.stack.pulumi_run import current_run
 
 Finished = subprocess.CompletedProcess[str]
 NOT_FOUND = "pulumi is not on PATH. Install Pulumi, or correct PATH"
@@ -75,6 +76,9 @@ def run_pulumi(
 
     If it lacks the passphrase, prompt for it in a terminal, and run it again. If it cannot start
     or exceeds its deadline, return a failed process with the reason in `stderr`.
+
+    `pulumi config` reads the file that the current Pulumi run was given, unless
+    `may_be_other_stack` is true.
     """
     while True:
         if read := _shared_reads.get((stack, *arguments)):
@@ -101,6 +105,8 @@ def _run(
     environment = {**os.environ, "PULUMI_SKIP_UPDATE_CHECK": "true", **(variables or {})}
     if may_be_other_stack:
         environment.pop(CONFIG_FILE, None)
+    elif arguments[0] == "config" and (file := current_run().config_file):
+        argv += ["--config-file", str(file)]
 
     def run() -> Finished:
         is_limited = all(arguments[: len(verb)] != verb for verb in WITHOUT_DEADLINE)

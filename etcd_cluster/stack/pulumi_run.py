@@ -7,22 +7,22 @@ tests/toolchain/test_assumptions.py checks each assumption.
 
 import os
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache
-from itertools import chain, count, pairwise
+from itertools import count
 from pathlib import Path
 from typing import Any
 
 from etcd_cluster.common.invocation import SUBJECT, quoted_pulumi
 from etcd_cluster.common.sdk_parts import SdkPart
+from etcd_cluster.stack.pulumi_arguments import parse_pulumi_arguments
 
 # Starts the commands of the Pulumi program. Its last argument is the address of the engine.
 PLUGIN = "pulumi-resource-command"
 ADDRESS = re.compile(r"[\w.\[\]:-]+:\d+")
-DESTROY = {"destroy", "down", "dn"}
-WITHOUT_TABLE = {"--non-interactive", "--diff", "--json", "-j"}
+WITHOUT_TABLE = {"--non-interactive", "--diff", "--json"}
 SECONDS = 5.0  # for a message to the engine
 TOKEN = "PULUMI_RPC_TOKEN"  # noqa: S105  set if the engine requires authentication
 _rows = count()
@@ -34,20 +34,25 @@ class PulumiRun:
 
     engine: str = ""  # the engine's address; set only for commands of the Pulumi program
     started_at: float = 0
-    words: frozenset[str] = frozenset()  # its command-line arguments, without any `=VALUE`
+    subcommand: str = ""  # such as "up" or "destroy", never an alias
+    options: Mapping[str, str] = field(default_factory=dict)  # as in PulumiArguments
     has_terminal: bool = False
-    stack: str = ""  # the value of --stack
-    config_file: Path | None = None  # the value of --config-file
+    config_file: Path | None = None  # the absolute path for --config-file
+
+    @property
+    def stack(self) -> str:
+        """The value of --stack, or "" if the run uses the selected stack."""
+        return self.options.get("--stack", "")
 
     @property
     def shows_table(self) -> bool:
         """Whether Pulumi shows its interactive resource table instead of progress lines."""
-        return self.has_terminal and not self.words & WITHOUT_TABLE
+        return self.has_terminal and not self.options.keys() & WITHOUT_TABLE
 
     @property
     def is_destroy(self) -> bool:
         """Whether the run is a `pulumi destroy`."""
-        return bool(self.words & DESTROY)
+        return self.subcommand == "destroy"
 
     @property
     def command(self) -> str:
@@ -122,21 +127,14 @@ def current_run() -> PulumiRun:
             if Path(program).name == PLUGIN and arguments and ADDRESS.fullmatch(arguments[-1]):
                 engine = arguments[-1]
             elif Path(program).name == "pulumi":
-                file = _option_value(arguments, "--config-file")
+                subcommand, options = parse_pulumi_arguments(arguments)
+                file = options.get("--config-file")
                 return PulumiRun(
                     engine=engine,
                     started_at=process.create_time(),
-                    words=frozenset(word.partition("=")[0] for word in arguments),
+                    subcommand=subcommand,
+                    options=options,
                     has_terminal=process.terminal() is not None,
-                    stack=_option_value(arguments, "--stack", "-s"),
                     config_file=Path(process.cwd(), file) if file else None,
                 )
     return PulumiRun(engine=engine)
-
-
-def _option_value(arguments: list[str], *names: str) -> str:
-    """Return the last value of the option with one of these names, or ""."""
-    words = chain.from_iterable(
-        word.split("=", 1) if word.startswith("-") else [word] for word in arguments
-    )
-    return ["", *(value for option, value in pairwise(words) if option in names)][-1]

@@ -16,7 +16,7 @@ def stack_subject(stack: str) -> Subject:
 def _read_files(stack: str) -> StackFiles:
     from etcd_cluster.stack import project  # noqa: PLC0415  slow to import
 
-    chosen = current_run().config_file or project.chosen_configuration_file()
+    chosen = project.chosen_configuration_file()
     try:
         shared, own = project.project_file(), chosen or project.configuration_file(stack)
     except OperationError:

@@ -59,8 +59,8 @@ def test_a_warning_of_a_command_that_pulumi_started_is_reported_to_the_engine() 
     ("run", "command"),
     [
         (PulumiRun(), "the command"),
-        (PulumiRun(engine="127.0.0.1:1", words=frozenset({"up"})), "'pulumi up'"),
-        (PulumiRun(engine="127.0.0.1:1", words=frozenset({"down", "--yes"})), "'pulumi destroy'"),
+        (PulumiRun(engine="127.0.0.1:1", subcommand="up"), "'pulumi up'"),
+        (PulumiRun(engine="127.0.0.1:1", subcommand="destroy"), "'pulumi destroy'"),
     ],
 )
 def test_advice_names_the_command_that_the_person_has_typed(run: PulumiRun, command: str) -> None:

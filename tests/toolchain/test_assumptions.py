@@ -63,7 +63,7 @@ COMMAND = """
 from etcd_cluster.stack.pulumi_run import current_run, resource_urn
 
 run = current_run()
-run.report(f"typed: {run.typed_command} {'--skip-preview' in run.words} {run.started_at > 0}", "WARNING")
+run.report(f"typed: {run.typed_command} {'--skip-preview' in run.options} {run.started_at > 0}", "WARNING")
 run.report("own section", "WARNING", resource_urn("organization/test/test", "command:local:Command::reports"))
 show_status = run.add_row("etcd:cluster:Step", "restart m1")
 show_status("begun")

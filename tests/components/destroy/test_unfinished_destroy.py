@@ -28,7 +28,7 @@ WITHOUT_KEY = {"urn::c-hosts": {}, "urn::c-peer-authority-g1": {"type": "etcd:pk
     ],
 )
 def test_the_program_is_refused_without_the_key_of_a_ca(resources, verb: str, is_refused: bool, monkeypatch) -> None:
-    monkeypatch.setattr(protection, "current_run", lambda: PulumiRun(words=frozenset({verb})))
+    monkeypatch.setattr(protection, "current_run", lambda: PulumiRun(subcommand=verb))
     SUBJECT.set(Subject(stack="acme/p/production"))
     way_out = "pulumi destroy --stack acme/production"
     with pytest.raises(pulumi.RunError, match=way_out) if is_refused else nullcontext():

@@ -60,7 +60,7 @@ def lowest(monkeypatch: pytest.MonkeyPatch) -> Callable[..., int]:
         return allowed
 
     def find(state: dict, *options: str, **config: object) -> int:
-        monkeypatch.setattr(guards, "current_run", lambda: PulumiRun(words=frozenset(options)))
+        monkeypatch.setattr(guards, "current_run", lambda: PulumiRun(options=dict.fromkeys(options, "")))
         return asyncio.run(search(state, config))
 
     return find
@@ -120,7 +120,7 @@ def test_no_machine_is_replaced_if_the_passphrase_was_typed(
 
     monkeypatch.setattr("etcd_cluster.stack.export.export_stack", export_stack)
     monkeypatch.setattr("etcd_cluster.components.hosts.guards.own_name", lambda: "s")
-    monkeypatch.setattr(guards, "current_run", lambda: PulumiRun(words=frozenset([option])))
+    monkeypatch.setattr(guards, "current_run", lambda: PulumiRun(options={option: ""}))
     refusal = pytest.raises(pulumi.RunError, match=r"(?s)no machine is replaced.*export PULUMI_CONFIG_PASSPHRASE")
     with refusal if is_refused else nullcontext():
         asyncio.run(check())
