@@ -35,7 +35,7 @@ from etcd_cluster.components.pki.pki import Pki, request_first_signatures
 from etcd_cluster.components.pki.removed_clients import record_removed_clients
 from etcd_cluster.components.prechecks import PreparedRun
 from etcd_cluster.components.stack import protection
-from etcd_cluster.stack.deletions import note_deletion_allowed
+from etcd_cluster.stack.deletions import note_deletion_allowed, note_protect_data
 from etcd_cluster.state.client_copies import ExpiryByClient
 
 
@@ -146,6 +146,7 @@ class ClusterStages:
             check_adoption_on_destroy(spec.name, hosts, after_memberships)
         if spec.configuration.on_leave == "delete_data":
             note_deletion_allowed(pulumi.get_stack(), spec.name)
+        note_protect_data(pulumi.get_stack(), spec.name, is_protected=spec.machine.protect_data)
         everything.append(self._rollout)
         removal = client_files.remove_with_stack(
             spec.name, self._client_files, self._child(*everything)

@@ -14,15 +14,13 @@ from etcd_cluster.components.remote.host import SshTarget
 def check_logins_on_destroy(
     cluster: str, hosts: ClusterHosts, opts: pulumi.ResourceOptions
 ) -> pulumi.Resource | None:
-    """Create a resource whose deletion tests SSH access to the hosts, or None if not needed.
+    """Create a resource whose deletion tests SSH access to the existing hosts, if there are any.
 
-    `opts` makes Pulumi delete it first. Passwords and certificates expire, and the tool for a proxy
-    command can be missing. Return None if all existing hosts need only a private key. VMs are
-    deleted without SSH.
+    `opts` makes Pulumi delete it first. VMs are deleted without SSH. The later steps also test the
+    access, but `pre-destroy` cannot read the SSH credentials if the passphrase was typed.
     """
     existing = [host for _, host in sorted(hosts.hosts.items()) if not host.data_device]
-    targets = [host for host in existing if host.needs_relay]
-    return _check_on_delete(f"{cluster}-logins", targets, hosts, opts) if targets else None
+    return _check_on_delete(f"{cluster}-logins", existing, hosts, opts) if existing else None
 
 
 def check_adoption_on_destroy(

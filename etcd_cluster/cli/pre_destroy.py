@@ -1,7 +1,7 @@
 """`pre-destroy`: the first step of `pulumi destroy` that deletes something.
 
 Pulumi deletes the CAs long before it uninstalls etcd. If this machine cannot run the uninstall
-commands or reach a hypervisor, this command fails while the stack is still complete.
+commands, log in to a host or reach a hypervisor, this command fails while the stack is complete.
 """
 
 import asyncio
@@ -69,7 +69,8 @@ def pre_destroy(options: PreDestroyOptions, _stdin: str) -> Answer:
     files = _read_input()
     cluster = find_cluster(options.name, files)
     if cluster:
-        SUBJECT.set(stack_subject(current_run().stack or options.name))
+        subject = stack_subject(current_run().stack or options.name)
+        SUBJECT.set(subject._replace(is_in_program=cluster.is_in_program))
         asyncio.run(check_cluster(options.name, cluster))
         asyncio.run(_refuse_during_adoption(options, cluster))
         asyncio.run(warn_of_leftovers(cluster))

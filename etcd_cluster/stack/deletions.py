@@ -3,13 +3,65 @@
 Pulumi deletes with the inputs that it recorded, and the user may have changed their mind since.
 """
 
+import os
 from collections.abc import Mapping
 from pathlib import Path
+from typing import NamedTuple
 
+from etcd_cluster.advice.actions import ByHand
 from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.run_notes import read_run_note, write_run_note
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.subject import is_in_program
+
+
+class Confirmation(NamedTuple):
+    """An environment variable that lists the clusters for which the user confirms something.
+
+    It is not a configuration key, because a destroy may be unable to read the configuration.
+    """
+
+    variable: str
+    task: str  # the name of the action that sets it
+
+    def is_given(self, cluster: str) -> bool:
+        """Return whether the variable lists this cluster."""
+        return cluster in self._clusters()
+
+    def action(self, cluster: str) -> ByHand:
+        """Return the step of a fix that adds this cluster to the variable."""
+        value = ",".join([*self._clusters(), cluster])
+        return ByHand(task=self.task, words=f"set the environment variable {self.variable}={value}")
+
+    def _clusters(self) -> list[str]:
+        return os.environ.get(self.variable, "").lower().replace(",", " ").split()
+
+
+HOSTS_LOST = Confirmation("ETCD_CLUSTER_HOSTS_LOST", "confirm_loss")
+DELETE_VOLUMES = Confirmation("ETCD_CLUSTER_DELETE_VOLUMES", "confirm_deletion")
+
+
+def note_protect_data(stack: str, cluster: str, *, is_protected: bool) -> None:
+    """Tell the commands of this Pulumi run that its program has the cluster, and its protection."""
+    write_run_note(f"{_topic(stack, cluster)}: protect_data", str(is_protected))
+
+
+def protect_data_in_program(stack: str, cluster: str) -> bool | None:
+    """Return `machine.protect_data`, or None unless this run has run a program with the cluster."""
+    noted = read_run_note(f"{_topic(stack, cluster)}: protect_data")
+    return noted == str(True) if noted else None
+
+
+def is_cluster_kept(desired: Desired) -> bool:
+    """Return whether this run is known to keep the cluster, and so deletes only parts of it."""
+    is_declared = protect_data_in_program(desired.stack, desired.cluster) is not None
+    return is_declared and not current_run().is_destroy
+
+
+def is_given_up(desired: Desired) -> bool:
+    """Return whether this run deletes the cluster, and skips the hosts that deny SSH access."""
+    return HOSTS_LOST.is_given(desired.cluster) and not is_cluster_kept(desired)
 
 
 def note_deletion_allowed(stack: str, cluster: str) -> None:

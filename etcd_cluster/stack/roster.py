@@ -102,6 +102,22 @@ def with_configuration(desired: Desired, own: str, spec: "ClusterSpec") -> Desir
     return with_configured_clients(current, spec, drops_hosts=bool(own))
 
 
+def read_existing_hosts(cluster: RecordedCluster) -> Desired | None:
+    """Return a desired state with every host that `vacate` will log in to, and its SSH settings.
+
+    Return None if there is no such host, or if the state was read without its secrets.
+    """
+    commands = [resource for resource in cluster.resources if resource.is_vacate]
+    if not commands or not all(command.stdin for command in commands):
+        return None
+    desired = export.recorded_desired(max(commands, key=lambda command: command.modified))
+    members = _with_program_logins(desired, tuple(_members_on_existing_hosts(cluster)), cluster)
+    if spec := read_current_spec(desired):
+        names = [member.name for member in members]
+        members = tuple(with_configured_logins(members, spec, replaced=names))
+    return copy_with(desired, members=members)
+
+
 def _with_members_of(newest: Desired, desired: Desired, own: str) -> Desired:
     members = {member.name: member for member in (*desired.members, *newest.members)}
     recorded, newer = desired.target(own), members[own]

@@ -10,14 +10,23 @@ import pytest
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.config.values import ConfiguredValue
 from etcd_cluster.environments.edits import configuration_record
-from etcd_cluster.stack import current_config, export
+from etcd_cluster.stack import current_config, deletions, export, run_notes
 from etcd_cluster.stack.client_directories import ClientFiles
+from etcd_cluster.stack.pulumi_run import PulumiRun
 from etcd_cluster.state.recorded import HYPERVISOR, LOCAL_COMMAND, REMOVAL, RecordedResource
 from etcd_cluster.version import VERSION
+from etcd_cluster.workflows.destroy import checks
 from tests.cli.calls import answer_of
 from tests.stack.two_clusters import component, stack, wanted
 
 INPUT = ClientFiles(cluster="", stacks=("production",), authorities=()).model_dump_json()
+
+
+@pytest.fixture(autouse=True)
+def _unprotected(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    configured = {"name": "c", "machine": {"protect_data": False}}
+    monkeypatch.setattr(current_config, "read_without_secrets", lambda *_, **__: configured)
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
 
 
 def destroy_with_a_hypervisor_that_is_down(folder: Path, monkeypatch: pytest.MonkeyPatch, *types: str) -> int:
@@ -84,6 +93,44 @@ def test_volumes_that_the_configuration_protects_again_are_not_deleted(
     way_out = "machine.protect_data false --stack production"
     with pytest.raises(RefusalError, match=way_out) if is_refused else nullcontext():
         destroy(tmp_path, monkeypatch, applied_configuration=record)
+
+
+def start_run(monkeypatch: pytest.MonkeyPatch, subcommand: str, started_at: float) -> None:
+    for module in (run_notes, checks):
+        monkeypatch.setattr(module, "current_run", lambda: PulumiRun(subcommand=subcommand, started_at=started_at))
+
+
+def test_the_volumes_of_a_program_are_deleted_only_if_this_run_has_read_it(tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    start_run(monkeypatch, "up", 1)
+    deletions.note_protect_data("production", "c", is_protected=False)
+
+    start_run(monkeypatch, "destroy", 2)
+    with pytest.raises(RefusalError, match=r"(?s)has not read.*again with --run-program.*DELETE_VOLUMES=c,"):
+        destroy(tmp_path, monkeypatch, from_arguments=True)
+
+    deletions.note_protect_data("production", "c", is_protected=True)
+    way_out = r"(?s)In the program, set the argument `machine.protect_data` to false.*again with --run-program"
+    with pytest.raises(RefusalError, match=way_out):
+        destroy(tmp_path, monkeypatch, from_arguments=True)
+
+    deletions.note_protect_data("production", "c", is_protected=False)
+    assert destroy(tmp_path, monkeypatch, from_arguments=True) == 0
+
+
+def test_an_up_deletes_the_unprotected_volumes_of_a_cluster_that_left_the_program(tmp_path: Path, monkeypatch) -> None:
+    start_run(monkeypatch, "up", 1)
+    assert destroy(tmp_path, monkeypatch, from_arguments=True) == 0
+
+
+@pytest.mark.parametrize("memory", [{}, {"from_arguments": True}], ids=["stack file", "program"])
+def test_without_a_readable_configuration_the_user_confirms_the_deletion(tmp_path: Path, monkeypatch, memory) -> None:
+    monkeypatch.setattr(current_config, "read_without_secrets", lambda *_, **__: {})
+    monkeypatch.setenv("ETCD_CLUSTER_DELETE_VOLUMES", "events")
+    with pytest.raises(RefusalError, match="ETCD_CLUSTER_DELETE_VOLUMES=events,c,"):
+        destroy(tmp_path, monkeypatch, **memory)
+    monkeypatch.setenv("ETCD_CLUSTER_DELETE_VOLUMES", "events,c")
+    assert destroy(tmp_path, monkeypatch, **memory) == 0
 
 
 @pytest.mark.parametrize("is_adopted", [True, False])

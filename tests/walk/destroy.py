@@ -1,7 +1,7 @@
 """`pulumi destroy`: which resource is deleted when, as docs/architecture.md describes it.
 
-The commands of the resources are the real ones. Hosts need only a private key, so `check-logins` runs only after an
-adoption.
+The commands of the resources are the real ones. As in a stack of 0.9.0 with plain SSH keys, `check-logins` runs only
+after an adoption, so the other steps must notice a login that fails.
 """
 
 import os

@@ -4,12 +4,16 @@ from collections.abc import Callable
 
 import pytest
 
+from etcd_cluster.advice.errors import UnreachableError
 from tests.helpers.bounds import KILL_STEP
 from tests.walk.administrator import lead_out
 from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.etcd import settle
-from tests.walk.histories import assert_leads_out, cluster, damage_data, delete_data, killed_when
+from tests.walk.histories import assert_leads_out, cluster, configure, damage_data, delete_data, killed_when
+from tests.walk.hosts import Connections
 from tests.walk.laws import DESTROY, writes_in
+from tests.walk.stack import Declared
+from tests.walk.vm_state import Hardware
 from tests.walk.world import Machine, World
 
 
@@ -60,3 +64,66 @@ def test_status_reports_a_destroy_that_was_interrupted_right_after_its_final_bac
     status = command(world, *STATUS)
     assert (status.code, status.fix[-1].note) == (4, "It takes no new final backup.")
     assert_leads_out(world)
+
+
+def deny_access(monkeypatch: pytest.MonkeyPatch, names: set[str], **how: bool) -> None:
+    """Make every script fail on the hosts in `names`, for as long as the set contains them."""
+    run = Connections.run
+
+    async def run_unless_denied(hosts: Connections, name: str, *more: object) -> str:
+        if name in names:
+            raise UnreachableError(name, "denied", **how)
+        return await run(hosts, name, *more)
+
+    monkeypatch.setattr(Connections, "run", run_unless_denied)
+
+
+def assert_refused_without_a_change(world: World) -> str:
+    before = world.copy()
+    outcome = command(world, *DESTROY)
+    assert outcome.code == 3, outcome.words
+    assert (world.stack, world.store, world.has_recovery_page) == (before.stack, before.store, False)
+    return outcome.words
+
+
+@pytest.mark.parametrize("backup", [True, False])
+@pytest.mark.parametrize("names", [("m2",), ("m1", "m2", "m3")])
+@pytest.mark.parametrize("how", ["refused", "exists"])
+def test_a_destroy_that_fails_on_a_login_has_changed_nothing(how: str, names, backup: bool, monkeypatch) -> None:
+    world, denied = cluster(backup=backup), set(names)
+    stored = len(world.store)
+    deny_access(monkeypatch, denied, **{how: True})
+    assert "SSH access to some hosts fails" in assert_refused_without_a_change(world)
+    denied.clear()
+    assert command(world, *DESTROY).code == 0
+    assert len(world.store) == stored + backup
+
+
+def test_a_host_with_a_failed_disk_does_not_block_a_destroy(monkeypatch) -> None:
+    world = cluster()
+    world.machines["m2"].stop()
+    settle(world)
+    deny_access(monkeypatch, {"m2"}, refused=True)
+    assert "ETCD_CLUSTER_HOSTS_LOST=c" in assert_refused_without_a_change(world)
+    monkeypatch.setenv("ETCD_CLUSTER_HOSTS_LOST", "c")
+    outcome = command(world, *DESTROY)
+    assert (outcome.code, bool(world.store)) == (0, True)
+    assert "which still has the keys of m2" in outcome.progress
+
+
+def test_the_login_of_a_host_that_a_failed_run_has_added_is_checked_before_the_final_backup(monkeypatch) -> None:
+    world = cluster()
+    configure(world, members=tuple(map(Declared, ("m1", "m2", "m4"))))
+    world = killed_when(lambda now: "m4" in now.stack.members, world, UP)
+    deny_access(monkeypatch, {"m4"}, refused=True)
+    assert "m4: no access to the host" in assert_refused_without_a_change(world)
+
+
+@pytest.mark.parametrize("how", ["refused", "exists", "is_slow"])
+def test_vms_must_allow_a_login_only_if_the_final_backup_needs_them(how: str, monkeypatch) -> None:
+    world, denied = cluster(vms=Hardware()), {"m1", "m2", "m3"}
+    deny_access(monkeypatch, denied, **{how: True})
+    assert_refused_without_a_change(world)
+    denied.remove("m1")
+    assert command(world, *DESTROY).code == 0
+    assert world.store

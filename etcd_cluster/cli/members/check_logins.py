@@ -10,6 +10,7 @@ from etcd_cluster.cli.shared.declaration import (
 from etcd_cluster.cli.shared.on_hosts import OnHosts
 from etcd_cluster.common.command import Answer, CommandOptions
 from etcd_cluster.ssh.interface import Hosts
+from etcd_cluster.stack.deletions import is_cluster_kept
 from etcd_cluster.stack.roster import read_roster
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.workflows.destroy.check_logins import (
@@ -18,7 +19,8 @@ from etcd_cluster.workflows.destroy.check_logins import (
 
 
 async def _check_logins(_options: CommandOptions, desired: Desired, hosts: Hosts) -> Answer:
-    await check_logins(desired, hosts)
+    if not is_cluster_kept(desired):  # `pulumi up` also runs it, when it removes the resource
+        await check_logins(desired, hosts)
     return NO_RESULT
 
 

@@ -1,15 +1,15 @@
-"""The checks of VMs that come before `pulumi destroy` deletes anything.
+"""The checks of VMs and hosts that come before `pulumi destroy` deletes anything.
 
 Pulumi forgets each of its steps that has succeeded. So every step before the first deletion runs
 these checks: after a refusal in a later one, the next destroy would take no final backup.
 """
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 
 from etcd_cluster.advice import fixes
-from etcd_cluster.advice.actions import AGAIN, UNPROTECT, UP
+from etcd_cluster.advice.actions import AGAIN, UNPROTECT, UP, Again
 from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.text_layout import paragraphs
@@ -18,10 +18,14 @@ from etcd_cluster.environments.edits import recorded_values
 from etcd_cluster.hypervisors.virsh import connection_error, connection_problem
 from etcd_cluster.stack import export
 from etcd_cluster.stack.clusters import RecordedCluster
-from etcd_cluster.stack.deletions import read_public_keys
+from etcd_cluster.stack.deletions import DELETE_VOLUMES, protect_data_in_program, read_public_keys
 from etcd_cluster.stack.diagnostics import warn
+from etcd_cluster.stack.pulumi_run import current_run
+from etcd_cluster.stack.roster import read_existing_hosts
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.state.recorded import HYPERVISOR, Resources, of_type
+from etcd_cluster.state.recorded import HYPERVISOR, VACATE, Resources, of_type
+
+WITH_PROGRAM = Again(add=("--run-program",))  # a plain destroy does not read its arguments
 
 
 def read_state(stack: str) -> Resources:
@@ -37,29 +41,79 @@ async def check_stack(desired: Desired) -> None:
         resources = await asyncio.to_thread(read_state, desired.stack)
     except OperationError:
         return
-    await check_cluster(desired.stack, export.own_cluster(desired, resources))
+    await check_cluster(desired.stack, export.own_cluster(desired, resources), desired.names)
 
 
-async def check_cluster(stack: str, cluster: RecordedCluster) -> None:
-    """Raise RefusalError if the cluster's VMs must not, or cannot, be deleted."""
-    if of_type(cluster.resources, HYPERVISOR) and not cluster.is_in_program:
+async def check_cluster(stack: str, cluster: RecordedCluster, known: Collection[str] = ()) -> None:
+    """Raise RefusalError if the cluster's VMs must not be deleted, or a machine denies access.
+
+    `known` are the members in the caller's input, whose SSH access it checks itself.
+    """
+    if of_type(cluster.resources, HYPERVISOR):
         _refuse_protected_again(stack, cluster)
     await _require_hypervisors(cluster)
+    await _require_logins(cluster, known)
 
 
 def _refuse_protected_again(stack: str, cluster: RecordedCluster) -> None:
-    """Raise RefusalError if `machine.protect_data` was turned on after the last `pulumi up`."""
+    """Raise RefusalError unless the user has given up the protection of the data volumes."""
     applied = recorded_values(cluster.memory) or {}
     if applied.get(("machine", "protect_data"), UNSET).text == "true":
         return  # Pulumi has protected the volumes, so the user has run `pulumi state unprotect`
-    keys = read_public_keys(stack, cluster.name)
-    machine = keys.get("machine")
-    if keys and not (isinstance(machine, Mapping) and machine.get("protect_data") is False):
+    if DELETE_VOLUMES.is_given(cluster.name):
+        return
+    is_protected = _protects_data_today(stack, cluster)
+    if is_protected is None:
+        raise _unknown_protection_refusal(cluster)
+    if is_protected:
+        again = WITH_PROGRAM if cluster.is_in_program else AGAIN
         raise RefusalError(
             f"the configuration protects the data volumes of {cluster.name}.",
             fixes.fix_option(UP, when="you want to keep the cluster"),
-            fixes.fix_option(UNPROTECT, AGAIN, when="you want to delete its data", loses_data=True),
+            fixes.fix_option(UNPROTECT, again, when="you want to delete its data", loses_data=True),
         )
+
+
+def _protects_data_today(stack: str, cluster: RecordedCluster) -> bool | None:
+    """Return today's `machine.protect_data`, or None if this run cannot read it."""
+    if not cluster.is_in_program:
+        keys = read_public_keys(stack, cluster.name)
+        machine = keys.get("machine")
+        is_off = isinstance(machine, Mapping) and machine.get("protect_data") is False
+        return not is_off if keys else None
+    if current_run().subcommand == "up":
+        return False  # the user has removed the cluster from the program
+    return protect_data_in_program(stack, cluster.name)
+
+
+def _unknown_protection_refusal(cluster: RecordedCluster) -> RefusalError:
+    problem = (
+        f"the data volumes of {cluster.name} are not deleted, because this run has not read "
+        "whether `machine.protect_data` is still false."
+    )
+    options = []
+    when = "you want to delete them"
+    if cluster.is_in_program:
+        options.append(fixes.fix_option(WITH_PROGRAM, when=when, loses_data=True))
+        when = "the program fails, or no longer has this cluster"
+    confirm = DELETE_VOLUMES.action(cluster.name)
+    options.append(fixes.fix_option(confirm, AGAIN, when=when, loses_data=True))
+    return RefusalError(problem, *options)
+
+
+async def _require_logins(cluster: RecordedCluster, known: Collection[str]) -> None:
+    """Raise RefusalError if a host denies the SSH access that `vacate` needs.
+
+    After a failed run, the state can have hosts that no step of the destroy has in its input.
+    """
+    recorded = {resource.name for resource in cluster.resources if resource.is_vacate}
+    if recorded <= {f"{cluster.name}-{name}{VACATE}" for name in known}:
+        return
+    # Only after `pre-destroy` has checked the SSH library.
+    from etcd_cluster.workflows.destroy.check_logins import connect_and_check_logins  # noqa: PLC0415
+
+    if desired := await asyncio.to_thread(read_existing_hosts, cluster):
+        await connect_and_check_logins(desired)
 
 
 async def _require_hypervisors(cluster: RecordedCluster) -> None:

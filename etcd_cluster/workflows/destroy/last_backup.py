@@ -29,6 +29,7 @@ from etcd_cluster.workflows.backups.store import (
     members_with_backups,
 )
 from etcd_cluster.workflows.backups.transfer import snapshot_parts
+from etcd_cluster.workflows.destroy.check_logins import check_logins
 
 WAIVER = "ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP"
 YES = {"yes", "y", "true", "on", "1"}
@@ -42,6 +43,7 @@ async def save_last_backup(desired: Desired, hosts: Hosts, *, is_required: bool)
     Do nothing if `backup` was removed from the configuration. If both the snapshot and the backup
     fail, raise RefusalError if a member responds or a backup is required. Also raise it if the
     instructions cannot be saved. The user can waive both with ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP.
+    Before anything is saved, raise it if a host denies the SSH access that the destroy needs.
 
     Never restart a member here: without quorum, a restarted member cannot save a snapshot.
     """
@@ -49,6 +51,8 @@ async def save_last_backup(desired: Desired, hosts: Hosts, *, is_required: bool)
     names = snapshot_members(observation, desired)
     if _was_backup_removed(names, observation):
         return
+    if observation.unreachable:
+        await _check_unread_hosts(observation, desired, hosts)
     folder = Folders.of(desired.stack, desired.cluster, by_name=desired.by_name).recovery
     page = recovery_files.dated_path(folder, f"{desired.cluster}.md")
     page_saved, page_problems = _save_page(page, desired)
@@ -80,6 +84,21 @@ def _was_backup_removed(names: list[str], observation: Observation) -> bool:
     if current_run().is_destroy or members_with_backups(observation):
         return False
     return bool(names) or not observation.unreachable  # an unreachable host may be making backups
+
+
+async def _check_unread_hosts(observation: Observation, desired: Desired, hosts: Hosts) -> None:
+    """Raise RefusalError if a host answers, but the destroy or its backup cannot use it.
+
+    Unless a member with quorum was read, such a host may have the newest data. Only then do VMs,
+    which are deleted without SSH, and slow hosts matter.
+    """
+    if observation.has_quorum or _is_waived():
+        await check_logins(desired, hosts)
+        return
+    if slow := observation.slow_hosts:
+        problem = f"{desired.cluster} has no last backup:\n{observation.unreachable_text}\n"
+        raise RefusalError(problem, bring_back_option(observation, desired, slow), _waiver_option())
+    await check_logins(desired, hosts, vms=observation.why_unreachable)
 
 
 def snapshot_members(observation: Observation, desired: Desired) -> list[str]:

@@ -17,7 +17,7 @@ from etcd_cluster.plan.refusals import FOREIGN
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import LOCKED, Script
-from etcd_cluster.stack.deletions import may_delete_data
+from etcd_cluster.stack.deletions import is_given_up, may_delete_data
 from etcd_cluster.stack.diagnostics import inform, warn
 from etcd_cluster.stack.logins import read_current_spec, with_configured_host_key
 from etcd_cluster.stack.pulumi_run import current_run
@@ -42,7 +42,7 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
     try:
         await _run_uninstall(name, desired, hosts)
     except UnreachableError as error:
-        if error.exists:
+        if error.exists and not is_given_up(desired):
             fix = _login_fix(name, desired) if error.refused else ""
             reason = paragraphs([error.reason, fix, f"Then run {typed_command()} again"])
             raise UnreachableError(name, reason, refused=error.refused, exists=True) from None

@@ -1,5 +1,6 @@
 """The resource that makes a last backup when the stack is destroyed."""
 
+import json
 from pathlib import Path
 from typing import Any
 
@@ -33,8 +34,9 @@ def test_the_last_backup_comes_before_every_other_deletion(tmp_path: Path, backu
     resources = with_backup(tmp_path, **backup)
     last, protection = "c-last-backup", "c-machine.protect_data"
     real = {name for name, one in resources.items() if not one.type.startswith(("etcd:", "etcd-cluster:"))}
-    assert before(resources, last) >= real - {last, protection}
-    assert last in resources[protection].depends_on, "protected data stop the run before the backup is made"
+    assert before(resources, last) >= real - {last, "c-logins", protection}
+    assert last in resources["c-logins"].depends_on, "a login that fails stops the run before the backup is made"
+    assert "c-logins" in resources[protection].depends_on, "protected data stop the run before the backup is made"
     assert not resources[last].deleted_with
     inputs = resources[last].inputs
     assert inputs["delete"].endswith(f" last-backup{option}")
@@ -48,6 +50,12 @@ def test_without_backups_there_is_no_such_resource(on_hosts: Program) -> None:
 def test_without_backups_the_first_deletion_shows_that_commands_start(on_hosts: Program) -> None:
     first, protection = "c-client-files", "c-machine.protect_data"
     real = {name for name, one in on_hosts.items() if not one.type.startswith(("etcd:", "etcd-cluster:"))}
-    assert before(on_hosts, first) >= real - {first, protection}
-    assert first in on_hosts[protection].depends_on
+    assert before(on_hosts, first) >= real - {first, "c-logins", protection}
+    assert first in before(on_hosts, protection)
     assert on_hosts[first].inputs["delete"].endswith(f" pre-destroy test {VERSION}")
+
+
+def test_the_logins_of_all_existing_hosts_are_tested_first(on_hosts: Program) -> None:
+    check = on_hosts["c-logins"]
+    assert [member["name"] for member in json.loads(check.inputs["stdin"]["value"])["members"]] == ["m1", "m2", "m3"]
+    assert "c-client-files" in check.depends_on

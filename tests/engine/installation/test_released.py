@@ -299,7 +299,8 @@ def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_bac
         stack.program = PROJECT
         stack.operation("status")
         preview = stack.pulumi("preview")
-        assert not re.search("(restart|remove) m|to (create|replace|delete)", preview)
+        assert not re.search("(restart|remove) m|to (replace|delete)", preview)
+        assert re.findall(r"^ \+ +\S+ (\S+) create", preview, re.MULTILINE) == ["test-logins"]
         expected = {"test-client-files", *updated}  # the first records the version of the program
         assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == expected
         stack.up()
