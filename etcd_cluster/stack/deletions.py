@@ -92,6 +92,8 @@ def read_public_keys(stack: str, cluster: str) -> Mapping[str, object]:
     from etcd_cluster.config.spelling import normalize_mapping  # noqa: PLC0415
     from etcd_cluster.stack import current_config  # noqa: PLC0415
 
+    if "--override-env" in current_run().options:
+        return {}  # `pulumi config` has no such option, and would print other values
     try:
         configured = current_config.read_without_secrets(stack, may_be_other_stack=False)
     except OperationError:

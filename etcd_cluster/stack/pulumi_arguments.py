@@ -12,10 +12,11 @@ ALIASES = {"down": "destroy", "dn": "destroy", "update": "up", "pre": "preview"}
 # --refresh, is not listed, because it takes a value only after `=`.
 WITH_VALUE = {
     "--client", "--color", "--config", "--config-file", "--cwd", "--event-log", "--exclude",
-    "--exec-agent", "--exec-kind", "--import-file", "--memprofilerate", "--message",
-    "--otel-traces", "--output", "--parallel", "--plan", "--policy-pack", "--policy-pack-config",
-    "--profiling", "--replace", "--save-plan", "--secrets-provider", "--stack", "--target",
-    "--target-replace", "--tracing", "--tracing-header", "--verbose",
+    "--exec-agent", "--exec-kind", "--import-file", "--import-pending-creates",
+    "--memprofilerate", "--message", "--otel-traces", "--output", "--override-env", "--parallel",
+    "--plan", "--policy-pack", "--policy-pack-config", "--profiling", "--replace", "--save-plan",
+    "--secrets-provider", "--stack", "--target", "--target-replace", "--tracing",
+    "--tracing-header", "--verbose",
 }  # fmt: skip
 LONG_NAMES = {
     "-C": "--cwd", "-c": "--config", "-j": "--json", "-m": "--message", "-p": "--parallel",

@@ -46,6 +46,12 @@ def test_the_file_must_be_readable_and_say_so(configure, keys, is_allowed: bool)
     assert deletions.may_delete_data(IN_FILE) == is_allowed
 
 
+def test_the_file_does_not_count_if_the_run_overrides_its_environment(configure, monkeypatch) -> None:
+    configure(name="c", on_leave="delete_data")
+    monkeypatch.setattr(deletions, "current_run", lambda: PulumiRun(options={"--override-env": "a=b"}))
+    assert not deletions.may_delete_data(IN_FILE)
+
+
 def test_a_program_allows_it_only_for_the_run_in_which_it_has_said_so(configure, monkeypatch) -> None:
     configure(name="c", on_leave="delete_data")
     monkeypatch.setattr(run_notes, "current_run", lambda: PulumiRun(started_at=1))
