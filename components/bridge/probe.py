@@ -41,6 +41,7 @@ from etcd_cluster.review.review import Review
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.stack import export
 from etcd_cluster.stack.clusters import find_cluster
+from etcd_cluster.stack.vms import with_recorded_users
 from etcd_cluster.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.state.desired import Desired, DesiredLimits
 from etcd_cluster.state.health import health_issues
@@ -79,7 +80,7 @@ class ProbeResult:
 
 def desired_state(resolved: Mapping[str, Any], memory: Memory) -> Desired:
     """Build the desired state from the rollout's resolved input and the stack's recorded state."""
-    desired = Desired.model_validate(resolved)
+    desired = with_recorded_users(Desired.model_validate(resolved), memory.resources)
     recorded = find_cluster(memory.resources, memory.cluster)
     rollout = replace(memory.rollout, cluster_id=memory.cluster_id)
     return export.with_records(desired, rollout, cluster=recorded, last_run=None)

@@ -38,11 +38,13 @@ async def check_before_vms(spec: ClusterSpec, memory: Memory) -> list[str]:
         outdated_state,
         preflight,
         protected_volumes,
+        running_members,
     )
 
     if spec.used_hypervisors:
         await preflight.refuse_unfit_hypervisors(spec, memory)
         await outdated_state.refuse_unrecorded_vms(spec, memory)
+        await running_members.refuse_second_vms(spec, memory)
         live_domains.report_enlarged_volumes(spec, memory)
     cautions = await live_domains.check_live_domains(spec, memory)
     await protected_volumes.refuse_protected_volumes(spec, memory)

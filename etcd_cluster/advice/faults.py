@@ -106,6 +106,7 @@ FAULT_KINDS = {
         "{path} has data or an identity, but had none a moment ago",
         _correct("check this host before a new member starts on it"),
     ),
+    "still_member": FaultKind("the member on this host has not left its cluster"),
     "other_peer_url": FaultKind("the member on this host does not have the peer URL {url}"),
     "forced_cluster": FaultKind(
         "{path} sets force-new-cluster, so a start of etcd would remove all other members",

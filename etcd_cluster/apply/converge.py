@@ -17,9 +17,9 @@ from etcd_cluster.apply.client_hosts.watch import ClientWatch
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress
-from etcd_cluster.observe.cluster import observe
 from etcd_cluster.observe.findings import with_inspections
 from etcd_cluster.observe.links import with_links
+from etcd_cluster.observe.votes import observe_with_votes
 from etcd_cluster.plan.accounts.order import watch_reminders
 from etcd_cluster.plan.client_hosts.kubeadm_config import config_map_reminders
 from etcd_cluster.plan.findings.verdict import judge_cluster, verdict_text
@@ -150,7 +150,7 @@ async def _add_fix_of_next_run(error: NotHealthyError, desired: Desired, hosts: 
     """
     if not error.issues:
         return
-    observation = await with_links(await observe(desired, hosts), desired, hosts)
+    observation = await with_links(await observe_with_votes(desired, hosts), desired, hosts)
     if not any(issue.fix for issue in error.issues):
         observation = await with_inspections(observation, desired, hosts, rejected=False)
         next_plan = plan(observation, desired)

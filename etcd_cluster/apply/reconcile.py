@@ -25,7 +25,7 @@ from etcd_cluster.observe.accounts import with_accounts
 from etcd_cluster.observe.client_hosts.read import with_client_hosts
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.observe.links import with_links
-from etcd_cluster.observe.vms import with_vm_states
+from etcd_cluster.observe.votes import with_votes
 from etcd_cluster.observe.wait import not_healthy_error
 from etcd_cluster.plan.accounts.reads import begins_unrelated, next_steps
 from etcd_cluster.plan.accounts.steps import AccountStep
@@ -108,7 +108,7 @@ async def _do_steps(
         observation = await with_client_hosts(
             observation or await observe(desired, hosts), desired, hosts
         )
-        observation = await with_vm_states(observation, desired)
+        observation = await with_votes(observation, desired, hosts)
         peer_urls.update(entry.peer_url for entry in observation.member_list)
         if turn >= _most_turns(len(peer_urls), len(observation.known_client_hosts), done):
             break

@@ -36,6 +36,7 @@ def vm_state(vm: LiveVm) -> VmState:
     return VmState(
         words=", and ".join(causes),
         has_data=has_data,
+        is_off=vm.state not in {*RUNNING, "in shutdown"},
         shared_actions=tuple(shared),
         actions=actions,
         is_undefined=vm.current is None,

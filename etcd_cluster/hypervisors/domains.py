@@ -1,9 +1,12 @@
 """Identifies and removes domains that an interrupted run defined but Pulumi did not record."""
 
+from collections.abc import Awaitable, Callable
 from xml.etree import ElementTree
 
 from etcd_cluster.hypervisors.facts import parsing_virsh
 from etcd_cluster.hypervisors.virsh import HypervisorError, output_lines, virsh
+
+Check = Callable[[], Awaitable[None]]  # raises an error to prevent a step
 
 
 def domain_name(prefix: str, member: str) -> str:
@@ -29,25 +32,42 @@ def has_same_owner(description: str, other: str) -> bool:
 
 
 async def is_running(uri: str, domain: str) -> bool:
-    """Return whether the domain is running or paused."""
-    _, names, _ = await virsh(uri, "list", "--name")
-    return domain in output_lines(names)
+    """Return whether the domain is running or paused, or raise HypervisorError."""
+    return domain in await list_domains(uri)
 
 
-async def remove_own_domain(uri: str, domain: str, description: str) -> bool:
+async def is_defined(uri: str, domain: str) -> bool:
+    """Return whether the hypervisor has the domain in any state, or raise HypervisorError."""
+    return domain in await list_domains(uri, "--all")
+
+
+async def list_domains(uri: str, *options: str) -> list[str]:
+    """Return the names that `virsh list` prints. Raise HypervisorError if it fails."""
+    failed, names, reason = await virsh(uri, "list", *options, "--name")
+    if failed:
+        raise HypervisorError(f"{uri} did not list its domains: {reason}")
+    return output_lines(names)
+
+
+async def remove_own_domain(uri: str, domain: str, description: str, before_stop: Check) -> bool:
     """Stop and undefine the libvirt domain, keeping its disks. Return whether it existed.
 
     Raise HypervisorError if it belongs to another member or cluster than `description` names.
+    If it is running, `before_stop` is called first, and raises an error to keep it.
     """
-    missing, xml, _ = await virsh(uri, "dumpxml", domain)
-    if missing:
+    if not await is_defined(uri, domain):
         return False
+    failed, xml, reason = await virsh(uri, "dumpxml", domain)
+    if failed:
+        raise HypervisorError(f"{uri} did not describe the domain {domain}: {reason}")
     if not has_same_owner(description_of(xml), description):
         raise HypervisorError(
             f"{uri} has a domain {domain} that this stack did not create: "
             "rename the cluster, or remove the domain by hand"
         )
-    await virsh(uri, "destroy", domain)  # fails if it is not running; the next command decides
+    if await is_running(uri, domain):
+        await before_stop()
+        await virsh(uri, "destroy", domain)  # fails if it has just stopped
     failed, _, reason = await virsh(uri, "undefine", domain, "--nvram")
     if failed:
         raise HypervisorError(f"{uri} did not remove the domain {domain}: {reason}")

@@ -50,16 +50,17 @@ ADDED_PARTS = {
 def refuse_replacement(member: str, vm: LiveVm | HypervisorError) -> RefusalError | None:
     """Return a refusal if recreating the VM on its volumes is unsafe or unchecked, else None."""
     if isinstance(vm, HypervisorError):
-        return RefusalError(
-            f"the VM of {member} was not compared with the state, so it is not replaced: {vm}",
-            fix_option(
-                ByHand(task="repair_virsh", words="make virsh work for its hypervisor"), AGAIN
-            ),
-            fix_option(
-                SKIP, AGAIN, when="you are sure that the VM has no snapshot and its own disks"
-            ),
-        )
+        return unchecked_refusal(member, vm)
     return refuse_loss(vm) or _refuse_unless_running(vm)
+
+
+def unchecked_refusal(member: str, error: HypervisorError) -> RefusalError:
+    """Return the refusal to replace a VM whose hypervisor could not be read."""
+    return RefusalError(
+        f"the VM of {member} was not compared with the state, so it is not replaced: {error}",
+        fix_option(ByHand(task="repair_virsh", words="make virsh work for its hypervisor"), AGAIN),
+        fix_option(SKIP, AGAIN, when="you are sure that the VM has no snapshot and its own disks"),
+    )
 
 
 def refuse_loss(vm: LiveVm) -> RefusalError | None:

@@ -76,6 +76,8 @@ async def _observe_host(name: str, desired: Desired, hosts: Hosts) -> ObservedHo
             refused=error.refused,
             has_login=error.is_slow,
             has_other_host_key=error.has_other_host_key,
+            # A forwarded port closes connections too if the host behind it is gone.
+            closes_connections=error.exists and desired.target(name).is_reached_directly,
         )
     except ScriptError as error:
         reason = f"the script 'observe' failed: {error.reason}"

@@ -13,6 +13,7 @@ from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.observe.inspection import inspect_hosts
 from etcd_cluster.observe.links import do_all_links_work
+from etcd_cluster.observe.votes import with_votes
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.desired import Desired, DesiredLimits, LimitName
 from etcd_cluster.state.health import disagreements, health_issues, repair_action
@@ -56,6 +57,8 @@ async def wait_healthy(
     async def check() -> tuple[HealthIssue, ...]:
         previous = observations[-1] if observations else None
         observation = first if first and previous is None else await observe(desired, hosts)
+        if any(host.has_answered for host in observation.unreachable):  # others may be booting
+            observation = await with_votes(observation, desired, hosts)
         if silent := _silent_in_both(previous, observation):
             inspections = await inspect_hosts(silent, desired, hosts, whole=False)
             observation = copy_with(observation, inspections=inspections)

@@ -11,50 +11,64 @@ from etcd_cluster.plan.questions import (
     members_with_data,
     names_of,
     quorum_of,
+    read_only_members,
     repairable_voters,
     voting_entries,
 )
 from etcd_cluster.plan.refusals import RECOVERY_PAGE, comma_list
 from etcd_cluster.plan.steps import Refusal
-from etcd_cluster.state.causes import damage_cause, unstarted_voters_cause, was_removed
+from etcd_cluster.state.causes import (
+    damage_cause,
+    read_only_cause,
+    unstarted_voters_cause,
+    was_removed,
+)
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.member_fixes import add_again_action
 from etcd_cluster.state.member_list import listed_entry
 from etcd_cluster.state.observed import Observation, ObservedHost
+from etcd_cluster.state.unreachable import has_only_lost_hosts, switch_off_actions
 
 
 def restore_options(observation: Observation, desired: Desired) -> Fix:
     """Return the fix options that restore a cluster after a permanent loss of quorum.
 
-    Return () if the cluster has quorum or never existed, if a host is only slow, or if a majority
-    of the members still has its data and lacks only valid certificates or running VMs. A restore
-    can lose data, so callers must list these options after the one that brings a majority back.
+    Return () if the cluster has quorum or never existed, if an unreachable host is only slow or
+    its etcd answers, or if a majority of the members still has its data and lacks only valid
+    certificates or running VMs. A restore can lose data, so callers must list these options after
+    the one that brings a majority back.
     """
-    if observation.slow_hosts:
+    if not has_only_lost_hosts(observation):
         return ()
     has_existed = desired.known_cluster or observation.has_member_files
-    if observation.has_quorum or not has_existed or _can_vms_bring_quorum(observation, desired):
+    if observation.has_quorum or not has_existed or can_vms_bring_quorum(observation, desired):
         return ()
     has_expired = any(host.expired for host in observation.hosts)
     if has_expired and can_repairs_bring_quorum(observation, desired):
         return ()
-    if not observation.hosts:
+    first = (*_add_before_restore(observation, desired), *_repair_before_restore(observation))
+    if len(read_only_members(observation)) == len(observation.hosts):  # none can take part
         create = ByHand(
             task="create_from_backup",
             words=f"create the cluster again from a backup ({RECOVERY_PAGE})",
         )
         return (
-            *_add_before_restore(observation, desired),
-            fix_option(create, when="all hosts are lost or reinstalled", loses_data=True),
+            *first,
+            fix_option(
+                *_switch_off(observation),
+                create,
+                when="all hosts are lost or reinstalled",
+                loses_data=True,
+            ),
         )
     if all(host.is_bare for host in observation.hosts):
         install = install_before_restore(
             observation, when="all data of the members is lost for good"
         )
-        return (*_add_before_restore(observation, desired), install)
+        return (*first, install)
     return (
-        *_add_before_restore(observation, desired),
+        *first,
         *_mount_before_restore(observation, desired),
         _restore_option(observation, desired),
         *restore_from_damaged(observation, desired),
@@ -62,7 +76,7 @@ def restore_options(observation: Observation, desired: Desired) -> Fix:
     )
 
 
-def _can_vms_bring_quorum(observation: Observation, desired: Desired) -> bool:
+def can_vms_bring_quorum(observation: Observation, desired: Desired) -> bool:
     """Return whether a majority has its data, counting the data volumes of unreachable VMs."""
     intact = sum(bool(host.vm and host.vm.has_data) for host in observation.unreachable)
     return intact > 0 and intact + len(repairable_voters(observation)) >= quorum_of(
@@ -78,6 +92,12 @@ def _add_before_restore(observation: Observation, desired: Desired) -> Fix:
         return ()
     when = f"{' or '.join(sorted(removed))} still has its data"
     return (fix_option(add_again_action(removed, desired), UP, when=when),)
+
+
+def _repair_before_restore(observation: Observation) -> Fix:
+    """Return the options to repair read-only disks, which may hold the newest data."""
+    causes = filter(None, map(read_only_cause, observation.hosts))
+    return tuple(option for cause in causes for option in cause.fix)
 
 
 def _mount_before_restore(observation: Observation, desired: Desired) -> Fix:
@@ -112,7 +132,7 @@ def _restore_option(observation: Observation, desired: Desired) -> FixOption:
         outcome = "The cluster then continues from a snapshot."
     arguments = ("restore", "--from", source, *_lost_option(observation))
     return fix_option(
-        *_mount_empty_disks(observation),
+        *_prepare_hosts(observation),
         Command(arguments=arguments, stack=desired.stack),
         when=f"it is impossible to bring {_majority_text(desired)} back",
         note=f"{outcome} The command shows what will be lost, and asks before it changes anything.",
@@ -132,12 +152,12 @@ def restore_from_damaged(observation: Observation, desired: Desired) -> Fix:
     damaged = [
         name
         for name in members_with_data(observation)
-        if damage_cause(observation[name], observation)
+        if _is_damaged(observation[name], observation)
     ]
     if newest_member(observation) or not damaged:
         return ()
     restore = fix_option(
-        *_mount_empty_disks(observation),
+        *_prepare_hosts(observation),
         *refusals.from_database(min(damaged), desired.stack, *_lost_option(observation)),
         when="there is no snapshot that is new enough",
         note="This works if only its log is damaged.",
@@ -152,7 +172,7 @@ def _restore_from_removed(observation: Observation, desired: Desired) -> Fix:
     if newest_member(observation) or not name:
         return ()
     restore = fix_option(
-        *_mount_empty_disks(observation),
+        *_prepare_hosts(observation),
         Command(
             arguments=("restore", "--from", name, *_lost_option(observation)), stack=desired.stack
         ),
@@ -210,7 +230,7 @@ def refuse_unstarted_voters(observation: Observation, desired: Desired) -> Refus
 
 def install_before_restore(observation: Observation, when: str = "") -> FixOption:
     """Return the fix option that installs etcd for a restore when no host has it."""
-    actions: list[Action] = []
+    actions = list(_switch_off(observation))
     if observation.unreachable:
         actions.append(ReplaceHosts(members=tuple(sorted(observation.why_unreachable))))
     actions.append(UP_WITHOUT_PREVIEW)
@@ -241,18 +261,28 @@ def removed_member(observation: Observation) -> str:
 
 def _hosts_with_readable_data(observation: Observation) -> list[ObservedHost]:
     hosts = [observation[name] for name in sorted(members_with_data(observation))]
-    return [host for host in hosts if not host.unmounted and not damage_cause(host, observation)]
+    return [host for host in hosts if not host.unmounted and not _is_damaged(host, observation)]
 
 
-def _mount_empty_disks(observation: Observation) -> list[Mount]:
-    return [
+def _is_damaged(host: ObservedHost, observation: Observation) -> bool:
+    """Return whether etcd cannot open the host's data, although its files may still be readable."""
+    return bool(damage_cause(host, observation) or read_only_cause(host))
+
+
+def _switch_off(observation: Observation) -> tuple[Action, ...]:
+    return switch_off_actions(observation, observation.why_unreachable)
+
+
+def _prepare_hosts(observation: Observation) -> list[Action]:
+    """Return the steps before a restore: switch off lost hosts, and replace missing disks."""
+    mounts = [
         Mount(member=host.name, path=host.unmounted, empty=True)
         for host in observation.hosts
         if host.unmounted
     ]
+    return [*_switch_off(observation), *mounts]
 
 
 def _lost_option(observation: Observation) -> tuple[str, ...]:
-    if not observation.unreachable:
-        return ()
-    return ("--lost", ",".join(sorted(observation.why_unreachable)))
+    lost = sorted((*observation.why_unreachable, *read_only_members(observation)))
+    return ("--lost", ",".join(lost)) if lost else ()

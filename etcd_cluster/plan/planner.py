@@ -6,6 +6,7 @@ consists of the modules in this directory, members/ and rollout/.
 
 from collections.abc import Callable, Collection
 
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan import refusals
 from etcd_cluster.plan.accounts.order import with_account_steps
 from etcd_cluster.plan.adoption.refusals import (
@@ -34,7 +35,7 @@ from etcd_cluster.plan.ownership import (
     refuse_unusable_data,
     refuse_wrong_identity,
 )
-from etcd_cluster.plan.questions import is_checked, members_with_data
+from etcd_cluster.plan.questions import is_checked, members_with_data, read_only_members
 from etcd_cluster.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.plan.rollout.rollout import plan_rollout
 from etcd_cluster.plan.slow_disks import unless_disk_blocks
@@ -44,6 +45,7 @@ from etcd_cluster.state.adoption.stages import members_to_take_over
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.unreachable import replace_broken_fix
 
 Planner = Callable[[Observation, Desired], Plan | Refusal]
 
@@ -68,7 +70,17 @@ def plan_reachable(observation: Observation, desired: Desired) -> Plan | Refusal
     planned = with_passwords_on_hosts(
         with_account_steps(planned, observation, desired), observation, desired
     )
-    return with_boot_steps(planned, observation)
+    return _with_new_disks(with_boot_steps(planned, observation), observation, desired)
+
+
+def _with_new_disks(
+    planned: Plan | Refusal, observation: Observation, desired: Desired
+) -> Plan | Refusal:
+    """Add to a refusal the option to replace read-only hosts, on which no other fix works."""
+    broken = read_only_members(observation)
+    if not (isinstance(planned, Refusal) and broken and observation.has_quorum):
+        return planned
+    return copy_with(planned, fix=(*planned.fix, *replace_broken_fix(desired, broken)))
 
 
 def plan_until_recorded(observation: Observation, desired: Desired) -> Plan | Refusal:

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable
 
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.state.causes import damage_cause
+from etcd_cluster.state.causes import damage_cause, read_only_cause
 from etcd_cluster.state.desired import Desired, DesiredMember
 from etcd_cluster.state.health import health_issues, is_outdated
 from etcd_cluster.state.member_list import leaving_urls, listed_entry
@@ -47,6 +47,11 @@ def unlisted_members(
 def members_with_data(observation: Observation) -> tuple[str, ...]:
     """Return the names of the members whose hosts have an etcd data directory."""
     return names_of(host for host in observation.hosts if host.data)
+
+
+def read_only_members(observation: Observation) -> tuple[str, ...]:
+    """Return the names of the members that are down on a read-only file system."""
+    return names_of(host for host in observation.hosts if read_only_cause(host))
 
 
 def members_in_firewalls(observation: Observation) -> set[str]:

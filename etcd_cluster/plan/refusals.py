@@ -438,8 +438,10 @@ def moved_members(listed_urls: Mapping[str, str], desired: Desired) -> Refusal:
 
 def unreachable_host(observation: Observation, fix: Fix, issues: Iterable[HealthIssue]) -> Refusal:
     """Return the refusal for unreachable hosts of an existing cluster."""
-    state = "The cluster has quorum" if observation.has_quorum else "The cluster does not answer"
-    if not observation.has_quorum and (observation.slow_hosts or not observation.hosts):
+    state = "The cluster does not answer"
+    if observation.has_quorum or observation.unread_voters:
+        state = "The cluster has quorum"
+    elif not observation.hosts or any(host.may_be_running for host in observation.unreachable):
         state = "The cluster may still serve its clients"
     return refusal(
         f"{observation.unreachable_problem}: {observation.unreachable_text}. {state}.",

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection
 
-from etcd_cluster.advice.actions import AGAIN, Command
+from etcd_cluster.advice.actions import AGAIN, UP, Command
 from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
 from etcd_cluster.advice.problems import problem_with_fix
@@ -16,6 +16,7 @@ from etcd_cluster.plan.questions import (
     repairable_voters,
     restoring_members,
 )
+from etcd_cluster.plan.rollout.down_members import plan_starts
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.alarms import cluster_alarms, ended_alarms, without_quota
 from etcd_cluster.state.desired import Desired
@@ -83,6 +84,9 @@ def options_while_unreachable(
     `issues` is the result of `issues_blocking_quorum`.
     """
     fix_options = unreachable_fix(observation, desired, names)
+    if observation.unread_voters and (starts := plan_starts(observation, desired)):
+        note = f"That run starts {refusals.comma_list(starts[0].members)}."
+        fix_options = (fix_option(UP, note=note), *fix_options)
     if issues:
         fix_options += (
             fix_option(repair_action(issues), AGAIN, when="the cluster must work before that"),

@@ -142,6 +142,16 @@ class Connections:
         connection = self._open.get(self._access[name])
         return connection is not None and not connection.is_closed()
 
+    async def is_port_open(self, name: str, port: int) -> bool:
+        """Return whether this machine can connect to this TCP port at the host's SSH address."""
+        try:
+            async with asyncio.timeout(GLANCE):
+                _, writer = await asyncio.open_connection(self._access[name].address, port)
+        except OSError:
+            return False
+        writer.close()
+        return True
+
     async def sleep(self, seconds: float) -> None:
         """Sleep for this many seconds."""
         await asyncio.sleep(seconds)

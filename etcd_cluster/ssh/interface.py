@@ -54,6 +54,9 @@ class Hosts(Protocol):
     def is_logged_in(self, name: str) -> bool:
         """Return whether an SSH connection to the member's host is open."""
 
+    async def is_port_open(self, name: str, port: int) -> bool:
+        """Return whether this machine can connect to this TCP port at the host's SSH address."""
+
     async def sleep(self, seconds: float) -> None:
         """Sleep for this many seconds."""
 

@@ -16,6 +16,7 @@ from etcd_cluster.stack import clusters, version
 from etcd_cluster.stack.clusters import RecordedCluster
 from etcd_cluster.stack.pulumi_cli import READ_STATE, run_pulumi, set_deadline
 from etcd_cluster.stack.unreadable import unreadable_error
+from etcd_cluster.stack.vms import with_recorded_users
 from etcd_cluster.state.desired import Desired, DesiredMember, LastRunFacts
 from etcd_cluster.state.destroy import destroy_refusal
 from etcd_cluster.state.recorded import (
@@ -106,7 +107,8 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
     if not commands:
         return None
     # After a run that was interrupted or failed, only some of them have the newest desired state.
-    desired = recorded_desired(max(commands, key=lambda command: command.modified))
+    newest = max(commands, key=lambda command: command.modified)
+    desired = with_recorded_users(recorded_desired(newest), resources)
     certificates = [resource for resource in resources if CLIENT_CERTIFICATE in resource.urn]
     rollout = replace(rollout_output(resources, cluster.name), cluster_id=cluster.cluster_id)
     last_run = LastRunFacts(

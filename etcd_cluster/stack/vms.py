@@ -5,8 +5,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.state.desired import Desired, DesiredMember
 from etcd_cluster.state.recorded import (
     HYPERVISOR,
+    LOCAL_COMMAND,
+    SHUTDOWN,
+    RecordedInput,
     RecordedResource,
     Resources,
     find_resource,
@@ -52,6 +57,22 @@ def recorded_domains(resources: Resources, cluster: str) -> dict[str, RecordedDo
         if hypervisor := hypervisor_of(member, resources, cluster):
             domains[member] = _recorded_domain(member, hypervisor, resources, cluster)
     return domains
+
+
+def with_recorded_users(desired: Desired, resources: Resources) -> Desired:
+    """Return `desired` with the SSH user that each existing VM has, whatever `machine.user` says.
+
+    A VM gets another user only when it is replaced, and so does its `shutdown` resource.
+    """
+
+    def with_user(member: DesiredMember) -> DesiredMember:
+        name = f"{desired.cluster}-{member.name}{SHUTDOWN}"
+        recorded = RecordedInput.parse(find_resource(resources, LOCAL_COMMAND, name).stdin).members
+        if not (member.data_volume and recorded and recorded[0].address == member.address):
+            return member
+        return copy_with(member, host=copy_with(member.host, user=recorded[0].host["user"]))
+
+    return copy_with(desired, members=tuple(map(with_user, desired.members)))
 
 
 def data_volumes(resources: Resources, cluster: str) -> dict[str, RecordedResource]:

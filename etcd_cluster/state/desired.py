@@ -111,6 +111,12 @@ class DesiredMember(Record):
     names: tuple[str, ...] = ()  # the configured names and addresses of its server certificate
     endpoint_name: str = ""  # the name that clients use instead of the address
 
+    @property
+    def is_reached_directly(self) -> bool:
+        """Whether SSH connects to the member's own address, without a jump host or a proxy."""
+        login = self.host
+        return login.address == self.address and not (login.jump or login.proxy_command)
+
 
 class DesiredUser(Record):
     """The user of one client in etcd."""

@@ -76,6 +76,12 @@ def unreachable_issue(
     if host is None:
         return HealthIssue(member=target.name, words="the host was not checked")
     problem = "no access to the host" if host.refused and not host.host_of else host.problem
+    if host.vote == "votes":
+        problem = f"etcd serves clients, but {problem}"
+    elif host.etcd_answers:
+        problem = f"etcd accepts connections, but {problem}"
+    elif host.vote == "down" and host.has_answered:
+        problem = f"etcd does not vote, and {problem}"
     return HealthIssue(
         member=target.name,
         words=f"{problem}: {host.reason}",

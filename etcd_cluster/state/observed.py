@@ -4,6 +4,7 @@ from collections.abc import Collection, Mapping
 from functools import cached_property
 from operator import not_
 from statistics import median_low
+from typing import Literal
 
 from pydantic import Field, computed_field
 
@@ -23,6 +24,7 @@ from etcd_cluster.state.vms import VmState
 
 NOT_YET_VALID = "certificate is not yet valid"  # text of openssl
 FEW_INODES = 10_000
+Vote = Literal["votes", "down", "unknown"]  # state/votes.py decides it
 
 
 def _is_none(value: object) -> bool:
@@ -314,11 +316,25 @@ class Unreachable(Record):
     has_other_host_key: bool = Field(default=False, exclude=True)
     host_of: str = Field(default="", exclude=True)  # the other member whose host has answered
     vm: VmState | None = Field(default=None, exclude=True)  # None: no VM, or libvirt was not read
+    closes_connections: bool = Field(default=False, exclude=True)  # before the login
+    # Only observe/votes.py sets these two. No health check asks for them.
+    has_open_port: bool = Field(default=False, exclude=True)  # etcd accepts connections
+    vote: Vote = Field(default="unknown", exclude_if=lambda vote: vote == "unknown")
 
     @property
     def has_answered(self) -> bool:
         """Whether the member's own host has answered, although it could not be read."""
-        return self.refused or self.has_login or self.has_run_script
+        return self.refused or self.has_login or self.has_run_script or self.closes_connections
+
+    @property
+    def etcd_answers(self) -> bool:
+        """Whether the member answers on a port of etcd. No advice may give it up."""
+        return self.has_open_port and self.vote != "down"
+
+    @property
+    def may_be_running(self) -> bool:
+        """Whether the member is not known to be down, and its host is not switched off either."""
+        return self.vote != "down" and (self.has_open_port or self.has_answered)
 
     @property
     def problem(self) -> str:
@@ -424,6 +440,11 @@ class Observation(Record):
     def slow_hosts(self) -> set[str]:
         """The unread hosts on which the SSH login worked. They must never be treated as lost."""
         return {host.name for host in self.unreachable if host.has_login}
+
+    @property
+    def unread_voters(self) -> list[str]:
+        """The members that serve clients although their hosts were not read, sorted."""
+        return sorted(host.name for host in self.unreachable if host.vote == "votes")
 
     @property
     def mixed_up(self) -> tuple[Unreachable, ...]:

@@ -32,6 +32,7 @@ ROLLOUT = "-rollout"
 MEMBERSHIP = "-membership"
 BOOTSTRAP = "-bootstrap"  # it keeps the input of its only run
 VACATE = "-vacate"  # its input has one member, on an existing host
+SHUTDOWN = "-lifecycle-shutdown"  # its input has one member, on the machine that exists now
 LAST_BACKUP = "-last-backup"
 REMOVAL = "-client-files"  # its input is not a desired state, but `ClientFiles`
 # A secret is an object that has this key with this value.

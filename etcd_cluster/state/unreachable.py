@@ -1,6 +1,6 @@
 """Builds the fixes for unreachable hosts. Pure."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 
 from etcd_cluster.advice.actions import (
     AGAIN,
@@ -11,14 +11,16 @@ from etcd_cluster.advice.actions import (
     ByHand,
     RaiseKey,
     ReplaceHosts,
+    SwitchOff,
     WriteHostKey,
+    rebuild_action,
 )
 from etcd_cluster.advice.fixes import Action, Fix, FixOption, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_fixes import add_again_action
 from etcd_cluster.state.mixups import mixup_fix
-from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.observed import Observation, Unreachable
 from etcd_cluster.state.vms import VmState
 
 USUAL_DELAYS = "a high load, a hanging disk, or a sudo that waits for DNS or LDAP"
@@ -87,24 +89,52 @@ def bring_back_option(
 def options_if_still_away(
     observation: Observation, desired: Desired, names: Collection[str]
 ) -> Fix:
-    """Return alternatives to `bring_back_option`: wait longer for slow hosts, replace others."""
-    away = set(names) - observation.slow_hosts
-    replace = _replace_lost_fix(desired, away) if away else ()
-    if len(away) == len(names):
+    """Return alternatives to `bring_back_option`: wait longer for slow hosts, replace others.
+
+    A host whose etcd answers is not lost, so it has no alternative.
+    """
+    lost = [host.name for host in map(observation.unreachable_host, names) if _may_be_lost(host)]
+    replace = _replace_lost_fix(observation, desired, lost) if lost else ()
+    if observation.slow_hosts.isdisjoint(names):
         return replace
     longer = RaiseKey(key=("limits", "observe"), value=f"{3 * desired.limits.observe:.0f}s")
     return (fix_option(longer, UP, when="the delay remains"), *replace)
 
 
-def _replace_lost_fix(desired: Desired, away: Collection[str]) -> Fix:
+def _may_be_lost(host: Unreachable) -> bool:
+    return not (host.has_login or host.etcd_answers)
+
+
+def has_only_lost_hosts(observation: Observation) -> bool:
+    """Return whether advice may give up all unreachable hosts: none is slow or runs etcd."""
+    return all(map(_may_be_lost, observation.unreachable))
+
+
+def switch_off_actions(observation: Observation, names: Iterable[str]) -> tuple[Action, ...]:
+    """Return the step that makes sure that the members on these unreachable hosts are down."""
+    hosts = map(observation.unreachable_host, names)
+    unproven = tuple(sorted(host.name for host in hosts if host.vote != "down"))
+    return (SwitchOff(members=unproven),) if unproven else ()
+
+
+def _replace_lost_fix(observation: Observation, desired: Desired, away: Collection[str]) -> Fix:
     existing = _on_existing_hosts(desired, away)
-    actions: list[Action] = []
+    actions = list(switch_off_actions(observation, away))
     if existing:
         actions.append(ReplaceHosts(members=existing))
     if len(existing) < len(away):
         actions.append(REFRESH)  # only this shows Pulumi that a VM is gone
     hosts_are = "the host is" if len(away) == 1 else "the hosts are"
     return (fix_option(*actions, UP, when=f"{hosts_are} lost for good"),)
+
+
+def replace_broken_fix(desired: Desired, names: Collection[str]) -> Fix:
+    """Return the option that gives these members other hosts or, on VMs, new root volumes."""
+    existing = _on_existing_hosts(desired, names)
+    actions: list[Action] = [rebuild_action(name) for name in sorted(set(names) - set(existing))]
+    if existing:
+        actions.append(ReplaceHosts(members=existing))
+    return (fix_option(*actions, UP, when="the disk cannot be repaired"),)
 
 
 def fix_before_new_cluster(observation: Observation, desired: Desired) -> Fix:

@@ -54,6 +54,8 @@ class World(Minors):
             dead += [to for source, to in self.cut_routes if source == name]
             addresses = {etcd(to).address for to in dead}
             return "\n".join(goal for goal in script.values["TARGETS"].split() if goal.split("/")[0] in addresses)
+        if script.name == "try_peer_ports":
+            return "".join(f"{self._port_answer(to)} {etcd(to).address}\n" for to in self.machines)
         if script.name == "watch_sources":
             return self.translated_source
         if script.name == "inspect":
@@ -69,6 +71,15 @@ class World(Minors):
         self.entries += 1
         self._boundary(2 * self.changes - 1)
         return output or ""
+
+    def _port_answer(self, name: str) -> str:
+        machine = self.machines[name]
+        if machine.running:
+            return "open"
+        return "refused" if machine.reachable else "silent"
+
+    async def is_port_open(self, name: str, _port: int) -> bool:
+        return self.machines[name].reachable and self._port_answer(name) == "open"
 
     def _boundary(self, number: int) -> None:
         if self.cut is not None and number >= self.cut:

@@ -20,9 +20,10 @@ def printed(seen: Observation, desired: Desired) -> str:
 def test_the_command_names_the_member_that_is_left_and_the_lost_ones() -> None:
     _, desired = confirmed()
     text = printed(alone(), desired)
-    assert "\n  etcd-cluster restore --from m1 --lost m2,m3 --stack s\n" in text
+    assert "\n       etcd-cluster restore --from m1 --lost m2,m3 --stack s\n" in text
     assert text.startswith(
-        "If it is impossible to bring a majority of the members (2 of 3) back, in the project directory, run:"
+        "If it is impossible to bring a majority of the members (2 of 3) back:\n"
+        "  1. Keep the hosts of m2, m3 switched off until a reinstallation.\n"
     )
     assert "Do not restart etcd on m1 before that." in text
     assert words(alone(), desired).endswith(text)
@@ -64,5 +65,6 @@ def test_a_stopped_majority_beside_a_lost_host_is_started_before_any_restore() -
     stopped = changed(changed(seen, "m2", **DOWN), "m3", **DOWN)
     lost = Observation(hosts=stopped.hosts[1:], unreachable=(Unreachable(name="m1", reason="no route to host"),))
     found = preview(lost, desired)
-    assert [one.actions[0].action for one in found.fix] == ["bring_back", "repair", "command"]
+    assert [one.actions[0].action for one in found.fix] == ["bring_back", "repair", "switch_off"]
+    assert found.fix[-1].actions[-1].arguments[0] == "restore"
     assert "2. On m3, run as root:\n       systemctl start --no-block etcd\n" in found.advice

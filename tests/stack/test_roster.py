@@ -2,7 +2,7 @@
 
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.stack.roster import is_vm_deleted, read_member_roster, with_newest_state
-from etcd_cluster.state.recorded import exported_resources
+from etcd_cluster.state.recorded import LOCAL_COMMAND, RecordedResource, exported_resources
 from tests.helpers.desired_states import desired
 from tests.stack.exports import exported, only, through
 
@@ -23,6 +23,23 @@ def test_a_leaving_member_gets_the_current_logins_of_the_other_members(monkeypat
         ("m4", "new"),
     ]
     assert (now.known_cluster, notes.newcomers) == ("c1", ("m4",))
+
+
+def test_a_vm_keeps_its_user_until_it_is_replaced() -> None:
+    vms = copy_with(desired(3), members=tuple(copy_with(one, data_volume=True) for one in desired(3).members))
+    edited = through(vms, "new")
+    shutdowns = [
+        RecordedResource(
+            urn=f"urn::c-{name}-lifecycle-shutdown",
+            type=LOCAL_COMMAND,
+            inputs={"stdin": only(state, name).model_dump_json()},
+        )
+        for name, state in (("m1", edited), ("m2", vms), ("m3", vms))
+    ]
+
+    now = with_newest_state(only(vms, "m2"), "m2", [*resources(edited), *shutdowns])
+
+    assert {target.name: target.host.user for target in now.members} == {"m1": "new", "m2": "root", "m3": "root"}
 
 
 def test_commands_with_only_their_own_member_get_the_other_members() -> None:

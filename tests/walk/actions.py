@@ -6,7 +6,7 @@
 import base64
 import hashlib
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
 
@@ -40,7 +40,7 @@ from tests.walk.client_hosts import start
 from tests.walk.commands import UP, Line
 from tests.walk.connections import user_of
 from tests.walk.etcd import REFUSED
-from tests.walk.events import NETWORKS, RELEASES, WRONG_NETWORKS, bring_back, lose_state
+from tests.walk.events import NETWORKS, RELEASES, WRONG_NETWORKS, bring_back, can_come_back, lose_state, write_successor
 from tests.walk.laws import DESTROY
 from tests.walk.scripts import save_snapshot
 from tests.walk.stack import CLIENT_HOSTS, DB_PREFIX, Configuration, Declared
@@ -72,6 +72,7 @@ CLIENT_TASKS = {
     "move_manifest_copies",
 }
 DESTROY_TASKS = {"repair_last_backup", "waive_last_backup", "adopt_in_new_stack"}
+HOST_TASKS = {"speed_up_host", "repair_login", "mount_for_writing", "repair_findings"}
 VALUED = ("--from", "--lost")
 
 
@@ -90,11 +91,13 @@ def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] 
             return _command(action.arguments)
         case Wait():
             return []
+        case RaiseKey(key=("limits", "observe")):  # in effect, no host is slow then
+            return repairs_of_hosts(world, (name for name, one in world.machines.items() if one.login == "is slow"))
         case ByHand():
             return _task(world, action, line)
         case BringBack():
             machines = [world.machines[name] for name in action.members]
-            return [partial(bring_back, machine) for machine in machines if machine.power != "lost"] or None
+            return [partial(bring_back, machine) for machine in machines if can_come_back(machine)] or None
         case SwitchOff() | ReplaceHosts() | OnHost() | MoveAway():
             works = [_on_host(world, action, name) for name in action.members]
         case Mount() | FreeSpace() | WriteHostKey() | CopyFile():
@@ -110,6 +113,8 @@ def _task(world: World, action: ByHand, line: Line) -> list[Work] | None:
     if action.task == "read_journal" and world.configuration.vms:  # `guard` shows the error, and names no cause
         full = [machine for machine in map(world.machines.get, action.members) if machine.full]
         return [partial(setattr, machine, "full", False) for machine in full] or None
+    if action.task in HOST_TASKS:
+        return repairs_of_hosts(world, action.members or world.machines)
     if action.task in DESTROY_TASKS:
         return _destroy_task(world, action)
     return _account_task(world, action) if action.task in ACCOUNT_TASKS else _by_hand(world, action, line)
@@ -216,7 +221,9 @@ def _on_host(world: World, action: fixes.Action, name: str) -> Work | None:
             return partial(_switch_off, machine)
         case ReplaceHosts():
             return partial(_replace_host, world, name)
-        case _ if machine.power == "lost":
+        case MoveAway() | OnHost() if machine.is_beyond_repair and machine.power != "lost":
+            return _on_failed_disk(world, action, name)
+        case _ if machine.power == "lost" or (machine.is_beyond_repair and not isinstance(action, WriteHostKey)):
             return None
         case WriteHostKey():
             return partial(_write_key, world, name)
@@ -230,6 +237,13 @@ def _on_host(world: World, action: fixes.Action, name: str) -> Work | None:
             return partial(_move_away, machine, action.paths)
         case _:
             return _shell(world, name, action.command)
+
+
+def _on_failed_disk(world: World, action: MoveAway | OnHost, name: str) -> Work | None:
+    """Files on a failed disk cannot be moved aside, but a reinstallation on a new disk removes them too."""
+    if isinstance(action, MoveAway):
+        return partial(world.machines.__setitem__, name, Machine(key=world.machines[name].key))
+    return _nothing if action.command.startswith("systemctl disable") else None
 
 
 def _shell(world: World, name: str, command: str) -> Work | None:
@@ -274,6 +288,12 @@ def _by_hand(world: World, action: ByHand, line: Line) -> list[Work] | None:
             return None  # no walk needs an expert
         case _:
             raise NotImplementedError(f"tests/walk/actions.py has no task {action.task}")
+
+
+def repairs_of_hosts(world: World, names: Iterable[str]) -> list[Work] | None:
+    """Return the work that ends the faults of logins and file systems on these hosts, or None if there is none."""
+    faulty = [one for one in map(world.machines.get, names) if (one.login or one.read_only) and can_come_back(one)]
+    return [partial(machine.set_fault, "") for machine in faulty] or None
 
 
 def _adoption_task(world: World, action: ByHand) -> list[Work] | None:
@@ -451,7 +471,10 @@ def _write_key(world: World, name: str) -> None:
 
 
 def _replace_host(world: World, name: str) -> None:
-    """The new host gets the address of the previous one."""
+    """The new host gets the address of the previous one. If that still runs, this happens only during the run."""
+    if world.machines[name].has_power and world.machines[name].is_beyond_repair and world.configuration.member(name):
+        write_successor(world, name)
+        return
     world.machines[name] = Machine(key=world.machines[name].key + 1)
     _write_key(world, name)
 
@@ -462,6 +485,7 @@ def _new_stack(world: World) -> None:
         world.machines = new_world(world.configuration).machines
         return
     for name in world.configuration.names:
+        _switch_off(world.machines[name])
         _replace_host(world, name)
 
 

@@ -1,16 +1,17 @@
 """An administrator who does what the fix says, and nothing else: the fourth law."""
 
+import re
 from collections.abc import Iterable
 
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import Fix, FixOption, Repair
 from etcd_cluster.common.copies import copy_with
 from tests.walk import client_hosts
-from tests.walk.actions import Work, work
+from tests.walk.actions import Work, repairs_of_hosts, work
 from tests.walk.commands import STATUS, UP, Line, Outcome, command
 from tests.walk.etcd import settle
 from tests.walk.laws import DESTROY, BrokenLawError, writes_in
-from tests.walk.scripts import token_of
+from tests.walk.scripts import NOT_WRITABLE, token_of
 from tests.walk.states import state_of
 from tests.walk.world import World
 
@@ -93,6 +94,8 @@ def _follow(world: World, first: Line) -> None:
 
 def _advised(world: World, outcome: Outcome) -> list[Work]:
     """What to do after this command. An error of a host or of Pulumi has no fix: then `status` must have one."""
+    if not outcome.fix and (repairs := _named_repairs(world, outcome)):
+        return [*repairs, outcome.line]
     if not outcome.fix and outcome.line != STATUS and outcome.code != RefusalError.exit_code:
         return [STATUS]
     if not outcome.fix and outcome.line == STATUS and outcome.code == 1:
@@ -103,6 +106,14 @@ def _advised(world: World, outcome: Outcome) -> list[Work]:
     if works is None:
         raise BrokenLawError("law 4: a dead end, no way of the fix is possible")
     return works
+
+
+def _named_repairs(world: World, outcome: Outcome) -> list[Work] | None:
+    """Return the repair of the host whose error names a read-only disk, or says in prose how to correct its login."""
+    names = re.findall(
+        rf"^(m\d): (?:.*{NOT_WRITABLE}|no access to the host|the host is slow)", outcome.words, re.MULTILINE
+    )
+    return repairs_of_hosts(world, names)
 
 
 def _first_possible(world: World, outcome: Outcome, fix: Fix) -> list[Work] | None:

@@ -17,7 +17,7 @@ def preview_and_up(up: Up) -> None:
             raise BrokenLawError(f"law 5: 'up --skip-preview' changes resources despite: {refusal}") from None
         raise
     up.update()
-    if _has_steps(review) and not up.has_rolled_out:
+    if _has_steps(review) and not (up.has_rolled_out or up.run.has_shifted):
         raise BrokenLawError(f"law 5: 'pulumi up' has not done what the preview planned: {review.plan.line}")
 
 

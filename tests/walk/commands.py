@@ -53,9 +53,11 @@ class Outcome:
 
 def command(world: World, *line: str, killed_after: int | None = None) -> Outcome:
     """Runs `pulumi up`, or a command of the product for the stack. It can be killed after a number of changes."""
-    before = world.copy()
+    before, world.most_quorums = world.copy(), 0
     with recovery_folder(world, is_read_only=world.is_project_read_only and line == DESTROY):
         outcome = _outcome(Run(world, killed_after), line)
+    if line[0] == "pulumi":
+        world.shifts = ()
     ending = f"killed after {killed_after} changes" if outcome.code == KILLED else f"exit code {outcome.code}"
     error = f": {outcome.words}" if outcome.code and outcome.words else ""
     world.history.append(f"$ {' '.join(line)} -> {ending}{error}")

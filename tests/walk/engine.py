@@ -9,6 +9,7 @@ import json
 import os
 import sys
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from datetime import datetime
 from functools import cache, partial
 from unittest.mock import patch
@@ -45,11 +46,12 @@ from etcd_cluster.state.inventory import Inventory
 from etcd_cluster.state.member_notes import MemberNotes
 from etcd_cluster.state.observed import Observation
 from etcd_cluster.state.recorded import LastRun, exported_resources
-from tests.walk.edges import previews, started_by_pulumi
+from tests.walk.edges import previews, runs, started_by_pulumi
 from tests.walk.etcd import settle
 from tests.walk.hosts import Connections, Run
 from tests.walk.layout import check_once
 from tests.walk.preflight import run_preflight
+from tests.walk.scripts import NOT_WRITABLE
 from tests.walk.stack import Declared, Recorded, Resources, common, file_set, target, wanted
 
 Task = Callable[[], None]
@@ -64,6 +66,7 @@ def run_command(*argv: str, stdin: str = "") -> Answer:
 def operation(*argv: str, stdin: str, previous: str = "") -> str:
     """The output of a command that Pulumi runs."""
     os.environ[PREVIOUS] = previous
+    runs[-1].start_process()
     with started_by_pulumi(), patch.object(sys, "stdin", io.StringIO(stdin)):
         return run_command(*argv, stdin=stdin).text
 
@@ -134,16 +137,21 @@ class Up:
         )
 
     def look(self) -> probe.ProbeResult:
-        seen = asyncio.run(probe.observe_now(copy_with(self.desired, departed=()), inspects=True))
+        """The probe logs in to the configured hosts. A member that is down is shown on its successor already."""
+        world = self.world.copy() if self.world.successors else self.world
+        for name in self.world.successors.keys() & self.configuration.names:
+            if not world.machines[name].running:
+                world.move_to_successor(name)
+        with patch.object(self.run, "world", world):
+            seen = asyncio.run(probe.observe_now(copy_with(self.desired, departed=()), inspects=True))
         return probe.ProbeResult(desired=self.desired, recreated=frozenset(), observation=seen)
 
     def _facts_of_engine(self) -> tuple[probe.ProbeResult, list[str], list[str]]:
         """The observation, the members that join, and those whose hosts have lost files."""
         seen = self.look()
         recorded = {name for name, resources in self.stack.members.items() if resources.membership}
-        created = [
-            one.name for one in self.configuration.members if one.name not in recorded or self._leaves_first(one)
-        ]
+        kept = {name for name in recorded if not self.stack.members[name].has_left}
+        created = [one.name for one in self.configuration.members if one.name not in kept or self._leaves_first(one)]
         joining = seen.joining({name: name in recorded for name in created})
         return seen, joining, list(filter(self._has_lost_files, self.configuration.names))
 
@@ -238,7 +246,7 @@ class Up:
     def _has_lost_files(self, name: str) -> bool:
         resources, machine = self.stack.members.get(name), self.world.machines[name]
         is_same_host = resources and resources.declared.key == self.configuration.member(name).key == machine.key
-        if not (is_same_host and resources.installed and machine.power == "on"):
+        if not (is_same_host and resources.installed and machine.is_accessible):
             return False
         lines = [*(f"store /opt/etcd/{store}" for store in machine.installed), "user yes" if machine.has_user else ""]
         command = "".join(f" /opt/etcd/{store}" for store in resources.installed[0].directories)
@@ -246,9 +254,13 @@ class Up:
 
     def _member(self, member: Declared) -> Iterator[Task]:
         name = member.name
-        if name in self.stack.members and self.stack.members[name].declared.key != member.key:
-            yield from self._deleted(name)
         own = json.dumps(common(self.stack) | {"members": [target(member)], "on_leave": self.configuration.on_leave})
+        if (previous := self.stack.members.get(name)) and previous.declared.key != member.key:
+            yield from self._deleted(name)
+            self.stack.members[name] = replace(previous, declared=member, checked=False)
+        if name in self.world.successors:
+            self.world.move_to_successor(name)
+            settle(self.world)
         resources = self.stack.members.setdefault(name, Resources(member, own))
         resources.own, resources.has_shutdown = own, True
         yield partial(self._preflight, name)
@@ -267,11 +279,14 @@ class Up:
         del self.stack.members[name]
 
     def _leave(self, name: str) -> None:
+        """Pulumi keeps a resource that it has deleted for a replacement, and does not delete it again."""
         resources = self.stack.members[name]
-        if resources.membership:
+        if resources.membership and not resources.has_left:
             operation("leave", name, stdin=resources.membership.stdin)
             self.run.change()
+        if not self.configuration.member(name):
             resources.membership = None
+        resources.has_left = resources.membership is not None
 
     def _preflight(self, name: str) -> None:
         """After it has passed once, no unreachable host stops it."""
@@ -286,12 +301,15 @@ class Up:
         inputs = made, self.configuration.backup
         if resources.installed == inputs and not self._has_lost_files(name):
             return
+        self.run.start_process()
         error = Connections(self.run, self.desired.members).obstacle(name)
-        if error and resources.installed:
+        if (error or machine.login) and resources.installed:
             return  # it keeps its recorded inputs
         self._check_ownership()
         if error:
             raise OperationError(str(error), *self.warning)
+        if machine.read_only:
+            raise OperationError(f"{name}: install failed on the host: {NOT_WRITABLE}")
         self.run.change()
         machine.installed, machine.has_user = machine.installed | {*made.directories}, True
         machine.backups, resources.installed = self.configuration.backup, inputs
@@ -304,13 +322,14 @@ class Up:
 
     def _membership(self, name: str) -> None:
         resources, stdin = self.stack.members[name], json.dumps(self.wanted)
-        if resources.membership is None:
+        is_created = resources.membership is None or resources.has_left
+        if is_created:
             operation("join", name, "--machine", "key", *(["--now"] if self.leaving else []), stdin=stdin)
-            resources.first_rebuild = self.desired.target(name).first_rebuild
-        if resources.membership is None or resources.membership.stdin != stdin:
+        if is_created or resources.membership.stdin != stdin:
             self.run.change()
             stamp = self.world.count()
-            resources.membership = Recorded(stdin, str(stamp), stamp)
+            resources.membership, resources.has_left = Recorded(stdin, str(stamp), stamp), False
+            resources.first_rebuild = self.desired.target(name).first_rebuild
 
     def _bootstrap(self) -> None:
         if self.configuration.clients and not self.stack.cluster_id and not self.is_takeover:

@@ -10,12 +10,13 @@ from etcd_cluster.state.adoption.former_etcd import ADOPTED
 from etcd_cluster.state.desired import FileSet
 from tests.walk.connections import reconnect
 from tests.walk.stack import GIB, address
-from tests.walk.world import Cluster, Data, Entry, Machine, World
+from tests.walk.world import READ_ONLY, Cluster, Data, Entry, Machine, World
 
 NO_USER = "etcd.service: Failed at step USER spawning /opt/etcd/current/settings/guard: No such process"
 NO_LOG = "etcd does not start: this member belongs to a cluster, but /opt/etcd/data/member/wal is empty."
 FULL = "fatal: failed to create WAL: write /opt/etcd/data/member/wal/0.tmp: no space left on device"
 DAMAGED = "fatal: failed to read WAL, cannot be repaired: walpb: crc mismatch"
+EXITED = "etcd.service: Main process exited, code=exited, status=1/FAILURE"
 REFUSED = "fatal: failed to verify flags: a setting is not valid"
 REMOVED = "fatal: server error: the member has been permanently removed from the cluster"
 
@@ -58,6 +59,7 @@ def settle(world: World) -> None:
             _live(world, name, machine)
     for cluster in world.clusters.values():
         _elect(world, cluster)
+    world.most_quorums = max(world.most_quorums, world.quorums)
     reconnect(world)
 
 
@@ -108,6 +110,8 @@ def _crash(world: World, name: str, machine: Machine) -> str:
         return NO_USER
     if machine.identity and not machine.data:
         return NO_LOG
+    if machine.read_only == READ_ONLY:
+        return EXITED
     if machine.full:
         return FULL
     if machine.data and machine.data.damaged:
@@ -150,6 +154,14 @@ def _create_data(world: World, name: str, machine: Machine) -> str:
 
 def _admits(one: Machine, name: str) -> bool:
     return not one.files or address(name) in one.files
+
+
+def answer_of_port(world: World, source: str, target: str) -> str:
+    """Return what a connection from the host `source` to the peer port of `target` meets."""
+    machine = world.machines[target]
+    if not machine.has_power or not _admits(machine, source):
+        return "silent"
+    return "open" if machine.running else "refused"
 
 
 def _connected(world: World, first: str, second: str) -> bool:

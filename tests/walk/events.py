@@ -11,13 +11,14 @@ from etcd_cluster.cli.shared.catalog import load_command
 from tests.walk.accounts import change_users
 from tests.walk.commands import UP, command
 from tests.walk.connections import user_of
+from tests.walk.etcd import settle
 from tests.walk.laws import DESTROY
 from tests.walk.scripts import back_up
 from tests.walk.stack import GIB, NAMES, Declared, Stack
 from tests.walk.typed import TYPED, random_line
 from tests.walk.users import CLIENT
 from tests.walk.vm_engine import refresh
-from tests.walk.world import Machine, World
+from tests.walk.world import LOGIN_FAULTS, READ_ONLY, READ_ONLY_ROOT, Machine, Shift, World
 
 Event = Callable[[World, Random], str | None]
 EVENTS: dict[Event, int] = {}
@@ -465,6 +466,90 @@ def a_host_fails(world: World, random: Random) -> str | None:
     return f"the host of {name} is {machine.power}"
 
 
+@event(4)
+def a_login_fails(world: World, random: Random) -> str:
+    name, machine = _host(world, random)
+    machine.set_fault(random.choice(LOGIN_FAULTS))
+    if random.random() < 0.3:
+        machine.stop()
+    return f"the host of {name} {machine.login}, and etcd {'runs' if machine.started else 'is stopped'}"
+
+
+def _most_logins_fail(world: World, random: Random) -> list[str]:
+    """Return the members whose logins fail now. Their etcd keeps running."""
+    all_names, fault = world.configuration.names, random.choice(LOGIN_FAULTS)
+    names = sorted(random.sample(all_names, random.randint(len(all_names) // 2 + 1, len(all_names))))
+    for name in names:
+        world.machines[name].set_fault(fault)
+    world.history.append(f"the host of each of {', '.join(names)} {fault}")
+    return names
+
+
+@event(2)
+def hosts_without_login_are_replaced(world: World, random: Random) -> None:
+    """The administrator takes them for lost. After the run, the logins may work again."""
+    names = _most_logins_fail(world, random)[: random.randint(1, 3)]
+    _move(world, random, names)
+    if random.random() < 0.7:
+        for name in names:
+            world.machines[name].set_fault("")
+        world.history.append(f"the logins of {', '.join(names)} work again")
+        pulumi_up(world, random)
+
+
+@event(2)
+def members_move_to_other_hosts(world: World, random: Random) -> None:
+    names = world.configuration.names
+    moving = sorted(random.sample(names, random.randint(1, min(2, len(names)))))
+    if random.random() < 0.7:
+        _plan_shifts(world, random, moving)
+    _move(world, random, moving)
+
+
+def _move(world: World, random: Random, names: list[str]) -> None:
+    world.before_edit = {"members": world.configuration.members}
+    for name in names:
+        write_successor(world, name)
+    world.history.append(f"the configuration gets other hosts for {', '.join(names)}")
+    pulumi_up(world, random)
+
+
+@event(2)
+def a_restore_leaves_out_hosts_without_login(world: World, random: Random) -> None:
+    """The administrator takes them for lost, and switches them off only after the restore has begun."""
+    names = _most_logins_fail(world, random)
+    others = [name for name in world.configuration.names if name not in names]
+    for name in others if random.random() < 0.7 else ():
+        world.machines[name].stop()
+        world.history.append(f"etcd is stopped on {name}")
+    settle(world)
+    source, clusters = random.choice(["latest", *others]), len(world.clusters)
+    command(world, "restore", "--yes", "--from", source, "--lost", ",".join(names))
+    for name in names if len(world.clusters) > clusters else ():
+        world.machines[name].power = "lost"
+        world.machines[name].stop()
+
+
+@event(4)
+def hosts_change_during_a_run(world: World, random: Random) -> None:
+    _plan_shifts(world, random, world.configuration.names)
+    random.choice([*EDITS, pulumi_up, a_destroy_is_interrupted])(world, random)
+
+
+def _plan_shifts(world: World, random: Random, names: list[str]) -> None:
+    """Let a fault of one or two of these hosts begin in the next run, or begin now, and mostly end in that run."""
+    for name in random.sample(names, random.randint(1, min(2, len(names)))):
+        fault, begins = random.choice([*LOGIN_FAULTS, READ_ONLY_ROOT]), random.randrange(-3, 6)
+        if begins < 0:
+            world.machines[name].set_fault(fault)
+            world.history.append(f"the host of {name} {fault}")
+        if begins < -1:
+            world.machines[name].stop()
+            world.history.append(f"etcd is stopped on {name}")
+            settle(world)
+        world.shifts += (Shift(begins, name, fault), Shift(max(0, begins) + random.randint(1, 6), name, ""))
+
+
 @event(1)
 def a_host_comes_back(world: World, random: Random) -> str | None:
     away = [name for name, machine in world.machines.items() if machine.power in {"off", "silent"}]
@@ -545,6 +630,29 @@ def a_disk_is_not_mounted(world: World, random: Random) -> str | None:
     return f"{name} has booted, and its disk is {machine.disk}"
 
 
+@event(2)
+def a_disk_becomes_read_only(world: World, random: Random) -> str | None:
+    name, machine = _host(world, random)
+    if not machine.current:
+        return None
+    machine.set_fault(random.choice([READ_ONLY, READ_ONLY, READ_ONLY_ROOT]))
+    return f"the host of {name} {machine.read_only or machine.login}"
+
+
+@event(2)
+def a_disk_fails(world: World, random: Random) -> str | None:
+    """The host stays up with the sshd that is in its memory, but etcd is down and its data is gone."""
+    name, machine = _host(world, random)
+    if not machine.current:
+        return None
+    fault = random.choice(["rejects the key", "closes connections", READ_ONLY])
+    machine.set_fault(fault)
+    machine.is_beyond_repair = True
+    machine.stop()
+    machine.data = machine.data and machine.data._replace(damaged=True)
+    return f"the disk of {name} has failed, so its host {fault}"
+
+
 @event(1)
 def a_disk_is_full(world: World, random: Random) -> str | None:
     name, machine = _host(world, random)
@@ -609,6 +717,9 @@ def on_vms(weights: dict[Event, int]) -> dict[Event, int]:
         most_hosts_are_reinstalled,
         a_wrong_host_key_is_written,
         a_disk_is_not_mounted,
+        a_disk_fails,
+        hosts_without_login_are_replaced,
+        members_move_to_other_hosts,
         the_state_is_lost,
         the_end_of_an_adoption_is_killed_and_reverted,
         *ADOPTION_EVENTS,
@@ -622,8 +733,21 @@ def _erase(machine: Machine) -> None:
     machine.restore.beside = machine.restore.previous = None
 
 
+def can_come_back(machine: Machine) -> bool:
+    return machine.power != "lost" and not machine.is_beyond_repair
+
+
+def write_successor(world: World, name: str) -> None:
+    """Write another, empty host into the configuration. The previous one keeps running."""
+    world.successors[name] = 100 * world.count()
+    world.configuration = world.configuration.with_member(
+        world.configuration.member(name)._replace(key=world.successors[name])
+    )
+
+
 def bring_back(machine: Machine) -> None:
     """The host answers again. If it was off, it boots."""
+    machine.set_fault("")
     was_off, machine.power = machine.power == "off", "on"
     if was_off and machine.enabled:
         machine.start()

@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from etcd_cluster.advice.actions import DESTROY as DESTROY_ACTION
-from etcd_cluster.advice.actions import UP, Command, ReplaceHosts
+from etcd_cluster.advice.actions import UP, Command, ReplaceHosts, SwitchOff
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.cli.shared.catalog import load_command
@@ -40,6 +40,8 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
         a_content_status_survives_a_power_loss,
         success_means_the_configured_rights,
         our_hand_never_makes_it_worse,
+        one_cluster_has_quorum,
+        a_member_that_votes_is_not_given_up,
         a_command_that_only_reads_changes_nothing,
         a_restore_uses_its_source,
         a_destroy_keeps_what_it_promises,
@@ -64,6 +66,8 @@ def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -
     denies_changes = "nothing was changed" in outcome.words.lower()
     is_refused = denies_changes or (outcome.code == RefusalError.exit_code and not has_begun)
     for name, machine in before.machines.items():
+        if after.machines[name].key != machine.key:
+            continue  # this is its successor
         token = token_of(machine)
         # A new voter has the data of the cluster before it has an identity.
         cluster_ids = machine.identity + (f'"cluster_id": "{machine.data.cluster:x}"' if machine.data else "")
@@ -89,13 +93,32 @@ def a_command_that_only_reads_changes_nothing(before: World, after: World, outco
 def destructive_advice_needs_proof(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
     """A host that is switched off may have the newest data, so bringing it back comes first."""
     configured = [after.machines[member.name] for member in after.configuration.members]
-    is_unseen = any(machine.power != "on" and machine.data for machine in configured)
+    is_unseen = any(not machine.is_accessible and machine.data for machine in configured)
     if not is_unseen or not outcome.fix or outcome.line[0] not in {"pulumi", "status"} or after.is_restoring:
         return
     first = outcome.fix[0].actions[0]
     is_restore = isinstance(first, Command) and first.arguments[0] == "restore"
     if is_restore or first == DESTROY_ACTION or isinstance(first, ReplaceHosts):
         yield f"law 3: a host with data was not reached, but the first advice is: {outcome.fix[0]}"
+
+
+def one_cluster_has_quorum(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """At no time do two clusters of one stack have quorum, unless the user was told that old members answer."""
+    if after.most_quorums > max(1, before.quorums) and "still answer" not in outcome.progress:
+        yield "law 3: two clusters of this stack had quorum"
+
+
+def a_member_that_votes_is_not_given_up(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """No option of `status` replaces it, or restores without it, unless the same option switches it off first."""
+    for option in outcome.fix if outcome.line[0] == "status" else ():
+        given_up, switched_off = set(), set()
+        for action in option.actions:
+            switched_off.update(action.members if isinstance(action, SwitchOff) else ())
+            given_up.update(action.members if isinstance(action, ReplaceHosts) else ())
+            if isinstance(action, Command) and "--lost" in action.arguments:
+                given_up.update(action.arguments[action.arguments.index("--lost") + 1].split(","))
+        if voters := sorted(filter(after.serves, given_up - switched_off)):
+            yield f"law 3: {', '.join(voters)} can serve clients, but the advice is: {option}"
 
 
 def source_of(line: tuple[str, ...]) -> str:

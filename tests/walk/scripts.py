@@ -21,8 +21,9 @@ from tests.helpers.desired_states import etcd
 from tests.helpers.world import TEXTS
 from tests.walk import accounts, adoption
 from tests.walk.accounts import DENIED, are_tools_root
-from tests.walk.etcd import cluster_with, initial_of, names_in, settle
+from tests.walk.etcd import answer_of_port, cluster_with, initial_of, names_in, settle
 from tests.walk.observed import CLOCK, has_lost_previous_data, observed
+from tests.walk.stack import NAMES, address
 from tests.walk.world import Data, Entry, Machine, Restore, World
 
 READING = {
@@ -45,8 +46,28 @@ READING = {
     "raft_log",
     "try_links",
     "try_packets",
+    "try_peer_ports",
     "watch_sources",
 }
+# These scripts change something, but write no file below /opt/etcd.
+WITHOUT_FILES = {
+    "etcdctl",
+    "stop",
+    "start",
+    "await_serving",
+    "reboot",
+    "disconnect",
+    "try_client",
+    "compact",
+    "defrag",
+    "is_busy",
+    "key_sizes",
+    "fail_handshake",
+    "change_accounts",
+    "cancel_unreported_downgrade",
+    "uninstall",  # it reports each part that fails
+}
+NOT_WRITABLE = "Read-only file system"
 FAILED = 66
 DATA = "/opt/etcd/data"
 
@@ -86,6 +107,7 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         method = getattr(self, f"_{self.script.name}", None)
         if method is None:
             raise NotImplementedError(f"tests/walk/scripts.py has no method for {self.script.name}.sh")
+        self.require(not self.machine.read_only or self.script.name in READING | WITHOUT_FILES, NOT_WRITABLE, 1)
         try:
             return method() or ""
         finally:
@@ -131,12 +153,18 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         return observed(self.world, self.name, self["STORES"].split())
 
     def _health(self) -> str:
-        cluster = self.world.cluster_of(self.name)
-        if cluster is None or self.name not in cluster.joined:
+        asked = next((name for name in NAMES if etcd(name).client_url == self["ENDPOINT"]), self.name)
+        cluster = self.world.cluster_of(asked)
+        if cluster is None or asked not in cluster.joined or not self.machine.current:
             return ""
         started = [name for name, entry in cluster.entries.items() if entry.started]
         healthy = {*cluster.joined} & {*cluster.voters}
         return json.dumps([{"endpoint": etcd(name).client_url, "health": name in healthy} for name in started])
+
+    def _try_peer_ports(self) -> str:
+        names = {address(name): name for name in NAMES}
+        answers = {one: answer_of_port(self.world, self.name, names[one]) for one in self["ADDRESSES"].split()}
+        return "".join(f"{answer} {one}\n" for one, answer in answers.items())
 
     def _last_good(self) -> str:
         if self.machine.last_good is None:
@@ -205,7 +233,8 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
     def _reboot(self) -> None:
         self.machine.enabled = True
         self.machine.boots += 1
-        self.machine.start()
+        if self.machine.current:
+            self.machine.start()
 
     def _switch_file_set(self) -> None:
         self.machine.current = self.require_file_set()
@@ -249,11 +278,16 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
         old = self.machine
         if (old.initial or old.identity) and f'"{self["TOKEN_PREFIX"]}' not in old.initial + old.identity:
             return "foreign"
+        has_member = old.identity or (old.initial and old.data and old.disk == "mounted")
+        self.check(not (self["KEEPS_MEMBER"] and has_member), "still_member", CHANGED)
+        if old.read_only:
+            old.stop()
+            return f"failed service {NOT_WRITABLE}\n"
         if old.disk == "mounted" and (old.initial or old.identity):
             old.archive()
         if old.disk == "mounted" and self["DATA"] == "delete" and (old.current or old.initial or old.identity):
             old.archived, old.restore.previous = (), None
-        kept = {part: getattr(old, part) for part in ("key", "disk", "full", "data", "archived", "kept")}
+        kept = {part: getattr(old, part) for part in ("key", "login", "disk", "full", "data", "archived", "kept")}
         kept["archived"] += (old.restore.previous,) if old.restore.previous else ()
         self.world.machines[self.name] = Machine(**kept)
         return ""

@@ -104,6 +104,7 @@ class Resources:
     checked: bool = False  # the preflight has passed
     installed: object = None  # the inputs of `install`
     membership: Recorded | None = None
+    has_left: bool = False  # the membership is `pendingReplacement`: it is recorded, and its `delete` has run
     first_rebuild: int = 0  # in the trigger of the membership
 
 

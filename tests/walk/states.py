@@ -25,6 +25,7 @@ def state_of(world: World) -> int:
         return (
             *(
                 machine.power,
+                (machine.login, machine.read_only, machine.is_beyond_repair, name in world.successors),
                 machine.disk,
                 machine.rebuild,
                 machine.full,
@@ -44,7 +45,7 @@ def state_of(world: World) -> int:
     configuration, stack = world.configuration, world.stack
     members = tuple((one.name, one.rebuild, one.key == world.machines[one.name].key) for one in configuration.members)
     recorded = tuple(
-        (name, one.declared == configuration.member(name), one.installed, bool(one.membership))
+        (name, one.declared == configuration.member(name), one.installed, bool(one.membership), one.has_left)
         for name, one in sorted(stack.members.items())
     )
     recorded += tuple((name, vm.state) for name, vm in sorted(stack.vms.items()))

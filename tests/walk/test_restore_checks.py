@@ -121,4 +121,5 @@ def test_no_second_cluster_is_restored_while_a_majority_that_is_named_as_lost_st
 def test_a_running_member_that_has_no_quorum_alone_can_be_named_as_lost(size: int) -> None:
     world = cluster(size)
     world.machines["m2"].power = "silent"
-    assert command(world, *RESTORE, "--lost", "m2").code == 0
+    done = command(world, *RESTORE, "--lost", "m2")
+    assert (done.code, "Warning: these lost members still answer: m2." in done.progress) == (0, True)

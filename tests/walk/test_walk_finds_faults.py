@@ -38,7 +38,27 @@ def revoked_in_this_run(change) -> str:
     return "revoked" if change.desired.revokes_clients and "ca.crt" in change.step.files else ""
 
 
+# As in 0.9.0: a member whose host cannot be read counts as down, and the uninstall trusts earlier processes.
+NO_VOTES = {"observe.votes.judge_vote": lambda *_: "down"}
+UNCHECKED_UNINSTALL = {"workflows.members.vacate.does_cluster_stay": lambda _: False}
+
 CASES = {
+    "status offers to replace members that serve": Case(
+        events.a_login_fails, 0, NO_VOTES, "law 3: m. can serve clients, but the advice is"
+    ),
+    "voters are uninstalled after their logins work again": Case(
+        events.hosts_without_login_are_replaced,
+        3,
+        {"plan.planner.can_skip_leave": lambda *_: True, "workflows.members.leave.can_skip_leave": lambda *_: True}
+        | UNCHECKED_UNINSTALL,
+        "law 3: the cluster served before",
+    ),
+    "a restore leaves out a majority that serves": Case(
+        events.a_restore_leaves_out_hosts_without_login,
+        1,
+        {"plan.restore.participants.running_among": lambda *_: ()},
+        "law 3: (a second cluster|two clusters)",
+    ),
     "the user etcd does not get its files back": Case(
         events.the_user_is_deleted,
         0,
@@ -120,7 +140,7 @@ CASES = {
     "vacate can be typed for any member": Case(
         partial(events.type_command, "vacate"),
         0,
-        {"cli.shared.gate._refuse_typed_uninstall": lambda *_: None},
+        {"cli.shared.gate._refuse_typed_uninstall": lambda *_: None, **UNCHECKED_UNINSTALL},
         "law 3: the cluster served before",
     ),
     "a restore ignores --from while another one is unfinished": Case(

@@ -211,13 +211,15 @@ class UpOnVms(Up):
         if vm.joined_root != vm.root:
             self._leave(name)
         resources.declared, stdin = member, json.dumps(self.wanted)
-        if resources.membership and (resources.membership.stdin, vm.joined) == (stdin, vm.domain):
+        is_joined = resources.membership and not resources.has_left
+        if is_joined and (resources.membership.stdin, vm.joined) == (stdin, vm.domain):
             return
-        previous = json.dumps({"machine": vm.joined}) if resources.membership else ""
+        previous = json.dumps({"machine": vm.joined}) if is_joined else ""
         operation("join", name, "--machine", vm.domain, stdin=stdin, previous=previous)
         self.run.change()
         stamp = self.world.count()
         resources.membership, vm.joined, vm.joined_root = Recorded(stdin, str(stamp), stamp), vm.domain, vm.root
+        resources.has_left = False
 
 
 def _retryable_refusal(task: Task) -> RefusalError | None:

@@ -14,6 +14,9 @@ from tests.walk.stack import NAMES, Configuration, Stack, pem_names
 from tests.walk.users import CLIENT, CLIENT_PREFIX, Users
 
 WIDTH = 220  # of a line of the history
+LOGIN_FAULTS = ("rejects the key", "rejects sudo", "closes connections", "is slow")
+READ_ONLY = "has a read-only disk"  # etcd crashes
+READ_ONLY_ROOT = "has a read-only root disk"  # the data is on another one, so only scripts fail
 
 
 class Data(NamedTuple):
@@ -61,6 +64,10 @@ class Machine:
 
     key: int = 1
     power: str = "on"  # or "silent": it runs, but nobody can log in; "off"; "lost": it never comes back
+    # Or one of LOGIN_FAULTS. It can change during a command, which is then not the cause of the difference.
+    login: str = field(default="", compare=False)
+    read_only: str = field(default="", compare=False)  # or READ_ONLY, or READ_ONLY_ROOT
+    is_beyond_repair: bool = False  # its disk has failed, so that these two faults stay
     disk: str = "mounted"  # or "unmounted"; "detached": it cannot be mounted before it is attached; "lost"
     full: bool = False
     has_user: bool = True
@@ -95,7 +102,8 @@ class Machine:
         data = self.data and f"data of cluster {self.data.cluster:x}{', damaged' if self.data.damaged else ''}"
         etcd = self.error or ("runs" if self.opened else "waits" if self.started else "stopped")
         restore = self.restore.begun and f"restore begun, undo {self.restore.undo}"
-        facts = [self.power, self.disk, data, self.identity and "identity", self.current and self.current.restart]
+        facts = [self.power, self.login, self.read_only, self.is_beyond_repair and "for good", self.disk]
+        facts += [data, self.identity and "identity", self.current and self.current.restart]
         return ", ".join(filter(None, [*facts, "frozen" if self.frozen else etcd, restore]))
 
     @property
@@ -111,6 +119,16 @@ class Machine:
     @property
     def has_power(self) -> bool:
         return self.power in {"on", "silent"}
+
+    @property
+    def is_accessible(self) -> bool:
+        """Whether every script can run on it."""
+        return self.power == "on" and not self.login
+
+    def set_fault(self, fault: str) -> None:
+        """Begin a fault of the login or a read-only disk, or end it if `fault` is empty."""
+        if not self.is_beyond_repair:
+            self.login, self.read_only = (fault, "") if fault in LOGIN_FAULTS else ("", fault)
 
     @property
     def good_data(self) -> Data | None:
@@ -203,6 +221,14 @@ class Cluster:
         return [name for name, entry in self.entries.items() if not entry.learner]
 
 
+class Shift(NamedTuple):
+    """A fault that begins or ends between two processes of the next Pulumi run."""
+
+    after: int  # processes
+    name: str
+    fault: str  # as for `Machine.set_fault`
+
+
 @dataclass
 class World:
     """Everything at one moment."""
@@ -210,6 +236,12 @@ class World:
     configuration: Configuration
     stack: Stack = field(default_factory=Stack)
     machines: dict[str, Machine] = field(default_factory=lambda: {name: Machine() for name in NAMES})
+    # The key of the empty host that a member moves to. The model has one address for each member, so that host takes
+    # the place of the previous one only when Pulumi has given that up. Until then, both keys lead to the previous one.
+    successors: dict[str, int] = field(default_factory=dict)
+    retired: list[Data] = field(default_factory=list)  # what stays on these previous hosts
+    shifts: tuple[Shift, ...] = ()
+    most_quorums: int = 0  # the highest value of `quorums` since the last command began
     nodes: dict[str, Node] = field(default_factory=dict)
     clusters: dict[int, Cluster] = field(default_factory=dict)
     snapshots: dict[str, Data] = field(default_factory=dict)  # all that were ever saved, by their checksums
@@ -269,6 +301,17 @@ class World:
         return [name for name in self.machines if self.serves(name)]
 
     @property
+    def quorums(self) -> int:
+        """The number of this stack's clusters that have quorum."""
+        return sum(bool(one.leader) and one.token.startswith(self.stack.prefix) for one in self.clusters.values())
+
+    def move_to_successor(self, name: str) -> None:
+        """Disconnect the member's previous host, if the configuration has a successor for it."""
+        if self.configuration.member(name).key == self.successors.get(name):
+            previous, self.machines[name] = self.machines[name], Machine(key=self.successors.pop(name))
+            self.retired += filter(None, [previous.data, previous.restore.previous, *previous.archived])
+
+    @property
     def is_restoring(self) -> bool:
         return any(machine.restore.begun for machine in self.machines.values())
 
@@ -276,4 +319,5 @@ class World:
         """All data that exist anywhere."""
         for machine in self.machines.values():
             yield from filter(None, [machine.data, machine.restore.previous, *machine.archived])
+        yield from self.retired
         yield from (self.snapshots[checksum] for checksum in (*self.store, *self.files.values()))

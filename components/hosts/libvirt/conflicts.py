@@ -12,19 +12,19 @@ from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.disks import warn_of_apparmor
-from etcd_cluster.hypervisors.domains import description_of, remove_own_domain
+from etcd_cluster.hypervisors.domains import Check, description_of, list_domains, remove_own_domain
 from etcd_cluster.hypervisors.facts import parsing_virsh
-from etcd_cluster.hypervisors.virsh import HypervisorError, output_lines, virsh, virsh_line
+from etcd_cluster.hypervisors.virsh import HypervisorError, virsh, virsh_line
 
 
-async def remove_unrecorded(uri: str, domain: str, description: str) -> None:
+async def remove_unrecorded(uri: str, domain: str, description: str, before_stop: Check) -> None:
     """Remove a libvirt domain that a failed run of this stack left behind, and keep its disks.
 
     Call this only just before Pulumi creates the domain: at that point, an existing domain with
     this name cannot be in the Pulumi state. Raise HypervisorError if the domain belongs to another
-    member or cluster than `description` names.
+    member or cluster than `description` names. `before_stop` may refuse to stop it.
     """
-    if await remove_own_domain(uri, domain, description):
+    if await remove_own_domain(uri, domain, description, before_stop):
         messages.warn(
             f"a killed or failed run left the domain {domain} on {uri}: "
             "it is created again, and its disks are kept"
@@ -42,8 +42,7 @@ def macs_of(domain_xml: str) -> frozenset[str]:
 
 async def refuse_shared_mac(uri: str, prefix: str, member: str, mac: str) -> None:
     """Raise HypervisorError if another member has this MAC address, as after a rename."""
-    _, names, _ = await virsh(uri, "list", "--all", "--name")
-    for name in output_lines(names):
+    for name in await list_domains(uri, "--all"):
         is_of_this_stack = name.startswith(f"{prefix}-") and name.endswith("-vm")
         if not is_of_this_stack or name == f"{prefix}-{member}-vm":
             continue
@@ -65,8 +64,7 @@ async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, m
     That stack may have lost its state. A second VM with the same addresses would disrupt its
     running cluster.
     """
-    _, running, _ = await virsh(uri, "list", "--name")
-    for name in output_lines(running):
+    for name in await list_domains(uri):
         if name.startswith(f"{prefix}-") or not name.endswith("-vm"):
             continue
         gone, xml, _ = await virsh(uri, "dumpxml", name)
@@ -84,13 +82,13 @@ async def refuse_other_stack(uri: str, prefix: str, member: str, network: str, m
             )
 
 
-def domain_hooks(uri: str, member: str, mac: str) -> pulumi.ResourceHookBinding:
+def domain_hooks(uri: str, member: str, mac: str, before_stop: Check) -> pulumi.ResourceHookBinding:
     """Return a hook that removes a leftover VM and checks the MAC before a VM is created."""
 
     async def hook(arguments: pulumi.ResourceHookArgs) -> None:
         inputs = arguments.new_inputs or {}
         name = str(inputs["name"])
-        await remove_unrecorded(uri, name, str(inputs["description"]))
+        await remove_unrecorded(uri, name, str(inputs["description"]), before_stop)
         await refuse_shared_mac(uri, name.removesuffix(f"-{member}-vm"), member, mac)
         await warn_of_apparmor(uri, member)
 

@@ -22,6 +22,7 @@ from etcd_cluster.components.hosts.libvirt.boot_report import boot_hooks
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.keys import LoginKeys
 from etcd_cluster.components.hosts.libvirt.recorded_vm import ADDRESS, DATA_DEVICE, RecordedVm
+from etcd_cluster.components.hosts.libvirt.running_members import require_spare_member
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
 from etcd_cluster.components.hosts.permanent_keys import permanent_key
 from etcd_cluster.components.remote.host import SshTarget
@@ -284,7 +285,12 @@ class Machine(Component):
                 depends_on=[self._reserve_address([seed_volume])],
                 # None of these replaces a running VM. A VM that is replaced gets the new values.
                 ignore_changes=["cloudinit", "graphics", "xml", *self._keys_that_start_it()],
-                hooks=conflicts.domain_hooks(network.uri, self.member, self.declared.mac_address),
+                hooks=conflicts.domain_hooks(
+                    network.uri,
+                    self.member,
+                    self.declared.mac_address,
+                    partial(require_spare_member, self.member, self.spec, self._vm.memory),
+                ),
                 replace_on_changes=["kernel", "initrd", "networkInterfaces[*].mac"],
             ),
         )

@@ -15,8 +15,8 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.recorded_vm import recorded_prefix
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.hypervisors.domains import domain_name, is_running
-from etcd_cluster.hypervisors.virsh import HypervisorError, virsh, virsh_line
+from etcd_cluster.hypervisors.domains import domain_name, is_defined, is_running
+from etcd_cluster.hypervisors.virsh import HypervisorError, virsh_line
 from etcd_cluster.stack.vms import DOMAIN, data_volumes
 
 IMPORT_NEWER = fix_option(
@@ -51,8 +51,7 @@ async def refuse_unrecorded_vms(spec: ClusterSpec, memory: Memory) -> None:
 
 async def _deletion_steps(uri: str, domain: str) -> list[Local]:
     """Return the commands that delete the domain with its disks, or none if it does not exist."""
-    missing, _, _ = await virsh(uri, "domuuid", domain)
-    if missing:
+    if not await is_defined(uri, domain):
         return []
     stop = [("destroy", domain)] if await is_running(uri, domain) else []
     commands = [*stop, ("undefine", domain, "--nvram", "--remove-all-storage")]

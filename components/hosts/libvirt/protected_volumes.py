@@ -58,4 +58,4 @@ def _is_deleted(member: str, spec: ClusterSpec, memory: Memory) -> bool:
     """
     if member not in spec.vm_members:
         return True
-    return spec.machine.protect_data and not RecordedVm(member, spec, memory).keeps_data_volume
+    return spec.machine.protect_data and RecordedVm(member, spec, memory).work.data_volume

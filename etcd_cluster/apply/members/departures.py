@@ -9,9 +9,10 @@ from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.config.namespace import key_path
-from etcd_cluster.observe.roster import observe_roster
+from etcd_cluster.observe.votes import observe_with_votes
 from etcd_cluster.plan.members.departures import refuse_departed
 from etcd_cluster.plan.planner import refuse_foreign, refuse_replaced
+from etcd_cluster.plan.questions import with_only
 from etcd_cluster.plan.refusals import mixed_up_hosts
 from etcd_cluster.preflight.run import run_preflight
 from etcd_cluster.ssh.connections import Connections
@@ -41,9 +42,11 @@ async def check_departures(
     leaving = frozenset(
         host.name for host in observation.hosts if host.name in replaced and host.has_member_files
     )
+    # An unreachable host that this run replaces too must not fail the preflight of a new host.
+    gone = observation.why_unreachable.keys() & replaced
     for successor in successors:
         if successor.name in observation.reached:
-            await _check_successor(successor, roster)
+            await _check_successor(successor, with_only(roster, set(roster.names) - gone))
     if refusal := refuse_departed(observation, roster) or refuse_replaced(
         observation, roster, replaced, notes
     ):
@@ -101,4 +104,4 @@ async def _check_successor(successor: DesiredMember, roster: Desired) -> None:
 
 async def _observe_now(desired: Desired) -> Observation:
     async with Connections(all_logins(desired), desired.limits, patience=0) as hosts:
-        return await observe_roster(desired, hosts)
+        return await observe_with_votes(desired, hosts)

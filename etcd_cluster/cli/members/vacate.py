@@ -1,6 +1,10 @@
 """`vacate`: uninstalls etcd from the host of a member. It works without a running cluster."""
 
+from dataclasses import replace
+
+from etcd_cluster.cli.members.machine import OnMachine
 from etcd_cluster.cli.shared.declaration import (
+    NO_RESULT,
     CommandGroup,
     Consent,
     MemberOptions,
@@ -9,10 +13,46 @@ from etcd_cluster.cli.shared.declaration import (
     Unfinished,
 )
 from etcd_cluster.cli.shared.on_hosts import OnHosts, for_member
+from etcd_cluster.common.command import Answer
+from etcd_cluster.local.progress import print_progress
+from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.stack.roster import read_roster
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.member_notes import MemberNotes
+from etcd_cluster.workflows.members.leave import leave_cluster
 from etcd_cluster.workflows.members.vacate import (
+    StillMemberError,
     uninstall_etcd,
 )
+
+UNINSTALL = OnHosts(
+    for_member(uninstall_etcd),
+    waits_for_boot=True,
+    runs_on_delete=True,
+    refresh=lambda options, desired: read_roster(desired, options.member),
+)
+
+
+async def _leave(
+    options: MemberOptions, desired: Desired, hosts: Hosts, notes: MemberNotes
+) -> Answer:
+    await leave_cluster(options.member, desired, hosts, notes)
+    return NO_RESULT
+
+
+def _vacate(options: MemberOptions, stdin: str) -> Answer:
+    """Uninstall etcd, and first remove the member from the cluster if `leave` has not done so.
+
+    A refusal alone would be a dead end, because Pulumi does not repeat a `delete` that succeeded.
+    """
+    try:
+        return UNINSTALL(options, stdin)
+    except StillMemberError:
+        print_progress(f"{options.member} may still be a member, so it must leave first")
+    leave = OnMachine(_leave, with_clients=True, runs_on_delete=True)
+    leave(replace(options, command="leave"), stdin)
+    return UNINSTALL(options, stdin)
+
 
 COMMAND = Subcommand(
     name="vacate",
@@ -24,10 +64,5 @@ COMMAND = Subcommand(
     allowed_during=Unfinished.RESTORE | Unfinished.DESTROY,
     is_destroy_step=True,
     options=MemberOptions,
-    action=OnHosts(
-        for_member(uninstall_etcd),
-        waits_for_boot=True,
-        runs_on_delete=True,
-        refresh=lambda options, desired: read_roster(desired, options.member),
-    ),
+    action=_vacate,
 )

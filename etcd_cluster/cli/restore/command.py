@@ -29,7 +29,11 @@ from etcd_cluster.stack.lock import run_signature
 from etcd_cluster.stack.roster import read_roster
 from etcd_cluster.state.client_hosts.hosts import all_logins
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.workflows.restore.finish import PreparedRestore, begin_restore
+from etcd_cluster.workflows.restore.finish import (
+    PreparedRestore,
+    begin_restore,
+    refuse_other_participants,
+)
 from etcd_cluster.workflows.restore.patroni import check_patroni
 from etcd_cluster.workflows.restore.prepare import (
     abandon_restore,
@@ -72,7 +76,18 @@ def _restore(options: RestoreOptions, desired: Desired) -> RestoreOutcome:
         with suppress(RefusalError):  # another run has the hosts, and replaces these files
             _run_connected(options, prepared.desired, partial(abandon_restore, prepared.desired))
         raise
-    return _run_connected(options, prepared.desired, partial(begin_restore, prepared))
+    return _run_connected(options, desired, partial(_check_and_begin, prepared, desired))
+
+
+async def _check_and_begin(
+    prepared: PreparedRestore, roster: Desired, hosts: Hosts
+) -> RestoreOutcome:
+    try:
+        await refuse_other_participants(prepared, roster, hosts)
+    except RefusalError:
+        await abandon_restore(prepared.desired, hosts)
+        raise
+    return await begin_restore(prepared, hosts)
 
 
 def _run_connected(
@@ -100,7 +115,7 @@ async def _restore_until_question(
         return prepared
     sys.stderr.write(wrap_text(f"{prepared.proposal}\n"))
     if options.yes:
-        return await begin_restore(prepared, hosts)
+        return await _check_and_begin(prepared, desired, hosts)
     return prepared
 
 

@@ -8,8 +8,7 @@ from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.observe.links import with_links
-from etcd_cluster.observe.roster import observe_roster
-from etcd_cluster.observe.vms import with_vm_states
+from etcd_cluster.observe.votes import observe_with_votes
 from etcd_cluster.ssh.client_script import client_script
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.client_hosts.hosts import (
@@ -49,11 +48,10 @@ async def observe_with_clients(
     `member_seconds` is an additional timeout for each member.
     """
     observation, observed = await asyncio.gather(
-        observe_roster(desired, hosts, member_seconds),
+        observe_with_votes(desired, hosts, member_seconds),
         _observe_all(desired, hosts, seconds or desired.limits.observe),
     )
-    observation = await with_vm_states(copy_with(observation, client_hosts=observed), desired)
-    return await with_links(observation, desired, hosts)
+    return await with_links(copy_with(observation, client_hosts=observed), desired, hosts)
 
 
 async def _observe_all(

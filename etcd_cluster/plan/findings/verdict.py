@@ -113,9 +113,12 @@ def code_after_change(problems: Sequence[str]) -> int:
 def _member_problems(observation: Observation, issues: Mapping[str, HealthIssue]) -> Iterator[str]:
     if any(map(reported_alarms, observation.statuses.values())):
         yield "etcd reports an alarm"
-    if issues:
-        verb = "is" if len(issues) == 1 else "are"
-        yield f"{', '.join(sorted(issues))} {verb} unhealthy"
+    unchecked = sorted(host.name for host in observation.unreachable if host.etcd_answers)
+    if unhealthy := sorted(issues.keys() - unchecked):
+        verb = "is" if len(unhealthy) == 1 else "are"
+        yield f"{', '.join(unhealthy)} {verb} unhealthy"
+    if unchecked:
+        yield f"{', '.join(unchecked)} cannot be checked"
 
 
 def _issues_by_member(observation: Observation, desired: Desired) -> dict[str, HealthIssue]:

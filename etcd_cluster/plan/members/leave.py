@@ -19,6 +19,7 @@ from etcd_cluster.state.member_list import find_entry, is_entry_of, listed_entry
 from etcd_cluster.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.state.observed import Entry, Observation
 from etcd_cluster.state.unreachable import bring_back_option
+from etcd_cluster.state.votes import member_vote
 
 
 def plan_leave(
@@ -27,7 +28,7 @@ def plan_leave(
     """Plan to remove the member and archive its data, provided that the others keep quorum."""
     if refusal := _refuse_unseen_cluster(observation, desired, name):
         return refusal
-    if refusal := _refuse_last_vm(observation, desired, name, notes):
+    if refusal := _refuse_last_member(observation, desired, name, notes):
         return refusal
     if why_nothing_to_leave(observation, desired, name):
         return ()
@@ -53,16 +54,28 @@ def can_skip_leave(
     """Return whether the machine of `name` can be replaced without first removing it from etcd.
 
     This is allowed only if the replacement deletes none of the member's data. The old member is
-    then removed from etcd later, when the member on the new machine joins. An unreachable host that
-    may still have data is not replaced this way while the cluster has no quorum: it may come back
-    with that data, so the stack must keep track of it.
+    then removed from etcd later, when the member on the new machine joins. An unreachable host is
+    replaced this way only if its member is down, and the cluster has quorum. Otherwise it may come
+    back with data that is needed, so the stack must keep track of it.
     """
     if name in observation.reached:
         return not observation[name].has_member_files
     if desired.target(name).data_volume:
         return notes.vm_deleted
     is_kept_by_pulumi = name in desired.preflight.existing
-    return observation.has_other_host_key(name) or (is_kept_by_pulumi and observation.has_quorum)
+    is_spare = observation.has_quorum and member_vote(observation, name) == "down"
+    return observation.has_other_host_key(name) or (is_kept_by_pulumi and is_spare)
+
+
+def refuse_uninstall(observation: Observation, desired: Desired, name: str) -> Refusal | None:
+    """Return a refusal unless a quorum confirms that the member has left, or it has no data."""
+    entry = listed_entry(observation, desired, name)
+    if observation.has_quorum and not (entry and is_entry_of(entry, name)):
+        return None
+    host = observation.reached.get(name)
+    if host and is_down(host) and not host.data:
+        return None
+    return membership_refusals.uninstalling_member(desired.target(name))
 
 
 def why_nothing_to_leave(observation: Observation, desired: Desired, name: str) -> str:
@@ -115,23 +128,23 @@ def _refuse_unseen_cluster(observation: Observation, desired: Desired, name: str
     return membership_refusals.leaving_unseen_cluster(name, unreachable, bring_back, desired.stack)
 
 
-def _refuse_last_vm(
+def _refuse_last_member(
     observation: Observation, desired: Desired, name: str, notes: MemberNotes
 ) -> Refusal | None:
-    """Return a refusal if no cluster is visible, but this member's VM may have its only copy.
+    """Return a refusal if no cluster is visible, but this member may run it or have its data.
 
     Pulumi deletes the volumes of a VM next. An existing host keeps its data.
     """
     member = desired.target(name)
     # The input of `leave` has no cluster ID. Only the export of the stack does.
     may_have_cluster = desired.known_cluster or notes.export_error
-    if not (member.data_volume and may_have_cluster) or _is_cluster_seen(observation, name):
+    if not may_have_cluster or _is_cluster_seen(observation, name):
         return None
     if host := observation.reached.get(name):
-        may_have_data = host.data and host.identity is not None
+        is_needed = member.data_volume and host.data and host.identity is not None
     else:
-        may_have_data = notes.has_domain and len(desired.members) == 1
-    return membership_refusals.leaving_last(member) if may_have_data else None
+        is_needed = notes.has_domain or observation.unreachable_host(name).may_be_running
+    return membership_refusals.leaving_last(member) if is_needed else None
 
 
 def _refuse_removal(
@@ -165,7 +178,7 @@ def _refuse_weak_leave(
     if not healthy:
         return membership_refusals.leaving_last(desired.target(name))
     size = len(voting_entries(observation.member_list))
-    is_answering = name in observation.statuses
+    is_answering = name in observation.statuses or observation.unreachable_host(name).etcd_answers
     if not is_answering and len(healthy) + unconfigured_votes(observation, desired) >= quorum_of(
         size - 1
     ):
@@ -184,14 +197,11 @@ def _refuse_weak_leave(
 def _issues_before_leave(
     observation: Observation, desired: Desired, name: str
 ) -> list[HealthIssue]:
-    """Return the health issues of all other members, and of this one if it may still vote."""
-    may_vote = name not in observation.reached
-    if not may_vote and is_down(observation[name]):
+    """Return the health issues of all other members."""
+    if member_vote(observation, name) == "down":
         # Members with a full database still vote, and get a larger quota only after this repair.
         desired = without_quota(desired)
-    issues = [
-        issue for issue in health_issues(observation, desired) if issue.member != name or may_vote
-    ]
+    issues = [issue for issue in health_issues(observation, desired) if issue.member != name]
     for peer_url in observation.failed:
         entry = find_entry(observation.member_list, peer_url)
         member = entry.name if entry and entry.name else peer_url

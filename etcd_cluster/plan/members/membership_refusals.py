@@ -20,7 +20,15 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.names import group_by_text
 from etcd_cluster.etcd.versions import Version
 from etcd_cluster.plan.questions import quorum_of
-from etcd_cluster.plan.refusals import PREVIOUS_MEMBERS, after_repair, comma_list, refusal
+from etcd_cluster.plan.refusals import (
+    DATA,
+    IDENTITY,
+    PREVIOUS_MEMBERS,
+    after_repair,
+    comma_list,
+    refusal,
+    set_aside,
+)
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.desired import DesiredMember
 from etcd_cluster.state.health import repair_action
@@ -182,6 +190,17 @@ def leaving_last(member: DesiredMember) -> Refusal:
         f"and without {name} the cluster and its data are lost.",
         fix_option(set_back_action(member), UP),
         fix_option(snapshot, DESTROY, when="you want to delete the cluster", loses_data=True),
+    )
+
+
+def uninstalling_member(member: DesiredMember) -> Refusal:
+    """Return the refusal to uninstall a member that is not known to have left the cluster."""
+    give_up = (*set_aside([member.name], DATA, IDENTITY), AGAIN)
+    return refusal(
+        f"etcd is not uninstalled from the host of {member.name}, "
+        "because no quorum confirms that the member has left the cluster.",
+        _postpone_option(member),
+        fix_option(*give_up, when="nobody needs its data", loses_data=True),
     )
 
 

@@ -13,10 +13,11 @@ from etcd_cluster.plan.members import membership_refusals
 from etcd_cluster.plan.questions import is_checked, names_of, quorum_of, voting_entries
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.state.health import health_issues, is_down
+from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.member_list import leaving_urls
 from etcd_cluster.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.state.observed import Entry, Observation
+from etcd_cluster.state.votes import member_vote
 
 SMALL_CLUSTER = 2  # up to this many voters, stopping any one of them loses quorum
 
@@ -37,8 +38,8 @@ def refuse_stop(
         return None  # no cluster was ever in use
     if forced := refuse_forced_cluster(observation):
         return forced  # a replaced VM can keep its files
-    if _is_seen_down(observation, name):
-        return None  # this etcd does not vote
+    if member_vote(observation, name) == "down":
+        return None
     if not observation.has_quorum:
         return _refuse_stop_unseen(name, observation, desired)
     voter_urls = _voter_urls(observation.member_list)
@@ -79,10 +80,6 @@ def _voter_urls(entries: Iterable[Entry]) -> set[str]:
     return {entry.client_url for entry in voting_entries(entries)}
 
 
-def _is_seen_down(observation: Observation, name: str) -> bool:
-    return name in observation.reached and is_down(observation[name])
-
-
 def _is_small(voters: int, desired: Desired, notes: MemberNotes) -> bool:
     if voters == 1:
         return True
@@ -114,7 +111,7 @@ def _issues_of_others(name: str, observation: Observation, desired: Desired) -> 
 def _refuse_stop_unseen(name: str, observation: Observation, desired: Desired) -> Refusal | None:
     """Return a refusal if a quorum may exist although no reachable host reports one."""
     size = len(desired.members)
-    may_vote = [other for other in desired.names if not _is_seen_down(observation, other)]
+    may_vote = [other for other in desired.names if member_vote(observation, other) != "down"]
     if size <= SMALL_CLUSTER or len(may_vote) < quorum_of(size):
         return None
     issues = _issues_of_others(name, observation, desired)

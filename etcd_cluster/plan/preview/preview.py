@@ -14,6 +14,7 @@ from etcd_cluster.common.record import Record
 from etcd_cluster.plan.adoption.look import describe_formers, describe_takeovers
 from etcd_cluster.plan.client_hosts.preview import describe_leaving, with_steps_after_leaving
 from etcd_cluster.plan.client_hosts.warnings import client_warnings
+from etcd_cluster.plan.lost_quorum import can_vms_bring_quorum
 from etcd_cluster.plan.members.departures import refuse_departed
 from etcd_cluster.plan.planner import plan, refuse_foreign
 from etcd_cluster.plan.preview.blocked import refuse_replacements
@@ -203,6 +204,8 @@ def _plan_after_replacements(
     observation: Observation, desired: Desired, joining: Collection[str]
 ) -> Plan | Refusal:
     """Plan for the reachable members, assuming that Pulumi has already replaced any machines."""
+    if not observation.has_quorum and can_vms_bring_quorum(observation, desired):
+        return ()  # the rollout plans when the new VMs have started with their data
     reached = with_only(desired, observation.reached)
     # A member that joins again gets new data first, so its previous errors do not count.
     rejoining = [copy_with(host, journal="") for host in observation.hosts if host.name in joining]

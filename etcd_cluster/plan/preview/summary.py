@@ -75,6 +75,9 @@ def health_summary(observation: Observation, desired: Desired) -> str:
     learners = _listed_members(observation, desired, learner=True)
     noun = "voters" if learners else "members"
     parts = [f"{healthy} of {size} {noun} healthy"]
+    if unread := observation.unread_voters:
+        serving = f"{healthy + len(unread)} of {size} {noun} serving"
+        parts = [f"{serving} ({comma_list(unread)} not checked)"]
     parts += [
         f"broken link between {one} and {other}"
         for one, other in broken_pairs(observation.known_broken_links)
@@ -84,7 +87,8 @@ def health_summary(observation: Observation, desired: Desired) -> str:
     leaders = names_of(host for host in observation.hosts_with_quorum if host.is_leader) or [
         entry.name for entry in observation.member_list if entry.id in leader_ids
     ]
-    parts.append(f"leader {leaders[0]}" if leaders else "no leader")
+    if leaders or not unread:
+        parts.append(f"leader {leaders[0]}" if leaders else "no leader")
     if versions := {status.version for status in observation.statuses.values()}:
         parts.append(f"etcd {' and '.join(sorted(versions))}")
     return ", ".join(parts)

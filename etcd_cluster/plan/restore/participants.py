@@ -15,10 +15,18 @@ from etcd_cluster.advice.actions import (
     SwitchOff,
 )
 from etcd_cluster.advice.fixes import Fix, fix_option
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.plan.lost_quorum import install_before_restore, restore_options
-from etcd_cluster.plan.questions import quorum_of, restoring_members, voting_entries, with_only
-from etcd_cluster.plan.refusals import RESTORE, comma_list, mixed_up_hosts, refusal
+from etcd_cluster.plan.questions import (
+    members_in_firewalls,
+    quorum_of,
+    read_only_members,
+    restoring_members,
+    voting_entries,
+    with_only,
+)
+from etcd_cluster.plan.refusals import RESTORE, after_repair, comma_list, mixed_up_hosts, refusal
 from etcd_cluster.plan.restore.unfinished import (
     abort_obstacle,
     begun_restore,
@@ -30,12 +38,14 @@ from etcd_cluster.plan.restore.unfinished import (
     restore_participants,
 )
 from etcd_cluster.plan.steps import Refusal
+from etcd_cluster.state.causes import read_only_cause
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.health import is_down, issue_of
 from etcd_cluster.state.member_list import without_members
-from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.observed import Observation, Unreachable
 from etcd_cluster.state.restores import RestoreRecord
 from etcd_cluster.state.subject import is_in_program
-from etcd_cluster.state.unreachable import RECORD_LOGIN, bring_back_option
+from etcd_cluster.state.unreachable import RECORD_LOGIN, bring_back_option, switch_off_actions
 
 BY_HAND_PAGE = manual_page("recovery-by-hand")
 
@@ -74,8 +84,10 @@ def _participants_of_new(
         observation, desired, lost, expected=configured, usable=usable
     ):
         return wrong_lost
-    if running := _refuse_running_majority(observation, desired, set(lost) - bare):
+    if running := _refuse_running(observation, desired, set(lost) - bare):
         return running
+    if read_only := _refuse_read_only(observation, lost):
+        return read_only
     if remaining := configured - set(lost) - bare:
         return with_only(desired, remaining)
     return _refuse_no_host(observation, desired, lost)
@@ -116,11 +128,9 @@ def refuse_wrong_lost(
 ) -> Refusal | None:
     """Return a refusal if --lost names a `usable` host or omits an unreachable `expected` one."""
     if answering := usable.intersection(lost):
-        really_lost = sorted(set(lost) - answering)
-        option = ("--lost", ",".join(really_lost)) if really_lost else ()
         return refusal(
             f"the hosts of {comma_list(answering)} answer, so they are not lost.",
-            fix_option(Again(remove=("--lost",), add=option)),
+            fix_option(_again_with_only(set(lost) - answering)),
         )
     needed = expected.difference(lost)
     if unreachable := tuple(host for host in observation.unreachable if host.name in needed):
@@ -129,20 +139,64 @@ def refuse_wrong_lost(
     return None
 
 
-def _refuse_running_majority(
+def without_broken_hosts(observation: Observation, lost: Collection[str]) -> Observation:
+    """Return the observation as if those `lost` hosts were unreachable that cannot take part.
+
+    They answer, but etcd is down because its disk is read-only or missing.
+    """
+    unmounted = [host.name for host in observation.hosts if host.unmounted and is_down(host)]
+    broken = sorted({*read_only_members(observation), *unmounted}.intersection(lost))
+    skipped = [Unreachable(name=name, reason="its disk has failed", vote="down") for name in broken]
+    return copy_with(
+        observation,
+        hosts=tuple(host for host in observation.hosts if host.name not in broken),
+        unreachable=(*observation.unreachable, *skipped),
+    )
+
+
+def _refuse_read_only(observation: Observation, lost: Collection[str]) -> Refusal | None:
+    """Return a refusal if a host cannot take part, because its file system is read-only."""
+    names = read_only_members(observation)
+    if not names:
+        return None
+    return after_repair(
+        f"a restore cannot write to the disk of {comma_list(names)}.",
+        [issue_of(host, cause) for host in observation.hosts if (cause := read_only_cause(host))],
+        fix_option(_again_with_lost(names, lost), when="the disk cannot be repaired"),
+    )
+
+
+def _refuse_running(
     observation: Observation, desired: Desired, lost: Collection[str]
 ) -> Refusal | None:
-    """Return a refusal if the `lost` members are a majority, but the cluster still has quorum."""
-    voters = voting_entries(observation.member_list)  # empty without quorum
-    members = tuple(sorted(entry.name for entry in voters if entry.name in lost))
-    if len(members) < quorum_of(len(voters)):
+    """Return a refusal if the `lost` members are a majority, and etcd may still run on any of them.
+
+    It does if the cluster has quorum, even if nothing else shows it.
+    """
+    listed = {entry.name for entry in voting_entries(observation.member_list)}
+    voters = listed or members_in_firewalls(observation) or set(desired.names)
+    left_out = voters.intersection(lost)
+    members = running_among(observation, left_out) or tuple(sorted(left_out & listed))
+    if not members or len(left_out) < quorum_of(len(voters)):
         return None
+    evidence = f"{desired.cluster} still has quorum" if listed else "a host or its etcd answers"
     return refusal(
-        f"{desired.cluster} still has quorum, so etcd runs on at least one of "
-        f"{comma_list(members)}. After a restore without them, two clusters could accept writes.",
-        fix_option(BringBack(members=members), Again(remove=("--lost",))),
+        f"{evidence}, so etcd may still run on {comma_list(members)}. "
+        "After a restore without them, two clusters could accept writes.",
+        fix_option(BringBack(members=members), _again_with_only(set(lost) - set(members))),
         fix_option(SwitchOff(members=members), AGAIN, when="you want to restore without them"),
     )
+
+
+def running_among(observation: Observation, lost: Collection[str]) -> tuple[str, ...]:
+    """Return those of the `lost` members whose etcd or host answers, unless they are down."""
+    departed = observation.departed.unreachable if observation.departed else ()
+    running = {host.name for host in (*observation.unreachable, *departed) if host.may_be_running}
+    return tuple(sorted(running.intersection(lost)))
+
+
+def _again_with_only(lost: Collection[str]) -> Again:
+    return Again(remove=("--lost",), add=("--lost", ",".join(sorted(lost))) if lost else ())
 
 
 def refuse_unreachable_hosts(
@@ -163,7 +217,9 @@ def refuse_unreachable_hosts(
         "they can become a second cluster that accepts writes.",
         *_options_to_reach(observation, desired, lost),
         fix_option(
-            _again_with_lost(observation.why_unreachable, lost), when="they are lost for good"
+            *switch_off_actions(observation, observation.why_unreachable),
+            _again_with_lost(observation.why_unreachable, lost),
+            when="they are lost for good",
         ),
     )
 

@@ -6,7 +6,7 @@ from etcd_cluster.advice.fixes import FixOption
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress
-from etcd_cluster.observe.cluster import observe
+from etcd_cluster.observe.votes import observe_with_votes
 from etcd_cluster.plan.client_hosts.order import with_endpoint_steps
 from etcd_cluster.plan.members.leave import can_skip_leave, why_nothing_to_leave
 from etcd_cluster.plan.planner import plan_early_leave
@@ -61,5 +61,5 @@ async def leave_before_rollout(
     name: str, desired: Desired, hosts: Hosts, notes: MemberNotes
 ) -> None:
     """Remove the member from etcd, unless the rollout that follows in this run can do that."""
-    if not can_skip_leave(await observe(desired, hosts), desired, name, notes):
+    if not can_skip_leave(await observe_with_votes(desired, hosts), desired, name, notes):
         await leave_cluster(name, desired, hosts, notes)

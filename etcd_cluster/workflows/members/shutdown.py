@@ -1,6 +1,7 @@
 """Stops a member before its machine is deleted, unless the cluster needs the member."""
 
 import asyncio
+from functools import partial
 from itertools import count
 
 from etcd_cluster.advice.errors import ScriptError
@@ -9,12 +10,16 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.observe.links import with_links
+from etcd_cluster.observe.votes import observe_with_votes
 from etcd_cluster.plan.members.stop import refuse_stop
 from etcd_cluster.plan.questions import is_checked, with_only
 from etcd_cluster.plan.refusals import FOREIGN
 from etcd_cluster.ssh import etcdctl
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script
+from etcd_cluster.stack.export import read_resources
+from etcd_cluster.stack.pulumi_run import current_run
+from etcd_cluster.stack.vms import recorded_domains
 from etcd_cluster.state.causes import was_removed
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import is_down
@@ -49,14 +54,16 @@ async def _try_to_stop(name: str, desired: Desired, hosts: Hosts, notes: MemberN
     if notes.vm_deleted:
         print_progress(f"{name}: its machine does not exist any more, so there is nothing to stop")
         return
-    observation = await observe(with_only(desired, [name]), hosts)
     is_deleted_next = desired.target(name).data_volume  # a VM is, an existing host is not
+    if current_run().engine and not is_deleted_next:
+        return  # Pulumi runs `vacate` next, which stops the member only after it has left
+    observation = await observe(with_only(desired, [name]), hosts)
     if name in observation.why_unreachable and not is_deleted_next:
         print_progress(not_stopped_text(name, observation))
         return
     if not observation.has_quorum and not any(map(is_down, observation.hosts)):
         require_all_members(notes)
-        observation = await observe(desired, hosts)
+        observation = await observe_with_votes(desired, hosts)
     if reason := _why_not_this_member(name, observation, desired):
         print_progress(reason)
         return
@@ -94,9 +101,12 @@ async def _refuse_loss_of_writes(name: str, desired: Desired, notes: MemberNotes
 
     if drift.CHECK in (*desired.preflight.skip, *notes.skipped_checks):
         return
-    domains = await asyncio.to_thread(live.read_recorded_domains, desired)
+    resources = await asyncio.to_thread(partial(read_resources, desired.stack, secrets=False))
+    domains = recorded_domains(resources, desired.cluster)
     for vm in (await live.read_vms([domains[name]] if name in domains else [])).values():
-        if isinstance(vm, live.LiveVm) and (refusal := drift.refuse_loss(vm)):
+        if not isinstance(vm, live.LiveVm):
+            raise drift.unchecked_refusal(name, vm)
+        if refusal := drift.refuse_loss(vm):
             raise refusal
 
 

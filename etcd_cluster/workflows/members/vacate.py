@@ -5,7 +5,9 @@ from contextlib import suppress
 
 import asyncssh
 
-from etcd_cluster.advice.errors import ScriptError, UnreachableError
+from etcd_cluster.advice.actions import AGAIN, SwitchOff
+from etcd_cluster.advice.errors import OperationError, RefusalError, ScriptError, UnreachableError
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import typed_command
@@ -13,17 +15,20 @@ from etcd_cluster.common.lines import values_by_word
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.cluster import observe
+from etcd_cluster.observe.votes import observe_with_votes
+from etcd_cluster.plan.members.leave import refuse_uninstall
 from etcd_cluster.plan.refusals import FOREIGN
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.interface import Hosts
-from etcd_cluster.ssh.script import LOCKED, Script
-from etcd_cluster.stack.deletions import is_given_up, may_delete_data
+from etcd_cluster.ssh.script import CHANGED, LOCKED, Script
+from etcd_cluster.stack.deletions import is_cluster_kept, is_given_up, may_delete_data
 from etcd_cluster.stack.diagnostics import inform, warn
 from etcd_cluster.stack.logins import read_current_spec, with_configured_host_key
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state import uninstall
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.subject import is_in_program
+from etcd_cluster.state.votes import member_vote
 
 CORRECT_LOGIN = (
     "Correct the user and ssh.private_key in the configuration, "
@@ -31,21 +36,24 @@ CORRECT_LOGIN = (
 )
 
 
+class StillMemberError(RefusalError):
+    """The host has a member that must leave the cluster before Pulumi gives up the host."""
+
+
 async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
     """Uninstall etcd from the member's host, or warn if that is not possible.
 
     An unreachable host may be gone for good, so it causes a warning that lists the remaining files.
-    So does a host that cannot be changed, for example because its disk is read-only. A host that
-    rejects the SSH credentials or the connection still exists, so that is an error.
+    So does a host that cannot be changed, for example because its disk is read-only. If a host
+    rejects the SSH credentials or the connection, that is an error unless its member is down.
+    Raise StillMemberError if the cluster stays, and the member may still belong to it.
     """
     desired = await _with_current_on_leave(name, desired)
     try:
-        await _run_uninstall(name, desired, hosts)
+        await _uninstall_unless_needed(name, desired, hosts)
     except UnreachableError as error:
         if error.exists and not is_given_up(desired):
-            fix = _login_fix(name, desired) if error.refused else ""
-            reason = paragraphs([error.reason, fix, f"Then run {typed_command()} again"])
-            raise UnreachableError(name, reason, refused=error.refused, exists=True) from None
+            await _require_down(error, desired, hosts)
         if not error.has_other_host_key:
             warn(_left_behind_warning(error, desired, when="the host comes back"))
         elif await _has_only_new_key(name, desired):
@@ -56,6 +64,45 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
         if error.code == LOCKED:
             raise
         warn(_left_behind_warning(error, desired, when=uninstall.REPAIRED))
+
+
+def does_cluster_stay(roster: Desired) -> bool:
+    """Return whether this run gives up only some hosts, and not the whole cluster.
+
+    The roster has the cluster ID as long as the state has the rollout or a membership. If the
+    program no longer has the cluster, `pulumi up` deletes these before any host.
+    """
+    return is_cluster_kept(roster) or (bool(roster.known_cluster) and not current_run().is_destroy)
+
+
+async def _uninstall_unless_needed(name: str, desired: Desired, hosts: Hosts) -> None:
+    """Run the uninstall. The script itself finds out whether the host still has its member.
+
+    `leave` ran in an earlier process, which may not have reached the host, or in an earlier run.
+    """
+    try:
+        await _run_uninstall(name, desired, hosts, keeps_member=does_cluster_stay(desired))
+    except ScriptError as error:
+        if error.code != CHANGED:
+            raise
+        if refusal := refuse_uninstall(await observe(desired, hosts), desired, name):
+            raise StillMemberError(refusal.problem, *refusal.fix) from None
+        await _run_uninstall(name, desired, hosts, keeps_member=False)
+
+
+async def _require_down(error: UnreachableError, desired: Desired, hosts: Hosts) -> None:
+    """Raise an error for a host that exists but cannot be used, unless Pulumi may give it up."""
+    name = error.name
+    fix = _login_fix(name, desired) if error.refused else ""
+    reason = paragraphs([error.reason, fix, f"Then run {typed_command()} again"])
+    failure = UnreachableError(name, reason, refused=error.refused, exists=True)
+    if not current_run().engine:
+        raise failure from None  # nothing else waits for this command
+    if member_vote(await observe_with_votes(desired, hosts), name) == "down":
+        return
+    switch_off = fix_option(SwitchOff(members=(name,)), AGAIN, when="the host is lost for good")
+    kind = StillMemberError if does_cluster_stay(desired) else OperationError
+    raise kind(failure.problem, switch_off) from None
 
 
 async def _with_current_on_leave(name: str, desired: Desired) -> Desired:
@@ -98,10 +145,11 @@ def _login_fix(name: str, desired: Desired) -> str:
     return f"{fix}."
 
 
-async def _run_uninstall(name: str, desired: Desired, hosts: Hosts) -> None:
+async def _run_uninstall(name: str, desired: Desired, hosts: Hosts, *, keeps_member: bool) -> None:
     data_action = "delete" if desired.on_leave == "delete_data" else "keep"
     print_progress(f"{name}: uninstall etcd and {data_action} its data")
     values = {"DATA": data_action, "TOKEN_PREFIX": desired.token_prefix, "MEMBER": name}
+    values["KEEPS_MEMBER"] = "yes" if keeps_member else ""
     printed = await hosts.run(name, Script("uninstall", values))
     other = printed.strip()
     if " " in other:  # a member name never contains a space

@@ -34,14 +34,15 @@ async def reserve_address(vm: VmAddress) -> None:
 async def free_address(vm: VmAddress) -> None:
     """Free the VM's IP address, and remove its libvirt domain if one is left and not running."""
     domain = domains.domain_name(vm.prefix, vm.member)
+
+    async def keep_running() -> None:  # the user may have kept it on purpose
+        stop, remove = (virsh_line(vm.uri, (verb, domain)) for verb in ("destroy", "undefine"))
+        lead = f"the VM {domain} is still running. If a killed run left it, run on this machine"
+        raise HypervisorError(with_commands(lead, stop, remove).rstrip())
+
     try:
-        if await domains.is_running(vm.uri, domain):  # the user may have kept it on purpose
-            stop, remove = (virsh_line(vm.uri, (verb, domain)) for verb in ("destroy", "undefine"))
-            lead = f"the VM {domain} is still running. If a killed run left it, run on this machine"
-            warn(with_commands(lead, stop, remove).rstrip())
-        else:
-            owner = domains.owner_text(vm.prefix, vm.member)
-            await domains.remove_own_domain(vm.uri, domain, owner)
+        owner = domains.owner_text(vm.prefix, vm.member)
+        await domains.remove_own_domain(vm.uri, domain, owner, keep_running)
     except HypervisorError as error:
         warn(str(error))
     await _update_network(vm, keeps=False)

@@ -4,17 +4,20 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
 from etcd_cluster.advice.actions import AGAIN, UP_WITHOUT_PREVIEW, ByHand, Command
-from etcd_cluster.advice.errors import NotHealthyError, OperationError, ScriptError
+from etcd_cluster.advice.errors import NotHealthyError, OperationError, RefusalError, ScriptError
 from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.apply.reconcile import follow_plan
 from etcd_cluster.common.text_layout import with_period
 from etcd_cluster.observe.cluster import observe
+from etcd_cluster.observe.votes import observe_with_votes
 from etcd_cluster.plan.client_hosts.restore import with_api_server_steps
 from etcd_cluster.plan.planner import Planner
+from etcd_cluster.plan.questions import members_in_firewalls
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.restore.clients import may_have_kubernetes
 from etcd_cluster.plan.restore.file_sets import not_as_configured
+from etcd_cluster.plan.restore.participants import participants, running_among, without_broken_hosts
 from etcd_cluster.plan.restore.planner import plan_restore
 from etcd_cluster.plan.restore.quota import larger_quota_actions
 from etcd_cluster.plan.restore.unfinished import (
@@ -47,6 +50,26 @@ class PreparedRestore:
     desired: Desired  # with only the members that get the snapshot
     restored: Desired  # the same, with the file set that each member starts with
     proposal: Proposal
+
+
+async def refuse_other_participants(
+    prepared: PreparedRestore, roster: Desired, hosts: Hosts
+) -> None:
+    """Raise RefusalError if the members or the lost hosts have changed since the preparation.
+
+    `roster` has all members, also the lost ones. One may have come back during the question.
+    """
+    lost = prepared.proposal.lost
+    observation = without_broken_hosts(await observe_with_votes(roster, hosts), lost)
+    taking_part = participants(observation, roster, lost)
+    if isinstance(taking_part, Refusal):
+        raise taking_part.error()
+    has_same_members = members_in_firewalls(observation) == members_in_firewalls(
+        prepared.observation
+    )
+    has_returned = set(running_among(observation, lost)) - set(prepared.proposal.running)
+    if taking_part.names != prepared.desired.names or has_returned or not has_same_members:
+        raise RefusalError("the members have changed in the meantime.", fix_option(AGAIN))
 
 
 async def begin_restore(prepared: PreparedRestore, hosts: Hosts) -> RestoreOutcome:

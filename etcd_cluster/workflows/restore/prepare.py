@@ -16,7 +16,7 @@ from etcd_cluster.plan.restore.clients import lines_before, may_have_kubernetes
 from etcd_cluster.plan.restore.file_sets import not_as_configured, with_healthy_file_sets
 from etcd_cluster.plan.restore.installation import refuse_restore_without_files
 from etcd_cluster.plan.restore.obstacles import refuse_expired_certificates, refuse_masked_units
-from etcd_cluster.plan.restore.participants import reinstalled_members
+from etcd_cluster.plan.restore.participants import reinstalled_members, running_among
 from etcd_cluster.plan.restore.planner import is_restored, plan_preparation, skipped_revisions
 from etcd_cluster.plan.restore.quota import quota_warning, refuse_full_database, starting_quota
 from etcd_cluster.plan.restore.snapshot import (
@@ -103,6 +103,7 @@ async def prepare_restore(
         member_revisions={name: status.revision for name, status in ready.statuses.items()},
         members=desired.names,
         lost=request.lost,
+        running=running_among(with_clients, request.lost),
         reinstalled=reinstalled,
         clients=tuple(lines_before(clients, desired, connected)),
         patroni=patroni,

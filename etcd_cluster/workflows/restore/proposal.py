@@ -26,6 +26,7 @@ class Proposal:
     members: tuple[str, ...]
     lost: tuple[str, ...]  # members whose hosts are lost for good
     clients: tuple[str, ...]  # lines that describe what clients need
+    running: tuple[str, ...] = ()  # those of `lost` that answer. They are no majority
     patroni: PatroniSigns = field(default_factory=PatroniSigns)
     has_kubernetes: bool = False  # Kubernetes may be a client
     servers: DeclaredServers = field(default_factory=DeclaredServers)
@@ -219,6 +220,11 @@ class Proposal:
                 f"Lost members: {', '.join(self.lost)}. First remove them from {place}. "
                 "Keep their hosts switched off until they are reinstalled: "
                 "with their old data, they can become a second cluster that accepts writes."
+            )
+        if self.running:
+            yield (
+                f"Warning: these lost members still answer: {', '.join(self.running)}. "
+                "Switch their hosts off now, or their clients keep reading the old data."
             )
         if self.reinstalled:
             yield (

@@ -13,10 +13,14 @@ from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.names import known_spelling
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.observe.client_hosts.read import with_client_hosts
-from etcd_cluster.observe.cluster import observe
 from etcd_cluster.observe.roster import observe_roster
+from etcd_cluster.observe.votes import observe_with_votes
 from etcd_cluster.plan.members.departures import refuse_departed, with_departed_hosts
-from etcd_cluster.plan.restore.participants import participants, reinstalled_members
+from etcd_cluster.plan.restore.participants import (
+    participants,
+    reinstalled_members,
+    without_broken_hosts,
+)
 from etcd_cluster.plan.restore.snapshot import refuse_unreadable_rest
 from etcd_cluster.plan.restore.unfinished import begun_restore, members_still_restoring
 from etcd_cluster.plan.steps import Refusal
@@ -47,8 +51,9 @@ async def prepare_or_continue(
         if is_new and (left_out := refuse_departed(observation, desired, then=AGAIN)):
             raise left_out.error()
         desired = desired.with_members(members_still_restoring(everyone, desired.departed))
-    observation = await with_client_hosts(await observe(desired, hosts), desired, hosts)
+    observation = await with_client_hosts(await observe_with_votes(desired, hosts), desired, hosts)
     request = replace(request, lost=_lost_members(request.lost, observation, desired))
+    observation = without_broken_hosts(observation, request.lost)
     if request.abort:
         return await abort_restore(request, desired, observation, hosts)
     taking_part = participants(observation, desired, request.lost)

@@ -31,7 +31,8 @@ from etcd_cluster.state.finding import ClusterFinding
 from etcd_cluster.state.health import is_outdated
 from etcd_cluster.state.inspection import Inspection
 from etcd_cluster.state.member_list import listed_entry, unconfigured_entries
-from etcd_cluster.state.observed import BrokenLink, Entry, Observation, ObservedHost
+from etcd_cluster.state.observed import BrokenLink, Entry, Observation, ObservedHost, Vote
+from etcd_cluster.state.votes import member_vote
 from etcd_cluster.workflows.status.accounts import AuthenticationStatus, authentication_status
 from etcd_cluster.workflows.status.client_hosts import (
     ClientHostStatus,
@@ -56,6 +57,7 @@ class MemberStatus(Record):
     # Its latest warnings and errors, or the one that proves the cause of the health issue.
     evidence: tuple[str, ...] = Field(default=(), exclude_if=not_)
     fix: Fix = ()  # of the health issue, or of its first finding
+    vote: Vote  # also known if its host was not read
     leader: bool = False
     learner: bool = False
     version: str = ""
@@ -245,6 +247,7 @@ def _member_status(
         evidence=issue.evidence if issue else (),
         alarms_in_health=issue.alarms if issue else (),
         fix=issue.fix if issue else next(iter(own), ()),
+        vote=member_vote(observation, target.name),
         wanted=target.file_set.id,
     )
     host = observation.reached.get(target.name)
@@ -263,6 +266,7 @@ def _unconfigured_status(entry: Entry, observation: Observation) -> MemberStatus
         name=entry.name or entry.peer_url,
         host=urlsplit(entry.peer_url).hostname or "",
         health=GONE if entry.peer_url in observation.failed else HEALTHY,
+        vote="down" if entry.peer_url in observation.failed else "votes",
         leader=entry.id in leaders,
         learner=entry.learner,
         wanted="",

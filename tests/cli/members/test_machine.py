@@ -6,8 +6,11 @@ import pytest
 
 from etcd_cluster.advice.errors import NotHealthyError, OperationError, RefusalError
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.hypervisors import live
+from etcd_cluster.hypervisors.virsh import HypervisorError
 from etcd_cluster.observe.cluster import observe
 from etcd_cluster.ssh.script import Script
+from etcd_cluster.stack import export
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_notes import MemberNotes
 from etcd_cluster.state.observed import Observation
@@ -20,6 +23,11 @@ from tests.helpers.desired_states import desired, file_set
 from tests.helpers.observations import BARE, changed
 from tests.helpers.runs import run
 from tests.helpers.world import World, world
+
+
+@pytest.fixture(autouse=True)
+def _state_without_domains(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(export, "export_stack", lambda *_, **__: {})
 
 
 def running(size: int) -> World:
@@ -49,6 +57,17 @@ def test_the_leader_moves_leadership_before_it_is_stopped() -> None:
     stop(place, "m1")
     assert [done for done, _ in place.done[-2:]] == ["etcdctl", "stop"]
     assert place.leader() in {"m2", "m3"}
+
+
+def test_a_vm_keeps_running_if_its_hypervisor_cannot_be_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    place = running(3)
+    virtual(place)
+    monkeypatch.setattr(live, "read_vms", lambda _: asyncio.sleep(0, {"m1": HypervisorError("no connection")}))
+    with pytest.raises(RefusalError, match=r"the VM of m1 was not compared with the state.* no connection"):
+        stop(place, "m1")
+    assert place.machines["m1"].running
+    stop(place, "m1", skipped_checks=("domain",))
+    assert not place.machines["m1"].running
 
 
 def test_an_unreachable_vm_is_not_deleted_while_the_cluster_needs_its_member() -> None:

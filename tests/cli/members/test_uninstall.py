@@ -10,7 +10,7 @@ from etcd_cluster.advice.errors import ScriptError, UnreachableError
 from etcd_cluster.common.lines import values_by_word
 from etcd_cluster.shell import library
 from etcd_cluster.ssh.auth import failure_reason
-from etcd_cluster.ssh.script import Script
+from etcd_cluster.ssh.script import CHANGED, Script
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.uninstall import failed_parts_warnings
 from etcd_cluster.workflows.members.vacate import uninstall_etcd
@@ -117,6 +117,21 @@ def test_a_second_run_changes_nothing(place: Place) -> None:
     place.run("uninstall", DATA="keep", TOKEN_PREFIX="")
     assert place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stderr == ""
     assert len(list((place.root / "data").iterdir())) == 1
+
+
+@pytest.mark.parametrize("has_identity", [True, False], ids=["a member", "a member before its first health check"])
+def test_a_member_of_a_cluster_that_stays_is_uninstalled_only_after_it_has_left(place: Place, has_identity) -> None:
+    if has_identity:
+        place.upload("identity.json", "{}")
+    files = sorted(place.root.parent.rglob("*"))
+
+    refused = place.run("uninstall", DATA="delete", TOKEN_PREFIX="", KEEPS_MEMBER="yes")
+
+    assert (refused.returncode, "has not left" in refused.stderr) == (CHANGED, True)
+    assert sorted(place.root.parent.rglob("*")) == files
+    assert place.run("archive_data").returncode == 0
+    assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="", KEEPS_MEMBER="yes").returncode == 0
+    assert not place.root.exists()
 
 
 def test_a_host_of_another_stack_is_not_changed(place: Place) -> None:

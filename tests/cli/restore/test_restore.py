@@ -70,8 +70,10 @@ def cluster(programs: Callable[[str, str], Path], tmp_path: Path, monkeypatch: p
 
     monkeypatch.setattr(command, "_run_connected", connected)
     monkeypatch.setattr(prepare, "connected_clients", clients)
-    for module in (start, finish, gate):
+    for module in (finish, gate):
         monkeypatch.setattr(module, "observe", observe)
+    for module in (start, finish):
+        monkeypatch.setattr(module, "observe_with_votes", observe)
     for module in (prepare, finish):
         monkeypatch.setattr(module, "follow_plan", follow)
 
@@ -156,7 +158,7 @@ def test_a_member_with_capital_letters_can_be_lost_and_can_be_the_source(monkeyp
     seen, desired = confirmed()
     desired = copy_with(desired, members=(copy_with(desired.members[0], name="DB1"),))
     seen = Observation(hosts=(copy_with(seen.hosts[0], name="DB1"),))
-    monkeypatch.setattr(start, "observe", lambda *_: asyncio.sleep(0, seen))
+    monkeypatch.setattr(start, "observe_with_votes", lambda *_: asyncio.sleep(0, seen))
     monkeypatch.setattr(gate.Gate, "enter", lambda *_: asyncio.sleep(0))  # the SSH server has no host DB1
     with pytest.raises(RefusalError, match="the hosts of DB1 answer, so they are not lost"):
         command.restore_cluster(options_of("restore", "--stack", "prod", "--lost", "DB1"), desired)
@@ -168,7 +170,7 @@ def test_the_option_for_lost_hosts_has_all_their_names() -> None:
     seen, desired = confirmed()
     away = tuple(Unreachable(name=name, reason="off") for name in ("m2", "m3"))
     refused = participants(Observation(hosts=seen.hosts[:1], unreachable=away), desired, ["m3"])
-    assert str(refused).endswith("run the command again with --lost m2,m3.")
+    assert str(refused).endswith("2. Run the command again with --lost m2,m3.")
 
 
 def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
@@ -352,7 +354,7 @@ def test_a_host_that_lacks_a_part_of_the_installation_gets_it_first(
 ) -> None:
     known = {"backups": HostBackups(every=1), "clock": 43200, "missing": (missing,), "lacks_user": "user" in missing}
     seen = Observation(hosts=(copy_with(confirmed()[0].hosts[0], **known),))
-    monkeypatch.setattr(start, "observe", lambda *_: asyncio.sleep(0, seen))
+    monkeypatch.setattr(start, "observe_with_votes", lambda *_: asyncio.sleep(0, seen))
     with pytest.raises(RefusalError, match=f"the host of m1 lacks {missing}. Only 'pulumi up' installs this"):
         answered("--yes")
     assert not (tmp_path / FILE).exists()

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from etcd_cluster.advice.actions import AGAIN, UP, Again, Command, CopyFile, FreeSpace, Mount, Pulumi
+from etcd_cluster.advice.actions import AGAIN, UP, Again, Command, CopyFile, FreeSpace, Mount, Pulumi, SwitchOff
 from etcd_cluster.advice.errors import ScriptError
 from etcd_cluster.advice.faults import Fault
 from etcd_cluster.advice.fixes import fix_option
@@ -73,7 +73,7 @@ def test_an_unreachable_host_beside_a_reinstalled_one_still_has_to_be_named() ->
     seen = Observation(hosts=seen.hosts[:2], unreachable=(Unreachable(name="m3", reason="off"),))
     refused = participants(seen, desired, ())
     assert isinstance(refused, Refusal)
-    assert refused.fix[-1].actions == (Again(add=("--lost", "m3")),)
+    assert refused.fix[-1].actions == (SwitchOff(members=("m3",)), Again(add=("--lost", "m3")))
     assert members(participants(seen, desired, ("m3",))) == ["m1"]
 
 

@@ -4,6 +4,7 @@
 # 'foreign' or the name of that member. With DATA 'keep', the data get a dated name; with 'delete'
 # they are deleted. Units and files that this program did not install stay: an etcd that was given
 # back after an adoption may use the same directories.
+# With KEEPS_MEMBER, it fails without a change if the host has a member that has not left.
 # Prints 'failed PART ERROR' for each part that has failed, and 'kept PATH' for data that stay.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/frozen.sh"
@@ -124,6 +125,10 @@ is_of_another_member() { # the member on this host may have got a new name in th
   [[ -n "$name" && "$name" != "$MEMBER" ]] && echo "$name"
 }
 
+has_member() { # a member that leaves loses both files. Its first identity comes after its data
+  [[ -e "$ROOT/identity.json" ]] || { [[ -e "$ROOT/initial.yml" ]] && has_data; }
+}
+
 # Runs a part up to its first error, and sets FAILED. Never call it in a condition: there, bash
 # ignores `set -e`.
 attempt() { # PART COMMAND...
@@ -137,6 +142,7 @@ attempt() { # PART COMMAND...
 
 lock
 if is_of_another_stack || is_of_another_member; then exit 0; fi
+[[ -z "${KEEPS_MEMBER:-}" ]] || ! has_member || fault 65 still_member
 attempt timers remove_timers
 attempt service remove_service
 may_run=$FAILED

@@ -3,6 +3,7 @@
 # nothing. It opens new connections, as etcd does after a restart: a firewall may pass only those
 # that are open. With HANDSHAKE, it also prints targets that are slow or reject the certificate.
 # PLANE is peer or client. The targets in CLOSED need not listen yet.
+source "$LIBRARY/ports.sh"
 
 # etcd logs a warning for each connection that ends without a handshake.
 shake_hands() { # TARGET
@@ -12,20 +13,13 @@ shake_hands() { # TARGET
     -CAfile "$ssl/$PLANE-ca.crt" -cert "$ssl/$own.crt" -key "$ssl/$own.key"
 }
 
-# The kernel of the other host answers, so its load does not matter. A lost packet is sent again.
-open_connection() { # TARGET
-  # shellcheck disable=SC2016  # for the inner shell
-  timeout "$SECONDS_EACH" bash --norc -c ': <>"/dev/tcp/$1"' _ "$1"
-}
-
 can_connect() { # TARGET
-  local error
   if [[ " ${CLOSED:-} " == *" $1 "* ]]; then
-    error=$(LC_ALL=C open_connection "$1" 2>&1) || [[ "$error" == *"Connection refused"* ]]
+    [[ "$(port_answer "$1")" != silent ]]
   elif [[ -n "$HANDSHAKE" ]] && type -P openssl; then
     shake_hands "$1"
   else
-    open_connection "$1"
+    [[ "$(port_answer "$1")" == open ]]
   fi
 }
 

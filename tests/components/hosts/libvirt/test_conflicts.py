@@ -14,6 +14,8 @@ VIRSH = f"""#!/bin/bash
 echo "{WARNING}" >&2
 echo "$*" >>"$0.log"
 case "$*" in
+  *list*--all*) [[ ! -e "$0.blind" ]] && echo c-m1 ;;
+  *list*) [[ ! -e "$0.running" ]] || echo c-m1 ;;
   *dumpxml*) echo '<domain><description>m1 of c on net</description></domain>' ;;
   *undefine*) [[ ! -e "$0.refuses" ]] || {{ echo 'error: it is busy' >&2 && exit 1; }} ;;
 esac
@@ -30,18 +32,38 @@ def virsh(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return place
 
 
+async def refuse_stop() -> None:
+    raise HypervisorError("the cluster needs it")
+
+
+def test_a_running_domain_is_powered_off_only_if_the_check_at_that_moment_allows_it(virsh: Path) -> None:
+    virsh.with_name("virsh.running").touch()
+    with pytest.raises(HypervisorError, match="the cluster needs it"):
+        asyncio.run(remove_unrecorded("qemu:///system", "c-m1", "m1 of c on net", refuse_stop))
+    assert "destroy" not in virsh.with_name("virsh.log").read_text()
+
+    asyncio.run(remove_unrecorded("qemu:///system", "c-m1", "m1 of c on net", lambda: asyncio.sleep(0)))
+    assert "destroy c-m1" in virsh.with_name("virsh.log").read_text()
+
+
+def test_a_failed_list_does_not_mean_that_the_domain_is_absent(virsh: Path) -> None:
+    virsh.with_name("virsh.blind").touch()
+    with pytest.raises(HypervisorError, match="did not list its domains"):
+        asyncio.run(remove_unrecorded("qemu:///system", "c-m1", "m1 of c on net", refuse_stop))
+
+
 def test_warnings_of_virsh_are_not_read_as_part_of_the_domain(virsh: Path) -> None:
-    asyncio.run(remove_unrecorded("qemu:///system", "c-m1", "m1 of c on another net"))
+    asyncio.run(remove_unrecorded("qemu:///system", "c-m1", "m1 of c on another net", refuse_stop))
     assert "undefine c-m1" in virsh.with_name("virsh.log").read_text()
 
 
 def test_a_domain_that_cannot_be_removed_is_an_error_with_the_reason(virsh: Path) -> None:
     virsh.with_name("virsh.refuses").touch()
     with pytest.raises(HypervisorError, match=r"qemu:///system did not remove the domain c-m1: (.|\n)*it is busy"):
-        asyncio.run(remove_unrecorded("qemu:///system", "c-m1", "m1 of c on net"))
+        asyncio.run(remove_unrecorded("qemu:///system", "c-m1", "m1 of c on net", refuse_stop))
 
 
 def test_a_domain_of_another_stack_stays(virsh: Path) -> None:
     with pytest.raises(HypervisorError, match="that this stack did not create"):
-        asyncio.run(remove_unrecorded("qemu:///system", "c-m1", "m1 of d on net"))
+        asyncio.run(remove_unrecorded("qemu:///system", "c-m1", "m1 of d on net", refuse_stop))
     assert "undefine" not in virsh.with_name("virsh.log").read_text()

@@ -16,7 +16,7 @@ CONFIG = VIRTUAL | {"probe": False, "preflight": {"skip": ["domain"]}, "members"
 VIRSH = """#!/bin/bash
 echo "$*" >>"$0.log"
 case "$*" in
-  *domuuid*-m[123]-vm | *domuuid*-stopped-vm) ;;
+  *list*--all*) printf 'c-abcdefgh-%s-vm\\n' m1 m2 m3 stopped ;;
   *list*) printf 'c-abcdefgh-m%s-vm\\n' 1 2 3 ;;
   *) exit 1 ;;
 esac

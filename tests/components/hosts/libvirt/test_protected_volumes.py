@@ -19,6 +19,11 @@ NO_HYPERVISOR = {"probe": False, "preflight": {"skip": ["domain"]}, "allow": ["e
 CONFIG = VIRTUAL | NO_HYPERVISOR | {"members": virtual("m1", "m2", "m3")}
 REMOVED = {"members": virtual("m1", "m2")}
 LARGER = {"machine": {"data_disk": "20GiB"}}
+[HYPERVISOR] = CONFIG["hypervisors"].values()
+RENAMED = {
+    "hypervisors": {"other": HYPERVISOR},
+    "members": {name: member | {"hypervisor": "other"} for name, member in CONFIG["members"].items()},
+}
 
 
 @pytest.fixture
@@ -32,6 +37,7 @@ def check(monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
         for name in CONFIG["members"]:
             volume = state[f"urn::c-{name}-data"]
             volume["outputs"] = volume["outputs"] | {"name": f"-{name}-data"}
+        state[f"urn::c-{min(CONFIG['hypervisors'])}"]["outputs"] = {"uri": HYPERVISOR["uri"]}
         state["urn::c-events-m1-data"] = {"type": VOLUME, "outputs": {"name": "c-events-stamp-m1-data"}}
 
         def export_stack(*_: object, **__: object) -> dict:
@@ -54,6 +60,7 @@ def check(monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
         ({"members": virtual("m1", "m2") | existing("m3")}, "m3"),
         ({"members": existing("n1", "n2", "n3")}, "m1, m2, m3"),
         (LARGER, "m1, m2, m3"),
+        (RENAMED, "m1, m2, m3"),
     ],
 )
 def test_an_edit_is_refused_until_the_volumes_are_unprotected(check, edit: dict, names: str) -> None:
