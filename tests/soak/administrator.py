@@ -40,7 +40,7 @@ from etcd_cluster.advice.fixes import Action, Fix, FixOption
 from etcd_cluster.config.namespace import Place
 from tests.soak.events import VERSIONS, release
 from tests.soak.findings import FindingError
-from tests.soak.hosts import BALLAST
+from tests.soak.hosts import BALLAST, MAKE_WRITABLE
 from tests.soak.printed import ADD_AGAIN, TASKS, ways_in
 from tests.soak.site import UP, Outcome, Site
 
@@ -125,7 +125,8 @@ class Administrator:
     def _is_possible(self, action: Action) -> bool:
         match action:
             case BringBack(members=names):  # he brings back what he can
-                return bool({*names} & self.hosts.off - self.hosts.lost) or not {*names} & self._gone()
+                repairable = (self.hosts.off | self.hosts.without_login) - self.hosts.lost
+                return bool({*names} & repairable) or not {*names} & self._gone()
             case OnHost(members=names) | MoveAway(members=names):
                 return not {*names} & self.hosts.off
             case fixes.Repair(members=names):
@@ -140,7 +141,7 @@ class Administrator:
 
     def _is_practised(self, action: Action) -> bool:
         if isinstance(action, ByHand):
-            return action.task in {*TASKS.values(), ADD_AGAIN}
+            return action.task in {*TASKS.values(), ADD_AGAIN, "speed_up_host", "mount_for_writing"}
         return not isinstance(action, Mount)
 
     def _gone(self) -> set[str]:
@@ -203,6 +204,11 @@ class Administrator:
                 self._copy(action)
             case ByHand(task="add_former_members"):
                 self._add_again(action.members)
+            case ByHand(task="speed_up_host"):
+                for name in action.members:
+                    self.hosts.repair_login(name)
+            case ByHand(task="mount_for_writing"):
+                self.hosts.run(action.members[0], MAKE_WRITABLE)
             case ByHand(task="stop_clients"):
                 self.site.client.pause()
             case ByHand(task="keep_or_give_up"):  # the lost stack has not applied its last edit
@@ -222,6 +228,8 @@ class Administrator:
             match action:
                 case BringBack() if name in self.hosts.off - self.hosts.lost:
                     self.hosts.switch_on(name)
+                case BringBack() if name in self.hosts.without_login - self.hosts.lost:
+                    self.hosts.repair_login(name)
                 case SwitchOff():
                     self.hosts.switch_off(name, for_good=True)
                 case OnHost(command=command):

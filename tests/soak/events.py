@@ -118,6 +118,26 @@ def host_reinstalled(site: Site, random: Random) -> str:
     return f"the host of {name} is reinstalled with {'a new' if new_key else 'its previous'} key"
 
 
+def _break_logins(site: Site, random: Random, fault: str) -> str:
+    working = sorted(_running(site) - site.hosts.without_login)
+    if not working:
+        raise ImpossibleError
+    names = sorted(random.sample(working, random.randint(1, min(2, len(working)))))
+    for name in names:
+        site.hosts.break_login(name, fault)
+    return f"the host of each of {', '.join(names)} {fault}"
+
+
+@event(6)
+def logins_rejected(site: Site, random: Random) -> str:
+    return _break_logins(site, random, random.choice(["rejects the key", "closes connections"]))
+
+
+@event(3)
+def logins_slow(site: Site, random: Random) -> str:
+    return _break_logins(site, random, "is slow")
+
+
 @event(4)
 def etcd_stopped(site: Site, random: Random) -> str:
     name = _one_of(_running(site), random)

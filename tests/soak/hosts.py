@@ -22,6 +22,20 @@ cat >etcd.service.d/soak.conf <<END
 ExecStartPre=+/bin/sh -c "! grep -qx heartbeat-interval:.{REJECTED} /opt/etcd/current/cfg/etcd.yml"
 END
 """
+# For each fault of the SSH login, the command that causes it. etcd does not notice any of them.
+BREAK_LOGIN = {
+    "rejects the key": "for home in /root /home/admin; do mv $home/.ssh/authorized_keys $home/.ssh/removed; done",
+    "rejects sudo": "chmod u-s /usr/bin/sudo",
+    "closes connections": "systemctl stop ssh && systemd-run -u closer systemd-socket-activate -l 22 --accept true",
+    "is slow": "echo 'sleep 22' >/etc/ssh/sshrc",  # limits.observe is 20 s
+}
+REPAIR_LOGIN = """
+for home in /root /home/admin; do mv $home/.ssh/removed $home/.ssh/authorized_keys; done
+chmod u+s /usr/bin/sudo; rm /etc/ssh/sshrc; systemctl stop closer; systemctl reset-failed closer; systemctl start ssh
+"""
+WITH_SUDO = "m2"  # the other members log in as root
+MAKE_READ_ONLY = "mount --rbind /opt /opt && mount -o remount,bind,ro /opt"
+MAKE_WRITABLE = "mount -o remount,bind,rw /opt"
 BALLAST = "ballast"  # the file that fills a disk
 WATCHED = ("opt/etcd", "etc/systemd/system", "etc/hosts")
 VOLATILE = ("/data/member/", "/backup/cache", "/restic.log", "/locks/")
@@ -38,13 +52,14 @@ class Hosts:
         self._machine = {name: name for name in self.names}
         self.off: set[str] = set()
         self.lost: set[str] = set()  # they stay off until they are reinstalled
+        self.without_login: set[str] = set()
         for name in self.names:
             machines.run(name, PREPARE)
 
     def member(self, name: str) -> dict[str, str]:
         """The configuration of a member on this machine, with the key that the machine has now."""
         member: dict[str, str] = self.machines.config("")["members"][self._machine[name]]
-        return member
+        return member | {"user": "admin"} if name == WITH_SUDO else member
 
     def run(self, name: str, command: str) -> subprocess.CompletedProcess[str]:
         return self.machines.attempt(self._machine[name], command)
@@ -53,6 +68,14 @@ class Hosts:
         """A host finishes the script of a killed command. Its changes are not those of the next command."""
         for name in {*self.names} - self.off:
             self.run(name, f"[ ! -e {LOCK} ] || flock -w 60 {LOCK} true")
+
+    def break_login(self, name: str, fault: str) -> None:
+        self.run(name, BREAK_LOGIN[fault])
+        self.without_login.add(name)
+
+    def repair_login(self, name: str) -> None:
+        self.run(name, REPAIR_LOGIN)
+        self.without_login.discard(name)
 
     def switch_off(self, name: str, *, for_good: bool = False) -> None:
         self._lab("kill", self._machine[name])
@@ -70,6 +93,7 @@ class Hosts:
         self.machines.run(self._machine[name], PREPARE)
         self.off.discard(name)
         self.lost.discard(name)
+        self.without_login.discard(name)
 
     def replace(self, name: str, spare: Collection[str]) -> None:
         """Gives the member the machine of a spare name. Without one, the new machine has the address of the old one."""

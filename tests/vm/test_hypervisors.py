@@ -1,5 +1,6 @@
 """VMs on hypervisors that are reached with qemu+ssh, as in the example of docs/vms.md."""
 
+import json
 import os
 import re
 import shlex
@@ -11,6 +12,7 @@ import pytest
 
 from etcd_cluster.components.artifacts.artifacts import file_sha256
 from tests.engine.conftest import lab, start_lab
+from tests.engine.helpers.members import wait_until
 from tests.engine.helpers.stack import Stack
 from tests.vm import fips
 from tests.vm.dev import PROJECT, SECONDS, dev_configuration, etcdctl, health, resources, run_on
@@ -183,3 +185,68 @@ def test_a_cluster_is_created_changed_and_destroyed_over_ssh(stack: Stack, home:
     replace_a_lost_hypervisor(stack, home)
     stack.pulumi("destroy", "--yes", "--skip-preview")
     assert (vms(1), vms(3), volumes()) == ({}, {}, [])
+
+
+def virsh_on(number: int, *arguments: str) -> str:
+    return lab("run", "virsh", "--quiet", "--connect", uri(number), *arguments)
+
+
+def create_no_second_vm_while_the_first_one_runs(stack: Stack, home: Path) -> None:
+    """Only libvirt is lost on the second hypervisor."""
+    (HYPERVISORS / "2/libvirt/run/libvirt-sock").unlink()
+    lab("hypervisors", "up", "3")
+    (home / ".ssh/known_hosts").write_text(host_keys(1, 3))
+    stack.set_key("hypervisors.rack2.uri", uri(3))
+    [refresh] = re.findall(r"^pulumi (refresh .*)", (PROJECT / "docs/vms.md").read_text(), re.MULTILINE)
+    recorded = resources()
+
+    for refused in (stack.run(*shlex.split(refresh), "--yes").text, stack.failed_up()):
+        assert "the VM of h3 still answers" in refused
+    assert (vms(3), resources()) == ({}, recorded)
+    assert_complete()
+
+    [power_off] = re.findall(r"^ +(systemctl .*)", refused, re.MULTILINE)[:1]
+    run_on("h3", f"sudo systemd-run --on-active=1 sh -c {shlex.quote(power_off)}")
+    try_ssh_port = "timeout 5 bash -c ': </dev/tcp/10.77.0.213/22' || echo closed"
+    wait_until("h3 is off", lambda: "closed" in lab("run", "sh", "-c", try_ssh_port))
+    stack.pulumi(*shlex.split(refresh), "--yes")
+    stack.up()
+    assert list(vms(3)) == ["h3"]
+    assert_complete()
+
+
+def replace_a_majority_that_is_shut_off(stack: Stack) -> None:
+    before = vms(1)
+    for uuid in before.values():
+        virsh_on(1, "destroy", uuid)
+    status = json.loads(stack.attempt_operation("status", "--json").stdout)
+    assert [member["vote"] for member in status["members"]][:2] == ["down", "down"]
+    stack.set_key("hypervisors.rack1.nameservers[0]", "10.77.0.1")  # like a new bridge, it replaces the domains
+
+    assert "If it cannot run without this change, add `domain` to preflight.skip" in stack.failed_up()
+    stack.set_key("preflight.skip[1]", "domain")
+    stack.pulumi("up", "--yes")
+
+    assert set(vms(1).values()).isdisjoint(before.values())
+    assert_complete()
+    stack.pulumi("config", "rm", "--path", "etcd-cluster:preflight.skip[1]")
+
+
+def change_the_user_and_rebuild_all_members(stack: Stack) -> None:
+    stack.set_key("machine.user", "operator2")
+    stack.set_key("machine.root_disk", "9GiB")
+
+    assert "rejects the SSH user" not in stack.pulumi("up", "--yes")
+
+    assert_complete()
+    stack.operation("status")
+    stack.pulumi("preview", "--expect-no-changes")
+
+
+def test_vms_are_replaced_only_when_their_members_do_not_vote_or_can_be_spared(stack: Stack, home: Path) -> None:
+    (home / ".ssh/known_hosts").write_text(host_keys(1, 2))
+    stack.up()
+    etcdctl("put kept always")
+    create_no_second_vm_while_the_first_one_runs(stack, home)
+    replace_a_majority_that_is_shut_off(stack)
+    change_the_user_and_rebuild_all_members(stack)

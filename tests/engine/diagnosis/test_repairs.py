@@ -31,6 +31,7 @@ from tests.walk.world import World
 
 Fault = Callable[[Hosts, World], None]
 BROKEN = "the repair"  # the first moment. All others are steps
+LOGIN_FAULTS = (faults.keys_rejected, faults.sudo_rejected, faults.connections_closed_and_stopped, faults.host_slow)
 FAULTS = (
     faults.stopped,
     faults.frozen,
@@ -40,6 +41,8 @@ FAULTS = (
     faults.disk_rolled_back,
     faults.disk_full,
     faults.database_full,
+    faults.disk_read_only,
+    *LOGIN_FAULTS,
     faults.host_off,
     faults.host_reinstalled,
     faults.host_lost,
@@ -50,10 +53,15 @@ OUTAGES = (faults.database_full, faults.quorum_lost)
 SYMPTOMS = {  # the headings of troubleshooting.md
     **dict.fromkeys(FAULTS, "A member does not start"),
     **dict.fromkeys((faults.host_off, faults.host_reinstalled, faults.host_lost), "A host is down"),
+    **dict.fromkeys(LOGIN_FAULTS, "A host is down"),
     faults.database_full: "No writes",
     faults.quorum_lost: "No quorum",
 }
-RESTARTED_BY_SYSTEMD = (faults.disk_full, faults.host_off)  # on machines, `pulumi up` can be quicker
+RESTARTED_BY_SYSTEMD = (
+    faults.disk_full,
+    faults.disk_read_only,
+    faults.host_off,
+)  # on machines, `pulumi up` can be quicker
 # These steps wait while the facts still change, or depend on who has won an election.
 NOT_COMPARED = ("WaitHealthy", "RecordNewMember", "CheckRestored", "MoveLeader")
 

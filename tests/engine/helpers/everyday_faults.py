@@ -5,9 +5,9 @@ It returns when the fault shows.
 
 from tests.engine.helpers.members import ETCDCTL, wait_until
 from tests.soak.events import DAMAGE
-from tests.soak.hosts import BALLAST, Hosts
+from tests.soak.hosts import BALLAST, MAKE_READ_ONLY, WITH_SUDO, Hosts
 from tests.walk import histories
-from tests.walk.world import Machine, World
+from tests.walk.world import READ_ONLY, Machine, World
 
 DATA = "/opt/etcd/data"
 PUT_MEGABYTE = f"printf %01000000d | {ETCDCTL} put large"
@@ -79,6 +79,34 @@ def disk_full(hosts: Hosts, world: World) -> None:
 def database_full(hosts: Hosts, world: World) -> None:
     _run(hosts, "m1", f"for _ in $(seq 40); do {PUT_MEGABYTE} 2>&1 || break; done | grep 'space exceeded'")
     histories.fill_database(world)
+
+
+def _break_logins(hosts: Hosts, world: World, fault: str, *names: str) -> None:
+    for name in names:
+        hosts.break_login(name, fault)
+        world.machines[name].set_fault(fault)
+
+
+def keys_rejected(hosts: Hosts, world: World) -> None:
+    _break_logins(hosts, world, "rejects the key", "m2", "m3")
+
+
+def sudo_rejected(hosts: Hosts, world: World) -> None:
+    _break_logins(hosts, world, "rejects sudo", WITH_SUDO)
+
+
+def connections_closed_and_stopped(hosts: Hosts, world: World) -> None:
+    stopped(hosts, world)
+    _break_logins(hosts, world, "closes connections", "m1")
+
+
+def host_slow(hosts: Hosts, world: World) -> None:
+    _break_logins(hosts, world, "is slow", "m3")
+
+
+def disk_read_only(hosts: Hosts, world: World) -> None:
+    _break_data(hosts, "m1", MAKE_READ_ONLY)
+    world.machines["m1"].set_fault(READ_ONLY)
 
 
 def host_off(hosts: Hosts, world: World) -> None:

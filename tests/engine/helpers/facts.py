@@ -36,7 +36,7 @@ def _left_to_chance(seen: Observation, simulated: ObservedHost) -> set[str]:
 
 
 def _facts(seen: Observation) -> dict[tuple[str, str], object]:
-    away = {(host.name, "unreachable"): (host.refused, host.has_other_host_key) for host in seen.unreachable}
+    away = {(host.name, "unreachable"): (host.refused, host.has_other_host_key, host.vote) for host in seen.unreachable}
     reached = {(host.name, name): value for host in seen.hosts for name, value in _facts_of_host(host, seen).items()}
     return away | reached
 
