@@ -28,7 +28,11 @@ from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.member_fixes import add_again_action
 from etcd_cluster.state.member_list import listed_entry
 from etcd_cluster.state.observed import Observation, ObservedHost
-from etcd_cluster.state.unreachable import has_only_lost_hosts, switch_off_actions
+from etcd_cluster.state.unreachable import (
+    has_only_lost_hosts,
+    replace_broken_fix,
+    switch_off_actions,
+)
 
 
 def restore_options(observation: Observation, desired: Desired) -> Fix:
@@ -47,7 +51,10 @@ def restore_options(observation: Observation, desired: Desired) -> Fix:
     has_expired = any(host.expired for host in observation.hosts)
     if has_expired and can_repairs_bring_quorum(observation, desired):
         return ()
-    first = (*_add_before_restore(observation, desired), *_repair_before_restore(observation))
+    first = (
+        *_add_before_restore(observation, desired),
+        *_repair_before_restore(observation, desired),
+    )
     if len(read_only_members(observation)) == len(observation.hosts):  # none can take part
         create = ByHand(
             task="create_from_backup",
@@ -76,6 +83,16 @@ def restore_options(observation: Observation, desired: Desired) -> Fix:
     )
 
 
+def options_for_failed_disks(observation: Observation, desired: Desired) -> Fix:
+    """Return the options that give up the read-only hosts, on which no other fix works."""
+    broken = read_only_members(observation)
+    if not broken:
+        return ()
+    if observation.has_quorum or not observation.identities:
+        return replace_broken_fix(desired, broken)
+    return restore_options(observation, desired)
+
+
 def can_vms_bring_quorum(observation: Observation, desired: Desired) -> bool:
     """Return whether a majority has its data, counting the data volumes of unreachable VMs."""
     intact = sum(bool(host.vm and host.vm.has_data) for host in observation.unreachable)
@@ -94,8 +111,10 @@ def _add_before_restore(observation: Observation, desired: Desired) -> Fix:
     return (fix_option(add_again_action(removed, desired), UP, when=when),)
 
 
-def _repair_before_restore(observation: Observation) -> Fix:
+def _repair_before_restore(observation: Observation, desired: Desired) -> Fix:
     """Return the options to repair read-only disks, which may hold the newest data."""
+    if can_repairs_bring_quorum(observation, desired):  # then the callers offer the repair
+        return ()
     causes = filter(None, map(read_only_cause, observation.hosts))
     return tuple(option for cause in causes for option in cause.fix)
 

@@ -25,7 +25,11 @@ from etcd_cluster.plan.firewall import with_firewall_step
 from etcd_cluster.plan.forced_cluster import refuse_forced_cluster
 from etcd_cluster.plan.installation import refuse_missing_files
 from etcd_cluster.plan.links import unless_links_block
-from etcd_cluster.plan.lost_quorum import refuse_unstarted_voters, restore_options
+from etcd_cluster.plan.lost_quorum import (
+    options_for_failed_disks,
+    refuse_unstarted_voters,
+    restore_options,
+)
 from etcd_cluster.plan.members.departures import refuse_replaced_data
 from etcd_cluster.plan.members.leave import can_skip_leave, plan_leave
 from etcd_cluster.plan.members.membership import plan_joins
@@ -35,7 +39,7 @@ from etcd_cluster.plan.ownership import (
     refuse_unusable_data,
     refuse_wrong_identity,
 )
-from etcd_cluster.plan.questions import is_checked, members_with_data, read_only_members
+from etcd_cluster.plan.questions import is_checked, members_with_data
 from etcd_cluster.plan.restore.unfinished import refuse_during_restore
 from etcd_cluster.plan.rollout.rollout import plan_rollout
 from etcd_cluster.plan.slow_disks import unless_disk_blocks
@@ -45,7 +49,6 @@ from etcd_cluster.state.adoption.stages import members_to_take_over
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.state.observed import Observation
-from etcd_cluster.state.unreachable import replace_broken_fix
 
 Planner = Callable[[Observation, Desired], Plan | Refusal]
 
@@ -70,17 +73,10 @@ def plan_reachable(observation: Observation, desired: Desired) -> Plan | Refusal
     planned = with_passwords_on_hosts(
         with_account_steps(planned, observation, desired), observation, desired
     )
-    return _with_new_disks(with_boot_steps(planned, observation), observation, desired)
-
-
-def _with_new_disks(
-    planned: Plan | Refusal, observation: Observation, desired: Desired
-) -> Plan | Refusal:
-    """Add to a refusal the option to replace read-only hosts, on which no other fix works."""
-    broken = read_only_members(observation)
-    if not (isinstance(planned, Refusal) and broken and observation.has_quorum):
-        return planned
-    return copy_with(planned, fix=(*planned.fix, *replace_broken_fix(desired, broken)))
+    if isinstance(planned, Refusal):
+        fix = (*planned.fix, *options_for_failed_disks(observation, desired))
+        planned = copy_with(planned, fix=tuple(dict.fromkeys(fix)))
+    return with_boot_steps(planned, observation)
 
 
 def plan_until_recorded(observation: Observation, desired: Desired) -> Plan | Refusal:
@@ -110,9 +106,11 @@ def _with_quorum_advice(
     """Return the plan, or a refusal that explains a lost quorum and how to regain it."""
     if refusal := refuse_unstarted_voters(observation, desired):
         return refusal
-    if isinstance(planned, Refusal):
-        return with_quorum_repair(planned, observation, desired)
-    return planned
+    if not isinstance(planned, Refusal):
+        return planned
+    if observation.has_only_unread_quorum:
+        return refuse_unreachable(observation, desired) or planned
+    return with_quorum_repair(planned, observation, desired)
 
 
 def plan_early_leave(

@@ -447,6 +447,11 @@ class Observation(Record):
         return sorted(host.name for host in self.unreachable if host.vote == "votes")
 
     @property
+    def has_only_unread_quorum(self) -> bool:
+        """Whether the cluster serves clients, although no member that was read has quorum."""
+        return bool(self.unread_voters) and not self.has_quorum
+
+    @property
     def mixed_up(self) -> tuple[Unreachable, ...]:
         """The members whose SSH settings lead to the host of another member."""
         return tuple(host for host in self.unreachable if host.host_of)

@@ -55,6 +55,16 @@ boot() {
     "$lab_directory/machine/boot" "$set-$1" "$1" "$here/$1/root" "${cgroups[@]}"
 }
 
+# console MACHINE COMMAND...: the machine's systemd starts the command, so that it has the limits of the machine.
+console() {
+  local init
+  alive "$1" || refuse "$1 is switched off: run lab/machines --set $set start $1"
+  init=$(head --lines=1 "$(cgroup_roots | head --lines=1)/$name/$set-$1/payload/init.scope/cgroup.procs")
+  nsenter --target "$init" --mount --pid -- \
+    systemd-run --quiet --pipe --wait --collect --uid=root bash -c 'exec bash -c "$(base64 -d <<<"$0")"' \
+    "$(base64 --wrap=0 <<<"${*:2}")" # systemd would replace the variables in a plain command
+}
+
 power_cut() {
   kill_cgroup "$name/$set-$1"
   until_true 10 dead "$1" ||

@@ -72,6 +72,7 @@ class Machines:
     name: str
     machines: tuple[dict[str, Any], ...]
     key: str
+    by_console: bool = False  # for tests that break the SSH login
 
     def run(self, machine: str, command: str) -> str:
         """The output of a command that root runs on a machine. The command must succeed."""
@@ -81,8 +82,9 @@ class Machines:
 
     def attempt(self, machine: str, command: str) -> subprocess.CompletedProcess[str]:
         """Runs a command on a machine as root. The command may fail."""
+        verb = "console" if self.by_console else "exec"
         return subprocess.run(
-            [str(PROJECT / "lab/machines"), "exec", "--set", self.name, machine, command],
+            [str(PROJECT / "lab/machines"), verb, "--set", self.name, machine, command],
             capture_output=True,
             text=True,
             cwd=PROJECT,

@@ -54,6 +54,7 @@ def test_a_power_cut_keeps_written_files_and_a_wipe_deletes_them(
     assert running.attempt("machines", "exec", "m2", "true")[0] == 255
     running.lab("machines", "start", "m2")
     assert running.lab("machines", "exec", "m2", "cat /opt/kept").strip() == "kept"
+    assert running.lab("machines", "console", "m2", "file=/opt/kept; cat $file").strip() == "kept"
     running.lab("machines", "wipe", "m2", "--new-host-key")
     assert running.attempt("machines", "exec", "m2", "test -e /opt/kept")[0] == 1
     assert json.loads(running.lab("machines", "list"))[1]["host_key"] != machines[1]["host_key"]

@@ -3,6 +3,7 @@
 import hashlib
 import subprocess
 from collections.abc import Collection
+from dataclasses import replace
 from pathlib import Path
 
 from etcd_cluster.ssh.script import LOCK
@@ -62,7 +63,7 @@ class Hosts:
         return member | {"user": "admin"} if name == WITH_SUDO else member
 
     def run(self, name: str, command: str) -> subprocess.CompletedProcess[str]:
-        return self.machines.attempt(self._machine[name], command)
+        return replace(self.machines, by_console=name in self.without_login).attempt(self._machine[name], command)
 
     def wait_for_scripts(self) -> None:
         """A host finishes the script of a killed command. Its changes are not those of the next command."""

@@ -113,6 +113,8 @@ def _task(world: World, action: ByHand, line: Line) -> list[Work] | None:
     if action.task == "read_journal" and world.configuration.vms:  # `guard` shows the error, and names no cause
         full = [machine for machine in map(world.machines.get, action.members) if machine.full]
         return [partial(setattr, machine, "full", False) for machine in full] or None
+    if action.task == "repair_findings" and (failed := _failed_disks(world, action.members)):
+        return [partial(_new_disk, world, name) for name in failed]
     if action.task in HOST_TASKS:
         return repairs_of_hosts(world, action.members or world.machines)
     if action.task in DESTROY_TASKS:
@@ -239,10 +241,18 @@ def _on_host(world: World, action: fixes.Action, name: str) -> Work | None:
             return _shell(world, name, action.command)
 
 
+def _failed_disks(world: World, names: Iterable[str]) -> list[str]:
+    return [name for name in names if world.machines[name].is_beyond_repair and world.machines[name].has_power]
+
+
+def _new_disk(world: World, name: str) -> None:
+    world.machines[name] = Machine(key=world.machines[name].key)
+
+
 def _on_failed_disk(world: World, action: MoveAway | OnHost, name: str) -> Work | None:
     """Files on a failed disk cannot be moved aside, but a reinstallation on a new disk removes them too."""
     if isinstance(action, MoveAway):
-        return partial(world.machines.__setitem__, name, Machine(key=world.machines[name].key))
+        return partial(_new_disk, world, name)
     return _nothing if action.command.startswith("systemctl disable") else None
 
 
@@ -472,7 +482,8 @@ def _write_key(world: World, name: str) -> None:
 
 def _replace_host(world: World, name: str) -> None:
     """The new host gets the address of the previous one. If that still runs, this happens only during the run."""
-    if world.machines[name].has_power and world.machines[name].is_beyond_repair and world.configuration.member(name):
+    machine, is_recorded = world.machines[name], name in world.stack.members.keys() & world.configuration.names
+    if machine.has_power and machine.is_beyond_repair and is_recorded:
         write_successor(world, name)
         return
     world.machines[name] = Machine(key=world.machines[name].key + 1)

@@ -242,6 +242,9 @@ def the_state_is_lost(world: World, _: Random) -> str:
 
 
 def lose_state(world: World) -> None:
+    for member in world.configuration.members:  # no run would give up the previous host
+        if member.key == world.successors.pop(member.name, None):
+            world.configuration = world.configuration.with_member(member._replace(key=world.machines[member.name].key))
     world.stack, world.previous = Stack(world.stack.authority + 1), None
     world.configuration = world.configuration._replace(adopt="", replace=False)
     world.before_edit = {}
@@ -507,6 +510,8 @@ def members_move_to_other_hosts(world: World, random: Random) -> None:
 
 
 def _move(world: World, random: Random, names: list[str]) -> None:
+    if not world.stack.members.keys() >= {*names}:
+        return
     world.before_edit = {"members": world.configuration.members}
     for name in names:
         write_successor(world, name)

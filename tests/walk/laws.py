@@ -357,6 +357,9 @@ def _may_interrupt(before: World, after: World, outcome: "Outcome") -> bool:
     """A restore stops all members. One or two members have no quorum in a restart, which a killed run leaves undone."""
     if outcome.line == DESTROY:  # but members that this stack has not adopted are not its to stop
         return all(_is_own(before, name) for name in before.serving)
+    given_up = [one for name, one in before.machines.items() if after.machines[name].key != one.key]
+    if any(machine.power == "silent" for machine in given_up) and len(before.serving) == 1:
+        return True  # without peers, nothing tells such a host from one that is switched off, as the advice asks
     is_small = min(len(world.clusters[number].voters) for world in (before, after) for number in _served(before)) < 3
     may_lose_quorum = is_small or "--allow-interruption" in outcome.line
     return after.is_restoring or (may_lose_quorum and outcome.code > 128)

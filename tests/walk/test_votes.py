@@ -14,7 +14,7 @@ from tests.walk.commands import STATUS, UP, Outcome, command, ending
 from tests.walk.edges import runs
 from tests.walk.etcd import settle
 from tests.walk.events import NETWORKS, write_successor
-from tests.walk.histories import assert_leads_out, cluster, configure, killed_when, lose_host
+from tests.walk.histories import assert_leads_out, cluster, configure, delete_data, killed_when, lose_host
 from tests.walk.vm_state import Hardware
 from tests.walk.world import LOGIN_FAULTS, READ_ONLY, Machine, Shift, World
 
@@ -182,6 +182,18 @@ def test_status_offers_to_start_the_stopped_member_if_the_others_serve_without_l
 
     assert "2 of 3 members serving" in status.words
     assert [option.actions[0].action for option in status.fix] == ["pulumi", "bring_back"]
+
+
+@pytest.mark.parametrize("line", [UP, ("leave", "m2")])
+def test_no_refusal_denies_the_quorum_of_members_without_login(line: tuple[str, ...]) -> None:
+    world = failing_logins(REJECTS, "m2", "m3")
+    delete_data(world, "m1")
+    settle(world)
+
+    refused = command(world, *line)
+
+    assert (refused.code, refused.fix[0].actions[0].action) == (REFUSED, "bring_back")
+    assert "without quorum" not in refused.words
 
 
 @pytest.mark.parametrize("change", ["a lost host comes back", "a member is removed"])

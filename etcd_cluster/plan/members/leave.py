@@ -118,11 +118,12 @@ def _was_removed(observation: Observation, name: str) -> bool:
 
 
 def _refuse_unseen_cluster(observation: Observation, desired: Desired, name: str) -> Refusal | None:
-    """Return a refusal if no cluster is visible, but unreachable hosts may be running one."""
+    """Return a refusal if no quorum is visible, but unreachable hosts may be running a cluster."""
     unreachable = {
         other: reason for other, reason in observation.why_unreachable.items() if other != name
     }
-    if not unreachable or _is_cluster_seen(observation, name):
+    is_seen = _is_cluster_seen(observation, name) and not observation.has_only_unread_quorum
+    if not unreachable or is_seen:
         return None
     bring_back = bring_back_option(observation, desired, unreachable)
     return membership_refusals.leaving_unseen_cluster(name, unreachable, bring_back, desired.stack)

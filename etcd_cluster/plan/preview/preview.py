@@ -14,7 +14,7 @@ from etcd_cluster.common.record import Record
 from etcd_cluster.plan.adoption.look import describe_formers, describe_takeovers
 from etcd_cluster.plan.client_hosts.preview import describe_leaving, with_steps_after_leaving
 from etcd_cluster.plan.client_hosts.warnings import client_warnings
-from etcd_cluster.plan.lost_quorum import can_vms_bring_quorum
+from etcd_cluster.plan.lost_quorum import can_vms_bring_quorum, options_for_failed_disks
 from etcd_cluster.plan.members.departures import refuse_departed
 from etcd_cluster.plan.planner import plan, refuse_foreign
 from etcd_cluster.plan.preview.blocked import refuse_replacements
@@ -114,7 +114,10 @@ def preview(
     )
     result = Preview(state=state, plan=described, stops_service=stops_service(steps, size))
     if issues := _issues_for_a_person(observation, desired, {*recreated, *joining}):
-        repair = (fix_option(repair_action(issues)),)
+        repair = (
+            fix_option(repair_action(issues)),
+            *options_for_failed_disks(observation, desired),
+        )
         return copy_with(result, advice=problem_with_fix("", repair), fix=repair)
     fix = _options_to_continue(steps, observation, desired) or _option_for_clients(
         observation, desired
