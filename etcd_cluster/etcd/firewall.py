@@ -171,9 +171,17 @@ def _cached_files(members: tuple[Member, ...], networks: Networks) -> ClusterFil
 
 def members_in(text: str) -> tuple[str, ...]:
     """Return the member names from the etcd-cluster block of a hosts file."""
+    return tuple(row[1] for row in _block_rows(text))
+
+
+def addresses_in(text: str) -> tuple[str, ...]:
+    """Return the members' addresses from the etcd-cluster block of a hosts file."""
+    return tuple(row[0] for row in _block_rows(text))
+
+
+def _block_rows(text: str) -> list[list[str]]:
     block = text.partition(f"{BEGIN}\n")[2].partition(END)[0]
-    rows = map(str.split, block.splitlines())
-    return tuple(row[1] for row in rows if len(row) > 1)
+    return [row for row in map(str.split, block.splitlines()) if len(row) > 1]
 
 
 def files_digest(text: str) -> str:

@@ -144,7 +144,8 @@ def _expected_routes(observation: Observation, desired: Desired) -> set[Route]:
 def _joining_routes(observation: Observation, desired: Desired) -> set[Route]:
     """Return the routes between the serving members and those that are due to join or rejoin.
 
-    A route counts as soon as the firewall of its target lists the source.
+    A route counts as soon as the firewall of its target lists the address of the source. Its name
+    may still stand for the member's previous host.
     """
     joining = [
         host
@@ -158,7 +159,7 @@ def _joining_routes(observation: Observation, desired: Desired) -> set[Route]:
         (source.name, target.name)
         for pair in product(joining, observation.hosts_with_quorum)
         for source, target in permutations(pair)
-        if source.name in target.peers
+        if desired.target(source.name).address in target.peer_addresses
     }
 
 

@@ -11,7 +11,7 @@ from typing import Any
 import yaml
 
 from etcd_cluster.common.decoding import MALFORMED
-from etcd_cluster.etcd.firewall import files_digest, members_in
+from etcd_cluster.etcd.firewall import addresses_in, files_digest, members_in
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.observe.certificates import parse_certificates
 from etcd_cluster.state.adoption.former_etcd import Takeover
@@ -97,6 +97,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         forcing_files=tuple(values["forcing"].splitlines()),
         files=files_digest(values["files"]),
         peers=members_in(values["peers"]),
+        peer_addresses=addresses_in(values["peers"]),
         status=parse_status(values["status"]),
         entries=parse_member_list(values["members"]),
         unstarted_voters=_parse_unstarted_voters(values["own_members"]),

@@ -43,6 +43,7 @@ def read_stack_once(stack: str) -> Iterator[None]:
     Each read starts Pulumi and derives the key from the passphrase, which takes up to a second. Use
     this only for a short command that changes nothing: it does not see later changes.
     """
+    current_run()  # it imports a module, and a signal can deadlock an import in another thread
     for arguments in (READ_STATE, READ_CONFIG):
         _shared_reads[stack, *arguments] = _start_read(arguments, stack)
     try:

@@ -183,6 +183,7 @@ class ObservedHost(Record):
     # Digest of the files in etcd/firewall.py. Empty if one is missing or the rules are not loaded.
     files: str
     peers: tuple[str, ...] = ()  # all members that the last update of the firewall has named
+    peer_addresses: tuple[str, ...] = Field(default=(), exclude=True)  # their addresses then
 
     status: EndpointStatus | None  # None: etcd does not answer clients
     # The member list. None: etcd has no quorum, which it needs to read the list.

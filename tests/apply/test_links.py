@@ -14,7 +14,7 @@ from etcd_cluster.plan.steps import RemoveMember
 from etcd_cluster.workflows.members.leave import leave_cluster
 from etcd_cluster.workflows.members.shutdown import stop_member
 from tests.apply.maintained import maintained
-from tests.helpers.observations import with_settings
+from tests.helpers.observations import BARE, changed, with_settings
 from tests.helpers.runs import run
 
 
@@ -191,3 +191,13 @@ def test_a_member_is_rebuilt_only_if_it_could_reach_all_others(route, is_running
     place.cut_routes.clear()
     repaired = asyncio.run(with_links(asyncio.run(observe(place.wanted, place)), place.wanted, place))
     assert isinstance(plan(repaired, place.wanted)[0], RemoveMember)
+
+
+def test_the_new_host_of_a_member_has_no_broken_link_while_the_firewalls_list_its_previous_host():
+    place = maintained(cut_routes={("m3", "m1")})
+    seen = asyncio.run(observe(place.wanted, place))
+    moved = copy_with(place.wanted.target("m3"), address="192.0.2.30")
+    wanted = copy_with(place.wanted, members=(*place.wanted.members[:2], moved))
+    bare = changed(seen, "m3", **BARE)
+    assert asyncio.run(with_links(bare, place.wanted, place)).broken_links
+    assert not asyncio.run(with_links(bare, wanted, place)).broken_links

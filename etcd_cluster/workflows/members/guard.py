@@ -78,6 +78,8 @@ async def _read_health_before(name: str, desired: Desired, hosts: Hosts) -> Heal
     observation = await observe(with_only(desired, others), hosts)
     healthy_urls = await read_healthy_urls(observation, desired, hosts)
     voter_urls = {entry.client_url for entry in observation.member_list if not entry.learner}
+    if not observation.has_quorum:  # the members that answer become healthy with the quorum
+        voter_urls = {desired.member(one).client_url for one in {*others} - {*observation.statuses}}
     return HealthBefore(
         quorum=observation.has_quorum, unhealthy=frozenset(voter_urls - healthy_urls)
     )

@@ -74,7 +74,7 @@ async def _try_to_stop(name: str, desired: Desired, hosts: Hosts, notes: MemberN
     if is_deleted_next and _keeps_data(name, observation, desired):
         await _refuse_loss_of_writes(name, desired, notes)
     if name in observation.why_unreachable:
-        print_progress(f"{not_stopped_text(name, observation)}\nThe cluster works without {name}")
+        print_progress(f"{not_stopped_text(name, observation)}\nQuorum does not depend on it")
         return
     unlinked = [other for other in desired.voters if unlinked_members(observation, other.name)]
     successor_urls = healthy_urls - {other.client_url for other in unlinked}

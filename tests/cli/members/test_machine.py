@@ -146,6 +146,19 @@ def test_guard_does_not_wait_for_members_that_were_down_before() -> None:
     assert waited(place, "m2") == '{"host_identity": "one"}'
 
 
+def test_guard_does_not_wait_for_a_member_that_was_down_in_a_cluster_without_quorum() -> None:
+    place = running(3)
+    down(place, "m1", "m2")
+    sleep = place.sleep
+
+    async def started(seconds: float) -> None:
+        place.machines["m1"].wanted = True
+        await sleep(seconds)
+
+    place.sleep = started  # type: ignore[method-assign]
+    assert waited(place, "m1")
+
+
 def test_guard_of_the_same_machine_does_not_block_the_run_that_removes_a_failed_member(monkeypatch) -> None:
     monkeypatch.setenv("PULUMI_COMMAND_STDOUT", '{"host_identity": "one"}')
     place = running(3)
