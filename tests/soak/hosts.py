@@ -36,7 +36,7 @@ chmod u+s /usr/bin/sudo; rm /etc/ssh/sshrc; systemctl stop closer; systemctl res
 """
 WITH_SUDO = "m2"  # the other members log in as root
 MAKE_READ_ONLY = "mount --rbind /opt /opt && mount -o remount,bind,ro /opt"
-MAKE_WRITABLE = "mount -o remount,bind,rw /opt"
+MAKE_WRITABLE = "umount --recursive --lazy /opt"
 BALLAST = "ballast"  # the file that fills a disk
 WATCHED = ("opt/etcd", "etc/systemd/system", "etc/hosts")
 VOLATILE = ("/data/member/", "/backup/cache", "/restic.log", "/locks/")

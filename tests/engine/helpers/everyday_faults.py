@@ -97,6 +97,9 @@ def sudo_rejected(hosts: Hosts, world: World) -> None:
 
 def connections_closed_and_stopped(hosts: Hosts, world: World) -> None:
     stopped(hosts, world)
+    # The number of restarts remains from an earlier repair, if systemd was quicker than `pulumi up`.
+    _run(hosts, "m1", "systemctl reset-failed etcd")
+    world.machines["m1"].restarts = 0
     _break_logins(hosts, world, "closes connections", "m1")
 
 
