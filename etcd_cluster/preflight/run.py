@@ -23,6 +23,7 @@ from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.stack import local_notes
 from etcd_cluster.stack.cache import STARTED_AT, WAIT_SECONDS, SharedResult
+from etcd_cluster.stack.export import read_vm_users
 from etcd_cluster.stack.lock import lock_name, stack_lock
 from etcd_cluster.stack.no_cluster import forget_no_cluster, note_no_cluster
 from etcd_cluster.state.desired import Desired, DesiredLimits
@@ -36,6 +37,7 @@ def run_preflight(desired: Desired, member: str | None, *, again: bool = False) 
     Raise RefusalError if errors prevent the installation. Set `again` for a member that has passed
     before: unreachable hosts are then tolerated.
     """
+    desired = read_vm_users(desired)
     all_names = {target.name for target in desired.members}
     names = {member} if member else all_names
     gatherer = member or ""
@@ -55,6 +57,7 @@ def results_without_waiting(
     desired: Desired, gathered_by: str, *, again: bool
 ) -> tuple[Findings, dict[str, SharedResult]]:
     """Run the preflight without waiting. Return all findings, and each passing member's output."""
+    desired = read_vm_users(desired)
     gathered = _shared_facts(desired, gathered_by, {})
     if _hosts_missing_for_bootstrap(desired, gathered):
         return (), {}

@@ -2,6 +2,7 @@
 
 import json
 import re
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Any
@@ -77,6 +78,14 @@ def read_resources(stack: str, *, secrets: bool = True) -> Resources:
     if refusal := version.version_refusal(stack, recorded_by):
         raise refusal
     return resources
+
+
+def read_vm_users(desired: Desired) -> Desired:
+    """Return `desired` with the SSH users that its VMs have now, if the state can be read."""
+    if any(member.data_volume for member in desired.members):
+        with suppress(OperationError):
+            return with_recorded_users(desired, read_resources(desired.stack))
+    return desired
 
 
 def export_stack(stack: str, *, secrets: bool) -> dict[str, Any]:

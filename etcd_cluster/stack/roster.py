@@ -4,7 +4,6 @@ Pulumi runs a command with the values that it recorded earlier. Since then, memb
 or left, credentials may have changed, and a machine may have been deleted.
 """
 
-from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -20,7 +19,7 @@ from etcd_cluster.stack.client_hosts import (
 )
 from etcd_cluster.stack.clusters import RecordedCluster
 from etcd_cluster.stack.logins import read_current_spec, with_configured_logins, with_recorded_login
-from etcd_cluster.stack.vms import DOMAIN, with_recorded_users
+from etcd_cluster.stack.vms import DOMAIN
 from etcd_cluster.state.desired import Desired, DesiredMember
 from etcd_cluster.state.member_notes import MemberNotes
 from etcd_cluster.state.mixups import owner_of_key
@@ -40,14 +39,6 @@ def read_roster(desired: Desired, own: str = "") -> Desired:
     """
     roster, _ = read_member_roster(desired, own)
     return roster
-
-
-def read_vm_users(desired: Desired) -> Desired:
-    """Return `desired` with the SSH users that its VMs have now, if the state can be read."""
-    if any(member.data_volume for member in desired.members):
-        with suppress(OperationError):
-            return with_recorded_users(desired, export.read_resources(desired.stack))
-    return desired
 
 
 def read_member_roster(recorded: Desired, own: str) -> tuple[Desired, MemberNotes]:

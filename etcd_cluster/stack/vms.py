@@ -67,7 +67,10 @@ def with_recorded_users(desired: Desired, resources: Resources) -> Desired:
 
     def with_user(member: DesiredMember) -> DesiredMember:
         name = f"{desired.cluster}-{member.name}{SHUTDOWN}"
-        recorded = RecordedInput.parse(find_resource(resources, LOCAL_COMMAND, name).stdin).members
+        shutdown = find_resource(resources, LOCAL_COMMAND, name)
+        recorded = (
+            () if shutdown.pendingReplacement else RecordedInput.parse(shutdown.stdin).members
+        )
         if not (member.data_volume and recorded and recorded[0].address == member.address):
             return member
         return copy_with(member, host=copy_with(member.host, user=recorded[0].host["user"]))

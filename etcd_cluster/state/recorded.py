@@ -181,6 +181,7 @@ class RecordedResource:
     modified: str = ""
     protect: bool = False
     delete: bool = False  # it was replaced, and waits for its deletion
+    pendingReplacement: bool = False  # noqa: N815  it was deleted, and waits for its replacement
 
     @property
     def name(self) -> str:

@@ -26,20 +26,21 @@ def test_a_leaving_member_gets_the_current_logins_of_the_other_members(monkeypat
 
 
 def test_a_vm_keeps_its_user_until_it_is_replaced() -> None:
-    vms = copy_with(desired(3), members=tuple(copy_with(one, data_volume=True) for one in desired(3).members))
+    vms = copy_with(desired(4), members=tuple(copy_with(one, data_volume=True) for one in desired(4).members))
     edited = through(vms, "new")
     shutdowns = [
         RecordedResource(
             urn=f"urn::c-{name}-lifecycle-shutdown",
             type=LOCAL_COMMAND,
             inputs={"stdin": only(state, name).model_dump_json()},
+            pendingReplacement=name == "m4",
         )
-        for name, state in (("m1", edited), ("m2", vms), ("m3", vms))
+        for name, state in (("m1", edited), ("m2", vms), ("m3", vms), ("m4", vms))
     ]
 
     now = with_newest_state(only(vms, "m2"), "m2", [*resources(edited), *shutdowns])
 
-    assert {target.name: target.host.user for target in now.members} == {"m1": "new", "m2": "root", "m3": "root"}
+    assert [now.target(name).host.user for name in vms.names] == ["new", "root", "root", "new"]
 
 
 def test_commands_with_only_their_own_member_get_the_other_members() -> None:

@@ -232,7 +232,20 @@ def replace_a_majority_that_is_shut_off(stack: Stack) -> None:
     stack.pulumi("config", "rm", "--path", "etcd-cluster:preflight.skip[1]")
 
 
-def change_the_user_and_rebuild_all_members(stack: Stack) -> None:
+def create_with_a_key(stack: Stack, home: Path) -> None:
+    (home / ".ssh/known_hosts").write_text(host_keys(1, 2))
+    stack.up()
+    etcdctl("put kept always")
+
+
+def test_vms_are_replaced_only_when_their_members_do_not_vote_or_can_be_spared(stack: Stack, home: Path) -> None:
+    create_with_a_key(stack, home)
+    create_no_second_vm_while_the_first_one_runs(stack, home)
+    replace_a_majority_that_is_shut_off(stack)
+
+
+def test_a_vm_is_reached_with_its_previous_user_until_it_is_rebuilt(stack: Stack, home: Path) -> None:
+    create_with_a_key(stack, home)
     stack.set_key("machine.user", "operator2")
     stack.set_key("machine.root_disk", "9GiB")
 
@@ -241,12 +254,3 @@ def change_the_user_and_rebuild_all_members(stack: Stack) -> None:
     assert_complete()
     stack.operation("status")
     stack.pulumi("preview", "--expect-no-changes")
-
-
-def test_vms_are_replaced_only_when_their_members_do_not_vote_or_can_be_spared(stack: Stack, home: Path) -> None:
-    (home / ".ssh/known_hosts").write_text(host_keys(1, 2))
-    stack.up()
-    etcdctl("put kept always")
-    create_no_second_vm_while_the_first_one_runs(stack, home)
-    replace_a_majority_that_is_shut_off(stack)
-    change_the_user_and_rebuild_all_members(stack)

@@ -1,7 +1,7 @@
 """The action of `join` that connects to the hosts. It is separate because it imports slowly."""
 
 from etcd_cluster.cli.shared.on_hosts import OnHosts, for_member
-from etcd_cluster.stack.roster import read_vm_users
+from etcd_cluster.stack.export import read_vm_users
 from etcd_cluster.workflows.members.join import join_cluster
 
 ACTION = OnHosts(
