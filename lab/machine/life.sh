@@ -70,6 +70,8 @@ power_cut() {
   until_true 10 dead "$1" ||
     refuse "$1 still runs 10 s after SIGKILL. Wait until $name/$set-$1/cgroup.procs under /sys/fs/cgroup is empty," \
       "then run the command again"
+  # Unclosed connections keep the machine's network alive, and it would refuse new ones. A host without power is silent.
+  inside ip link delete "vb-$set-$1" 2>/dev/null || true
 }
 
 detach() { ! inside mountpoint -q "$here/$1/root" || inside umount "$here/$1/root" 2>/dev/null; }
