@@ -112,9 +112,13 @@ def _add_before_restore(observation: Observation, desired: Desired) -> Fix:
 
 
 def _repair_before_restore(observation: Observation, desired: Desired) -> Fix:
-    """Return the options to repair read-only disks, which may hold the newest data."""
     if can_repairs_bring_quorum(observation, desired):  # then the callers offer the repair
         return ()
+    return read_only_options(observation)
+
+
+def read_only_options(observation: Observation) -> Fix:
+    """Return the options to repair read-only disks, which may hold the newest data."""
     causes = filter(None, map(read_only_cause, observation.hosts))
     return tuple(option for cause in causes for option in cause.fix)
 

@@ -6,7 +6,12 @@ from etcd_cluster.advice.actions import AGAIN, ByHand
 from etcd_cluster.advice.fixes import Fix, FixOption, fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan import refusals
-from etcd_cluster.plan.lost_quorum import mount_option, newest_member, removed_member
+from etcd_cluster.plan.lost_quorum import (
+    mount_option,
+    newest_member,
+    read_only_options,
+    removed_member,
+)
 from etcd_cluster.plan.questions import can_repairs_bring_quorum, names_of, repairable_voters
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.causes import mount_cause
@@ -50,7 +55,7 @@ def _after_repairs(theirs: Observation, desired: Desired, move_data: FixOption) 
     """
     if theirs.has_quorum:
         return (move_data,)
-    fix_options = []
+    fix_options = list(read_only_options(theirs))
     if unmounted := [host for host in theirs.hosts if host.unmounted and host.identity]:
         fix_options.append(mount_option(unmounted, AGAIN))
     down = names_of(host for host in repairable_voters(theirs) if is_down(host))

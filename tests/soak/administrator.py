@@ -125,8 +125,8 @@ class Administrator:
     def _is_possible(self, action: Action) -> bool:
         match action:
             case BringBack(members=names):  # he brings back what he can
-                repairable = (self.hosts.off | self.hosts.without_login) - self.hosts.lost
-                return bool({*names} & repairable) or not {*names} & self._gone()
+                repairable = ({*names} & self.hosts.off | self.hosts.without_login) - self.hosts.lost
+                return bool(repairable) or not {*names} & self._gone()
             case OnHost(members=names) | MoveAway(members=names):
                 return not {*names} & self.hosts.off
             case fixes.Repair(members=names):
@@ -244,6 +244,8 @@ class Administrator:
             case SetKey(key=key, value=value):
                 _set(site.config, key, _typed(key, value))
                 site.is_moving &= key != ("adopt",)  # the data stay where they are
+            case RaiseKey(key=("limits", "observe") as key):  # only the text has the value
+                _set(site.config, key, _raised(_get(site.config, key) or "20s"))
             case RaiseKey(key=key):
                 _set(site.config, key, _raised(_get(site.config, key) or 0))
             case RemoveKey(key=key):
