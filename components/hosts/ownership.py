@@ -7,7 +7,7 @@ observes all existing hosts, and one host of another stack makes all hooks fail.
 
 import asyncio
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 import pulumi
 
@@ -28,7 +28,8 @@ class OwnershipResult:
     """The result of one check of all existing hosts."""
 
     is_refused: bool = False
-    unreachable: frozenset[str] = frozenset()
+    # The hosts that were not read, each with the text of a refusal to write to it, or "".
+    unreachable: Mapping[str, str] = field(default_factory=dict)
 
 
 class Ownership:
@@ -78,6 +79,8 @@ class Ownership:
             raise messages.run_error(
                 f"the host of {name} was not changed, because hosts belong to another stack"
             )
+        if refusal := self._result.unreachable.get(name):
+            raise messages.run_error(refusal)
 
     async def _check_hosts(self) -> OwnershipResult:
         desired_json = await self._desired_json.future() or ""
@@ -88,6 +91,7 @@ class Ownership:
             return OwnershipResult()
         # Slow to import, and most runs do not need them.
         from etcd_cluster.components.bridge.probe import observe_now  # noqa: PLC0415
+        from etcd_cluster.plan.ownership import refuse_unknown_owner  # noqa: PLC0415
         from etcd_cluster.plan.planner import refuse_foreign  # noqa: PLC0415
         from etcd_cluster.state.adoption import stages as adoption_stages  # noqa: PLC0415
 
@@ -103,5 +107,9 @@ class Ownership:
                 refusal = None if is_adoption else refuse_foreign(observation, known)
         if refusal:
             messages.report_error(failure_text("the change was refused.", "", str(refusal)))
-        unreachable = frozenset(host.name for host in observation.unreachable)
+        with advice_for_cluster(desired):
+            unreachable = {
+                name: str(refuse_unknown_owner(observation, desired, name) or "")
+                for name in observation.why_unreachable
+            }
         return OwnershipResult(is_refused=bool(refusal), unreachable=unreachable)

@@ -23,7 +23,7 @@ from etcd_cluster.state.member_list import (
     unrestored_hosts,
 )
 from etcd_cluster.state.observed import Observation, ObservedHost
-from etcd_cluster.state.unreachable import fix_before_new_cluster
+from etcd_cluster.state.unreachable import fix_before_new_cluster, unreachable_fix
 
 
 def refuse_unusable_data(observation: Observation) -> Refusal | None:
@@ -33,6 +33,20 @@ def refuse_unusable_data(observation: Observation) -> Refusal | None:
     looks empty, although the disk may hold a member's data.
     """
     return _refuse_previous_data(observation) or _refuse_unmounted(observation)
+
+
+def refuse_unknown_owner(observation: Observation, desired: Desired, name: str) -> Refusal | None:
+    """Return a refusal to write to a host that is too slow to show whose cluster it has.
+
+    An upload has more time than an observation, and would succeed.
+    """
+    if name not in observation.slow_hosts:
+        return None
+    return refusals.refusal(
+        f"the host of {name} is not changed, because it may belong to another stack: "
+        f"{observation.why_unreachable[name]}.",
+        *unreachable_fix(observation, desired, [name]),
+    )
 
 
 def refuse_other_stack(

@@ -47,6 +47,7 @@ from tests.soak.site import UP, Outcome, Site
 SAME_ADVICE = 2  # times for the same problem: more is a circle
 WAYS = 15  # in one repair
 WAIT = 10  # seconds
+DEFAULTS = {("limits", "observe"): "20s"}  # of keys that are no counters
 PASSWORD = re.compile(r"\b[0-9a-f]{64}\b")
 FIX = TypeAdapter(Fix)
 
@@ -244,10 +245,8 @@ class Administrator:
             case SetKey(key=key, value=value):
                 _set(site.config, key, _typed(key, value))
                 site.is_moving &= key != ("adopt",)  # the data stay where they are
-            case RaiseKey(key=("limits", "observe") as key):  # only the text has the value
-                _set(site.config, key, _raised(_get(site.config, key) or "20s"))
             case RaiseKey(key=key):
-                _set(site.config, key, _raised(_get(site.config, key) or 0))
+                _set(site.config, key, _raised(_get(site.config, key) or DEFAULTS.get(key, 0)))
             case RemoveKey(key=key):
                 _set(site.config, key, None)
             case RevertKeys():

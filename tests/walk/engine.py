@@ -30,6 +30,7 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.plan.adoption.phases import next_adoption_phase
 from etcd_cluster.plan.adoption.refusals import no_former_certificates
 from etcd_cluster.plan.adoption.takeover import refusals_before_installation
+from etcd_cluster.plan.ownership import refuse_unknown_owner
 from etcd_cluster.plan.planner import refuse_foreign
 from etcd_cluster.plan.preview.preview import preview
 from etcd_cluster.plan.rotation.phases import last_valid_phase, next_phase
@@ -93,7 +94,7 @@ class Up:
         self.desired = probe.desired_state(self.wanted | self.phase, self.memory)
         self.leaving: frozenset[str] = frozenset()
         self.has_rolled_out = False
-        self.is_checked = self.is_takeover  # whose hosts these are
+        self.owners: Observation | None = None  # shows whose hosts these are
         self.warning: Fix = ()  # the advice of the preview, if `status` cannot read the stack yet
 
     def _phase(self) -> Rotation:
@@ -305,7 +306,7 @@ class Up:
         error = Connections(self.run, self.desired.members).obstacle(name)
         if (error or machine.login) and resources.installed:
             return  # it keeps its recorded inputs
-        self._check_ownership()
+        self._check_ownership(name)
         if error:
             raise OperationError(str(error), *self.warning)
         if machine.read_only:
@@ -315,10 +316,14 @@ class Up:
         machine.backups, resources.installed = self.configuration.backup, inputs
         settle(self.world)
 
-    def _check_ownership(self) -> None:
-        if not self.is_checked and (refusal := refuse_foreign(self.look().observation, self.desired)):
+    def _check_ownership(self, name: str) -> None:
+        """As components/hosts/ownership.py does it. Only this stack can log in to its VMs."""
+        if self.is_takeover or self.configuration.vms or (self.owners and name in self.owners.reached):
+            return
+        seen = self.look().observation
+        if refusal := refuse_foreign(seen, self.desired) or refuse_unknown_owner(seen, self.desired, name):
             raise refusal.error()
-        self.is_checked = True
+        self.owners = seen
 
     def _membership(self, name: str) -> None:
         resources, stdin = self.stack.members[name], json.dumps(self.wanted)

@@ -53,7 +53,6 @@ class UpOnVms(Up):
 
     def __init__(self, run: Run) -> None:
         super().__init__(run)
-        self.is_checked = True  # only this stack can log in to its VMs
         self.unfinished: list[Declared] = []  # their VMs exist, and their memberships have not ended
 
     def look(self) -> probe.ProbeResult:

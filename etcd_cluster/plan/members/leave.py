@@ -120,7 +120,10 @@ def _was_removed(observation: Observation, name: str) -> bool:
 def _refuse_unseen_cluster(observation: Observation, desired: Desired, name: str) -> Refusal | None:
     """Return a refusal if no quorum is visible, but unreachable hosts may be running a cluster."""
     unreachable = {
-        other: reason for other, reason in observation.why_unreachable.items() if other != name
+        host.name: observation.why_unreachable[host.name]
+        for host in observation.unreachable
+        # A reinstalled host runs no cluster, and its new key is used only after this step.
+        if host.name != name and (host.has_open_port or not host.has_other_host_key)
     }
     is_seen = _is_cluster_seen(observation, name) and not observation.has_only_unread_quorum
     if not unreachable or is_seen:

@@ -4,7 +4,8 @@ from collections.abc import Iterable
 
 from etcd_cluster.advice.actions import Command
 from etcd_cluster.advice.fixes import Fix, fix_option
-from etcd_cluster.plan.questions import names_of, quorum_of, restoring_members
+from etcd_cluster.plan.lost_quorum import read_only_options
+from etcd_cluster.plan.questions import names_of, quorum_of, read_only_members, restoring_members
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.desired import Desired, DesiredMember
@@ -39,13 +40,19 @@ def refuse_during_abort(observation: Observation, desired: Desired) -> Refusal |
 
 def options_to_end_restore(observation: Observation, desired: Desired) -> Fix:
     """Return the fix options that finish or, if possible, abort an unfinished restore."""
-    finish = restore_command(desired)
+    mounts = [option.actions[0] for option in read_only_options(observation)]
+    finish = (*mounts, restore_command(desired))
+    without_broken: Fix = ()
+    if broken := ",".join(read_only_members(observation)):
+        leave_out = restore_command(desired, "--lost", broken)
+        without_broken = (fix_option(leave_out, when="the disk cannot be repaired"),)
     if abort_obstacle(observation):
-        return (fix_option(finish, note="This finishes it."),)
-    abort = restore_command(desired, "--abort")
+        return (fix_option(*finish, note="This finishes it."), *without_broken)
+    abort = (*mounts, restore_command(desired, "--abort"))
     return (
-        fix_option(finish, when="you want to finish it"),
-        fix_option(abort, when="you want to abort it and get the previous data back"),
+        fix_option(*finish, when="you want to finish it"),
+        *without_broken,
+        fix_option(*abort, when="you want to abort it and get the previous data back"),
     )
 
 
