@@ -4,10 +4,12 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 
+from etcd_cluster.advice.actions import DESTROY
 from etcd_cluster.advice.errors import (
     ClientUpdateError,
     NotHealthyError,
 )
+from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.apply.client_hosts.waits import (
     started_api_servers,
     wait_for_api_servers,
@@ -163,4 +165,16 @@ async def _add_fix_of_next_run(error: NotHealthyError, desired: Desired, hosts: 
             error.issues = refusal.issues
             return
     if observation.identities:
-        error.reword(error.parts, *error.fix, *restore_options(observation, desired))
+        more = (*restore_options(observation, desired), *_options_to_start_over(desired))
+        error.reword(error.parts, *error.fix, *more)
+
+
+def _options_to_start_over(desired: Desired) -> Fix:
+    """Return the option to destroy a new cluster whose first run has never finished.
+
+    The stack then has no record of a destroy that was interrupted after it had deleted the CAs.
+    """
+    if desired.known_cluster or desired.adopt or desired.restored_cluster:
+        return ()
+    when = "you have begun a destroy, and no client has used the cluster"
+    return (fix_option(DESTROY, when=when, loses_data=True),)

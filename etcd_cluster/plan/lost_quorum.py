@@ -128,9 +128,7 @@ def _mount_before_restore(observation: Observation, desired: Desired) -> Fix:
 
     Such a disk may hold the newest data, even if mounting it does not restore quorum.
     """
-    unmounted = [
-        host for host in observation.hosts if host.unmounted and (host.identity or host.token)
-    ]
+    unmounted = [host for host in observation.hosts if host.unmounted]
     if not unmounted or can_repairs_bring_quorum(observation, desired):
         return ()
     return (mount_option(unmounted, Command(arguments=("status",), stack=desired.stack)),)

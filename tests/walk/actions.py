@@ -71,7 +71,7 @@ CLIENT_TASKS = {
     "allow_kubeadm_config",
     "move_manifest_copies",
 }
-DESTROY_TASKS = {"repair_last_backup", "waive_last_backup", "adopt_in_new_stack"}
+DESTROY_TASKS = {"repair_last_backup", "waive_last_backup", "confirm_loss", "adopt_in_new_stack"}
 HOST_TASKS = {"speed_up_host", "repair_login", "mount_for_writing", "repair_findings"}
 VALUED = ("--from", "--lost")
 
@@ -189,11 +189,11 @@ def _again(line: Line, action: Again) -> Line:
 def _pulumi(world: World, arguments: Line) -> list[Work] | None:
     if arguments == ("refresh",) and world.configuration.vms:
         return [partial(refresh, world)]
+    if arguments[0] == "destroy" and world.is_destroy_wanted:
+        return [DESTROY]
     if arguments == ("destroy",) and not world.stack.cluster_id and not world.configuration.vms:
         has_data = any(world.machines[name].good_data for name in world.stack.members)
         return None if has_data else [partial(_destroy, world)]
-    if arguments[0] == "destroy" and world.is_destroy_wanted:
-        return [DESTROY]
     return [("pulumi", *arguments)] if arguments[0] == "up" else None  # the data are needed
 
 
@@ -326,6 +326,8 @@ def _destroy_task(world: World, action: ByHand) -> list[Work] | None:
             return [partial(setattr, world, "is_project_read_only", False)] if world.is_project_read_only else None
         case "waive_last_backup":
             return [partial(setattr, world, "is_last_backup_waived", True)]
+        case "confirm_loss":
+            return [partial(setattr, world, "is_loss_confirmed", True)]
         case _ if world.configuration.vms:
             return None  # the model cannot turn VMs into existing hosts
         case _:
@@ -420,7 +422,7 @@ def _edited(now: Configuration, previous: Configuration | None, action: fixes.Ac
         case RaiseKey(), ["members", name, "rebuild"]:
             member = now.member(name)  # `status` does not know that it was just removed
             return now.with_member(member._replace(rebuild=member.rebuild + 1)) if member else now
-        case RaiseKey(), ["settings", "quota"]:
+        case RaiseKey() | SetKey(), ["settings", "quota"]:
             return now._replace(quota=now.quota + 1)
         case RemoveKey(), ["pause_after"]:
             return now._replace(pause_after=0)

@@ -49,7 +49,8 @@ def has_data_left(world: World) -> bool:
     A host of another stack that is taken out of the configuration is no member: its data stay with that stack.
     """
     own = [name for name in world.stack.members if token_of(world.machines[name]).startswith(world.stack.prefix)]
-    names = {*world.configuration.names, *own}
+    given_up = {name for name in world.successors if world.machines[name].power == "silent"}  # as if it were off
+    names = {*world.configuration.names, *own} - given_up
     kept = [data for name in names if (data := world.machines[name].good_data) and data.writes]
     return not world.in_use or bool(world.store) or any(data.cluster == world.in_use for data in kept)
 
@@ -128,6 +129,8 @@ def _applies(world: World, fix_option: FixOption) -> bool:
     """Whether the condition of the way is true, where its actions are possible without it."""
     if fix_option.when.endswith(" still has its data"):
         return any(world.machines[name].good_data for name in fix_option.actions[0].members)
+    if fix_option.when.startswith("you or a run removed"):  # otherwise the data of the majority can be kept
+        return 2 * max(one.expelled for one in world.clusters.values()) <= len(world.configuration.names)
     if fix_option.when == "the others have quorum":
         return any(map(world.has_quorum, world.configuration.names))
     if fix_option.when == "you want to keep the cluster":  # otherwise a more specific option follows

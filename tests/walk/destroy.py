@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from functools import partial
 from unittest.mock import patch
 
+from etcd_cluster.stack.deletions import HOSTS_LOST
 from etcd_cluster.version import VERSION
 from etcd_cluster.workflows.destroy.last_backup import WAIVER
 from tests.walk.engine import Task, operation, side_by_side
@@ -25,6 +26,10 @@ class Destroy:
         self.run, self.world, self.stack = run, run.world, run.world.stack
 
     def delete_all(self) -> None:
+        with patch.dict(os.environ, {HOSTS_LOST.variable: "c"} if self.world.is_loss_confirmed else {}):
+            self._delete_in_order()
+
+    def _delete_in_order(self) -> None:
         self.world.is_destroy_wanted = True
         self._delete_safeguards()
         self._delete_rollout()

@@ -510,7 +510,10 @@ def members_move_to_other_hosts(world: World, random: Random) -> None:
 
 
 def _move(world: World, random: Random, names: list[str]) -> None:
-    if not world.stack.members.keys() >= {*names}:
+    recorded = {name for name, resources in world.stack.members.items() if not resources.has_left}
+    # A successor has the address of the previous host, so the model can have only one for each member.
+    # And an adoption would find an empty host.
+    if not recorded >= {*names} or (world.configuration.adopt and not world.stack.cluster_id):
         return
     world.before_edit = {"members": world.configuration.members}
     for name in names:

@@ -131,7 +131,9 @@ def a_restore_uses_its_source(before: World, _: World, outcome: "Outcome") -> It
     source = source_of(outcome.line)
     if outcome.line[0] != "restore" or outcome.code or not source or "--abort" in outcome.line:
         return
-    if before.is_restoring and source != before.restore_source:
+    lost = outcome.line[outcome.line.index("--lost") + 1].split(",") if "--lost" in outcome.line else ()
+    is_begun = any(machine.restore.begun for name, machine in before.machines.items() if name not in lost)
+    if before.is_restoring and is_begun and source != before.restore_source:
         yield f"law 2: the restore from {source} has succeeded with the data of {before.restore_source}"
 
 
@@ -176,8 +178,8 @@ def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") ->
         return
     match outcome.line:
         case ["pulumi", "up", *_] if not _has_warning(outcome):  # such as a pause, or an unreachable host
-            left_out = re.findall("were skipped: (.*)", outcome.progress)
-            claimed = [name for name in after.configuration.names if f"{name}: " not in "".join(left_out)]
+            left_out = re.findall("were skipped: (.*?) The next 'pulumi up'", " ".join(outcome.progress.split()))
+            claimed = [name for name in after.configuration.names if not re.search(f"{name}[,:] ", "".join(left_out))]
         case ["status", *_]:
             claimed = list(outcome.repairs)
         case ["restore", *options] if "--abort" not in options:

@@ -58,6 +58,7 @@ def state_of(world: World) -> int:
             recorded,
             (bool(stack.rollout), bool(stack.bootstrap), bool(stack.client_files), bool(stack.last_backup)),
             (stack.has_authorities, world.is_project_read_only, world.is_last_backup_waived),
+            world.is_loss_confirmed,
             phase,
             hosts,
             bool(world.store),

@@ -250,6 +250,7 @@ class World:
     has_recovery_page: bool = False  # `last-backup` has saved the password of the store on the administrator's machine
     is_project_read_only: bool = False  # a destroy cannot write .recovery/
     is_last_backup_waived: bool = False
+    is_loss_confirmed: bool = False  # a destroy skips the hosts that deny SSH access
     is_destroy_wanted: bool = False  # the administrator has started one, and no `pulumi up` has succeeded since
     is_destroyed: bool = False  # `pulumi destroy` has succeeded, which ends a walk
     restore_source: str = ""  # the --from of the last restore that has begun

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from etcd_cluster.advice.actions import Command
+from etcd_cluster.advice.actions import Command, SwitchOff
 from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.plan.lost_quorum import read_only_options
 from etcd_cluster.plan.questions import names_of, quorum_of, read_only_members, restoring_members
@@ -43,9 +43,9 @@ def options_to_end_restore(observation: Observation, desired: Desired) -> Fix:
     mounts = [option.actions[0] for option in read_only_options(observation)]
     finish = (*mounts, restore_command(desired))
     without_broken: Fix = ()
-    if broken := ",".join(read_only_members(observation)):
-        leave_out = restore_command(desired, "--lost", broken)
-        without_broken = (fix_option(leave_out, when="the disk cannot be repaired"),)
+    if broken := read_only_members(observation):  # while they answer, they show this restore
+        actions = SwitchOff(members=broken), restore_command(desired, "--lost", ",".join(broken))
+        without_broken = (fix_option(*actions, when="the disk cannot be repaired"),)
     if abort_obstacle(observation):
         return (fix_option(*finish, note="This finishes it."), *without_broken)
     abort = (*mounts, restore_command(desired, "--abort"))

@@ -69,10 +69,13 @@ async def uninstall_etcd(name: str, desired: Desired, hosts: Hosts) -> None:
 def does_cluster_stay(roster: Desired) -> bool:
     """Return whether this run gives up only some hosts, and not the whole cluster.
 
-    The roster has the cluster ID as long as the state has the rollout or a membership. If the
-    program no longer has the cluster, `pulumi up` deletes these before any host.
+    `pulumi up` deletes a cluster only if the user's own program no longer has it. It then deletes
+    the rollout and the memberships, which have the cluster ID, before any host.
     """
-    return is_cluster_kept(roster) or (bool(roster.known_cluster) and not current_run().is_destroy)
+    run = current_run()
+    is_declared = bool(run.engine) and not is_in_program(roster)
+    is_needed = is_cluster_kept(roster) or is_declared or bool(roster.known_cluster)
+    return is_needed and not run.is_destroy
 
 
 async def _uninstall_unless_needed(name: str, desired: Desired, hosts: Hosts) -> None:
