@@ -6,7 +6,7 @@ from etcd_cluster.advice.fixes import Fix
 from etcd_cluster.plan.questions import members_with_data
 from etcd_cluster.plan.refusals import IssueRefusal, refusal
 from etcd_cluster.plan.steps import Refusal
-from etcd_cluster.state.causes import mount_cause
+from etcd_cluster.state.causes import mount_cause, read_only_cause
 from etcd_cluster.state.health import issue_of
 from etcd_cluster.state.inventory import INSTALL_AGAIN, describe_missing, is_installation_hidden
 from etcd_cluster.state.observed import Observation, ObservedHost
@@ -24,8 +24,8 @@ def refuse_missing_files(
     if not hosts:
         return None
     for host in hosts:
-        cause = mount_cause(host)
-        if cause and is_installation_hidden(host.unmounted):
+        is_hidden = bool(host.unmounted) and is_installation_hidden(host.unmounted)
+        if cause := (mount_cause(host) if is_hidden else read_only_cause(host)):
             issue = issue_of(host, cause)
             return IssueRefusal(problem=f"{issue.headline}.", fix=cause.fix, stated=(issue,))
     lacking = "; ".join(

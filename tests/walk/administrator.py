@@ -131,6 +131,8 @@ def _applies(world: World, fix_option: FixOption) -> bool:
         return any(world.machines[name].good_data for name in fix_option.actions[0].members)
     if fix_option.when.startswith("you or a run removed"):  # otherwise the data of the majority can be kept
         return 2 * max(one.expelled for one in world.clusters.values()) <= len(world.configuration.names)
+    if fix_option.when.endswith("no client has used the cluster"):
+        return not world.stack.last_cluster_id  # clients get their files from a finished run
     if fix_option.when == "the others have quorum":
         return any(map(world.has_quorum, world.configuration.names))
     if fix_option.when == "you want to keep the cluster":  # otherwise a more specific option follows

@@ -1,6 +1,4 @@
-"""Histories with several faults at once, in which advice easily leads in a circle. A mark has the cause of one."""
-
-import pytest
+"""Histories with several faults at once, in which advice easily leads in a circle."""
 
 from tests.walk.commands import UP, command
 from tests.walk.etcd import settle
@@ -19,10 +17,6 @@ from tests.walk.stack import NAMES, Configuration, Declared
 from tests.walk.world import Machine, World
 
 
-def circle(cause: str) -> pytest.MarkDecorator:
-    return pytest.mark.xfail(strict=True, raises=pytest.RaisesExc(AssertionError, match="law 4"), reason=cause)
-
-
 def new_stack() -> World:
     return World(Configuration(tuple(map(Declared, NAMES[:3]))))
 
@@ -35,7 +29,6 @@ def test_the_advice_leads_out_when_the_only_recorded_member_breaks_during_a_join
     assert_leads_out(world)
 
 
-@circle("`leave` sees reinstalled hosts with their previous keys, and asks for keys that are written already")
 def test_the_advice_leads_out_when_hosts_are_reinstalled_before_the_bootstrap_and_one_is_silent() -> None:
     world = killed_when(lambda later: later.machines["m1"].current, new_stack())
     reinstall_and_write_key(world, "m1")

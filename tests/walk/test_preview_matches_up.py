@@ -102,7 +102,7 @@ WITHOUT_CASE = {
     ),
     "the preview only warns, because a host is unreachable or lacks files, or it is an error of another command": (
         "nothing_to_plan_from unreachable_before_bootstrap unreachable_host unreachable_newcomer refuse_missing_files "
-        "joining_unseen_cluster leaving_unseen_cluster refuse_findings uninstalling_member"
+        "joining_unseen_cluster leaving_unseen_cluster refuse_findings uninstalling_member refuse_unknown_owner"
     ),
     "EXEMPT: without quorum, only such a run can install the files and record the hosts that a restore needs": (
         "cluster_lost no_quorum _without_quorum leaving_without_quorum only_a_minority_configured "
