@@ -18,6 +18,7 @@ from etcd_cluster.state.recorded import exported_resources
 from tests.walk.client_hosts import working
 from tests.walk.connections import reachable_anew
 from tests.walk.etcd import settle
+from tests.walk.promises import promise_checks
 from tests.walk.scripts import token_of
 from tests.walk.stack import DB_PREFIX
 from tests.walk.world import Machine, Restore, World
@@ -52,6 +53,7 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
         a_revoked_ca_stays_revoked,
         no_client_gets_revoked_files_back,
         destructive_advice_needs_proof,
+        *promise_checks(),
     ):
         for words in law(before, after, outcome):
             raise BrokenLawError(f"{words}\n{outcome.progress}")
