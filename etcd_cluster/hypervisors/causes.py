@@ -36,7 +36,7 @@ def vm_state(vm: LiveVm) -> VmState:
     return VmState(
         words=", and ".join(causes),
         has_data=has_data,
-        is_off=vm.state not in {*RUNNING, "in shutdown"},
+        is_off=vm.current is None or vm.state in {"shut off", "crashed"},
         shared_actions=tuple(shared),
         actions=actions,
         is_undefined=vm.current is None,

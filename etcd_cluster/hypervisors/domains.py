@@ -1,5 +1,7 @@
 """Identifies and removes domains that an interrupted run defined but Pulumi did not record."""
 
+import asyncio
+import time
 from collections.abc import Awaitable, Callable
 from xml.etree import ElementTree
 
@@ -7,6 +9,8 @@ from etcd_cluster.hypervisors.facts import parsing_virsh
 from etcd_cluster.hypervisors.virsh import HypervisorError, output_lines, virsh
 
 Check = Callable[[], Awaitable[None]]  # raises an error to prevent a step
+SHUTDOWN_SECONDS = 180  # an emulated VM needs most of this to finish its first boot
+POLL_SECONDS = 2
 
 
 def domain_name(prefix: str, member: str) -> str:
@@ -67,8 +71,21 @@ async def remove_own_domain(uri: str, domain: str, description: str, before_stop
         )
     if await is_running(uri, domain):
         await before_stop()
-        await virsh(uri, "destroy", domain)  # fails if it has just stopped
+        await _shut_down(uri, domain)
+        await virsh(uri, "destroy", domain)  # fails if it has stopped
     failed, _, reason = await virsh(uri, "undefine", domain, "--nvram")
     if failed:
         raise HypervisorError(f"{uri} did not remove the domain {domain}: {reason}")
     return True
+
+
+async def _shut_down(uri: str, domain: str) -> None:
+    """Ask the guest to shut down, and wait up to SHUTDOWN_SECONDS until it has.
+
+    A power loss during the first boot can leave a root disk on which sshd never starts, because
+    cloud-init sets up each instance only once. A guest ignores the request early in its boot.
+    """
+    deadline = time.monotonic() + SHUTDOWN_SECONDS
+    while time.monotonic() < deadline and await is_running(uri, domain):
+        await virsh(uri, "shutdown", domain)
+        await asyncio.sleep(POLL_SECONDS)

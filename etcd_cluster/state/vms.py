@@ -9,7 +9,7 @@ class VmState(Record):
 
     words: str  # continues a sentence about the member
     has_data: bool  # nothing shows that its data volume is gone
-    is_off: bool = False  # the guest does not run, so its member is down
+    is_off: bool = False  # so its member is down. A paused guest can resume at any time
     shared_actions: tuple[Action, ...] = ()  # for its pool and its network, before all others
     actions: tuple[Action, ...] = ()
     is_undefined: bool = False  # only Pulumi can create the domain again

@@ -183,7 +183,7 @@ def _plan_notes(preview: Preview) -> Iterator[str]:
 def _health_cell(member: MemberStatus) -> str:
     if member.is_healthy:
         return HEALTHY if member.wanted else "leaves"
-    if not member.unit and member.vote != "down":  # its host was not read
+    if member.wanted and not member.unit and member.vote != "down":  # its host was not read
         return "serving" if member.vote == "votes" else "UNKNOWN"
     return "learner" if member.learner else "UNHEALTHY"
 

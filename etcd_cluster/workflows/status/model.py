@@ -266,7 +266,7 @@ def _unconfigured_status(entry: Entry, observation: Observation) -> MemberStatus
         name=entry.name or entry.peer_url,
         host=urlsplit(entry.peer_url).hostname or "",
         health=GONE if entry.peer_url in observation.failed else HEALTHY,
-        vote="down" if entry.peer_url in observation.failed else "votes",
+        vote="unknown" if entry.learner or entry.peer_url in observation.failed else "votes",
         leader=entry.id in leaders,
         learner=entry.learner,
         wanted="",
