@@ -9,6 +9,7 @@ import pulumi
 from etcd_cluster.components.adoption.adoption import Adoption
 from etcd_cluster.components.artifacts.artifacts import Upload
 from etcd_cluster.components.clients import accounts
+from etcd_cluster.components.clients.moved_hosts import refuse_moved_clients
 from etcd_cluster.components.cluster import promotion
 from etcd_cluster.components.cluster.early_check import refuse_like_preview
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
@@ -21,6 +22,7 @@ from etcd_cluster.components.hosts.replacements import refuse_blocked_replacemen
 from etcd_cluster.components.members.release import files_to_upload
 from etcd_cluster.components.pki.company import Signatures, read_signatures
 from etcd_cluster.components.pki.expected import ExpectedPki
+from etcd_cluster.components.pki.rotation import check_revocation
 from etcd_cluster.components.stack import neighbours, protection
 from etcd_cluster.components.stack.applied import known_changes, refuse_fixed_keys
 from etcd_cluster.components.stack.default_profile import with_default_profile
@@ -75,6 +77,7 @@ def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, Rot
     promotion.check_changes(spec, memory)
     adoption = Adoption(late, memory)
     phases = adoption.phases(spec)
+    check_revocation(spec, memory, phases)
     late.spec = adoption.effective(spec, phases.now)
     return adoption, phases
 
@@ -96,6 +99,7 @@ def options_after_checks(run: PreparedRun, opts: pulumi.ResourceOptions) -> pulu
     earlier = neighbours.add_cluster(late)
 
     async def check() -> list[pulumi.Resource]:
+        neighbours.warn_of_hidden_keys(late)
         await neighbours.refuse_shared_hosts(late, earlier, memory)
         with reviewed_refusals(late.spec.name, partial(known_changes, late, memory)):
             await refuse_blocked_replacements(late, memory)
@@ -104,6 +108,9 @@ def options_after_checks(run: PreparedRun, opts: pulumi.ResourceOptions) -> pulu
             departures.vm_cautions = await check_before_vms(late.spec, memory)
             await adoption.check()
             await departures.check()
+            # A machine that the program creates takes its clients with it.
+            moved = [name for name in departures.replaced if not late.is_late(("members", name))]
+            refuse_moved_clients(late.spec, memory, moved)
             await refuse_like_preview(late, memory, departures, expected_pki)
         return []
 

@@ -25,8 +25,8 @@ from etcd_cluster.components.stack.editor_schema import refresh_schema
 from etcd_cluster.components.stack.memory import read_memory
 from etcd_cluster.components.stack.neighbours import advice_for_stack
 from etcd_cluster.config.certificates import ADMIN
-from etcd_cluster.config.load import READ_PLAIN, hidden_keys, load_spec
-from etcd_cluster.config.namespace import NAMESPACE, key_path
+from etcd_cluster.config.load import READ_PLAIN, load_spec
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.state.recorded import LastRun
 
 TITLE = "EtcdCluster"
@@ -171,11 +171,5 @@ def _read_plain_arguments(arguments: Mapping[str, Any]) -> LateSpec:
             f"the argument {key_path(place)} of {TITLE} is an Output. "
             f"Only Cluster takes Outputs: {USE_CLUSTER}. "
             f"If the value is in the configuration, {READ_PLAIN}"
-        )
-    if keys := hidden_keys(arguments):
-        names = ", ".join(f"{NAMESPACE}:{key}" for key in keys)
-        messages.warn(
-            f"these keys of the stack's configuration have no effect, because {TITLE} has "
-            f"arguments: {names}. Pass them as arguments too, or remove them from the configuration"
         )
     return late

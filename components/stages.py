@@ -25,7 +25,7 @@ from etcd_cluster.components.hosts.installed import installations
 from etcd_cluster.components.hosts.ownership import Ownership
 from etcd_cluster.components.hosts.preflight import Preflight
 from etcd_cluster.components.members import recovery_sheet
-from etcd_cluster.components.members.backup import backup_password
+from etcd_cluster.components.members.backup import backup_password, is_store_known
 from etcd_cluster.components.members.member import SharedInputs, member_files
 from etcd_cluster.components.members.setup_digest import setup_digest
 from etcd_cluster.components.outputs import next_steps
@@ -35,6 +35,7 @@ from etcd_cluster.components.pki.pki import Pki, request_first_signatures
 from etcd_cluster.components.pki.removed_clients import record_removed_clients
 from etcd_cluster.components.prechecks import PreparedRun
 from etcd_cluster.components.stack import protection
+from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.stack.deletions import note_deletion_allowed, note_protect_data
 from etcd_cluster.state.client_copies import ExpiryByClient
 
@@ -95,11 +96,13 @@ class ClusterStages:
         expiry: pulumi.Input[ExpiryByClient] = (
             copies if self._spec.configuration.metrics_textfile else {}
         )
+        self._setup_digest = setup_digest(self._late, self._backup_password, expiry)
         shared = SharedInputs(
             issuers=self.pki.issuers,
             password=self._backup_password,
             client_expiry=expiry,
-            setup_digest=setup_digest(self._late, self._backup_password, expiry),
+            setup_digest=self._setup_digest,
+            is_store_known=is_store_known(plain_changes(self._spec, self._memory)),
             uploads=self._run.uploads,
         )
         self._members = member_files(
@@ -120,7 +123,6 @@ class ClusterStages:
             own_digests=self._client_files.apply(lambda known: " ".join(known.authorities)),
             adopted=self._adopted_client_cas,
             shared=pki.shared_authorities,
-            revokes=pki.rotation.revoked,
         )
         self._rollout = BootstrapAndRollout(
             self._late,
@@ -133,7 +135,7 @@ class ClusterStages:
             opts=self._child(),
         )
         self._rollout.print_preview()
-        promotion.record_history(spec, memory, self._rollout)
+        promotion.record_history(spec, memory, self._rollout, self._child())
         record_phase(memory, self._run.phases, self._rollout)
 
     def create_destroy_safeguards(self) -> None:
@@ -153,7 +155,8 @@ class ClusterStages:
         )
         backup = back_up_on_destroy(self._late, hosts, self._backup_password, self._child(removal))
         check = check_logins_on_destroy(spec.name, hosts, self._child(backup or removal))
-        before_all = self._child(check or backup or removal)
+        self._last_safeguard = check or backup or removal
+        before_all = self._child(self._last_safeguard)
         protection.protect_data(spec, before_all, is_wanted=is_protected(self._parent))
 
     def write_local_files(self) -> ClusterParts:
@@ -172,7 +175,12 @@ class ClusterStages:
 
     def register_outputs(self, parts: ClusterParts) -> dict[str, pulumi.Input[Any]]:
         """Register and return the component's outputs, which the next run reads from the state."""
-        outputs = parts.with_memory(self._late, self._memory)
+        # A record of a finished run without its safeguards would look like an unfinished destroy.
+        has_backup = self._last_safeguard.urn.apply(lambda _: self._spec.backup is not None)
+        digest: pulumi.Output[str] = pulumi.Output.secret(self._setup_digest)
+        outputs = parts.with_memory(
+            self._late, self._memory, has_last_backup=has_backup, setup_digest=digest
+        )
         self._parent.register_outputs(outputs)
         next_steps.print_after_first_run(self._spec, self._memory, self._rollout.known_cluster)
         return outputs

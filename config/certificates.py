@@ -105,7 +105,8 @@ class AuthorityLifetime(Lifetime):
         default=None,
         description="`now` makes the rotation proceed without waiting for clients, for example "
         "after a private key was stolen. Clients with a certificate from the previous CA are "
-        "rejected starting with the first `pulumi up`.",
+        "rejected starting with the first `pulumi up`. It needs a new `generation`, or a rotation "
+        "that has begun.",
     )
     company_folder: Annotated[str | None, Effect.RUNS] = Field(
         default=None,

@@ -21,7 +21,7 @@ def parse_exception_key(text: str) -> str:
     """Normalize an entry of `promotion.except`. Raise Malformed unless promotion can delay it."""
     first, *rest = text.removeprefix("etcd-cluster:").split(".")
     if first == "release" and (not rest or rest[0] in ReleaseSource.model_fields):
-        return first
+        return first if rest[:1] in ([], ["version"]) else f"{first}.{rest[0]}"
     if text in {"profile", "etcd-cluster:profile"}:
         return "profile"
     if [first, *rest[:-1]] == ["settings", "extra"]:
@@ -62,7 +62,8 @@ class Promotion(Strict):
         default=(),
         alias="except",
         description="The keys that differ between the stacks on purpose. Changes to them are not "
-        "held back, and `etcd-cluster promote` does not copy them.",
+        "held back, and `etcd-cluster promote` does not copy them. With a key below `release`, "
+        "such as `release.url`, a new version still waits.",
         examples=[["settings.quota"]],
     )
     override: Text | None = Field(

@@ -87,7 +87,8 @@ class Configuration(Strict):
     client_networks: Annotated[tuple[HostSubnet, ...], Effect.LIVE] = Field(
         default=(),
         description="The networks that may reach the client port, in addition to the members' "
-        "hosts. If not set, any address can reach it. etcd always requires a client certificate.",
+        "hosts. If not set or empty, any address can reach it. `[127.0.0.1/32]` admits only the "
+        "members' hosts. etcd always requires a client certificate.",
         examples=[["10.20.0.0/16"]],
     )
     metrics_networks: Annotated[tuple[HostSubnet, ...], Effect.LIVE] = Field(

@@ -52,6 +52,7 @@ SCRIPTS = {
 CALLS = {
     ("apply/members/removal.py", "remove_member"): ("apply/reconcile.py", "_do_steps", "_plan_with_links"),
     ("hypervisors/domains.py", "virsh destroy"): ("hypervisors/domains.py", "remove_own_domain", "before_stop"),
+    ("hypervisors/domains.py", "virsh shutdown"): ("hypervisors/domains.py", "remove_own_domain", "before_stop"),
     ("hypervisors/domains.py", "virsh undefine"): ("hypervisors/domains.py", "remove_own_domain", "has_same_owner"),
     # Pulumi deletes these resources, right after the `delete` of `shutdown` or of the membership.
     ("components/hosts/libvirt/machine.py", "Domain"): ("workflows/members/shutdown.py", "_try_to_stop", "refuse_stop"),

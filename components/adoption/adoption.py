@@ -76,8 +76,6 @@ class Adoption:
         if now.phase != "trust":
             quiet = format_duration(timedelta(seconds=spec.limits.quiet))
             messages.inform(adoption_phases.describe_adoption_phase(now, quiet))
-        if now.phase == "done" and spec.certificates.authority.revoke_former:
-            rotation.warn_about_revoke_former()
         return RotationPhases(completed=completed, now=now)
 
     def effective(self, spec: ClusterSpec, now: Rotation) -> ClusterSpec:

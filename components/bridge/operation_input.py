@@ -130,7 +130,6 @@ class ClientHostsInput:
 
     clients: Sequence[ClientInput]
     authorities: Sequence[pulumi.Input[str]]
-    revokes: bool
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -202,7 +201,7 @@ class DesiredInput(InputRecord):
             self,
             declared=hosts.clients,
             client_authorities=hosts.authorities,
-            revokes_clients=hosts.revokes,
+            revokes_clients=bool(self.revokes_clients),  # such stacks have recorded `false`
         )
 
     def as_stdin(self) -> pulumi.Output[str]:

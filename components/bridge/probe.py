@@ -45,7 +45,7 @@ from etcd_cluster.stack.vms import with_recorded_users
 from etcd_cluster.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.state.desired import Desired, DesiredLimits
 from etcd_cluster.state.health import health_issues
-from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.observed import Observation, ObservedHost
 from etcd_cluster.state.recorded import RolloutOutput
 from etcd_cluster.state.unreachable import bring_back_option, options_if_still_away, unreachable_fix
 
@@ -276,9 +276,8 @@ def review_run(
     therefore starts, installs the files, and only then refuses the change if necessary.
     """
     desired = result.desired
-    # Pulumi installs the desired file sets before the plan starts.
-    complete_hosts = [copy_with(host, missing=()) for host in result.observation.hosts]
-    observation = result.observation.with_hosts(*complete_hosts)
+    prepared = [_after_pulumi(host, changes) for host in result.observation.hosts]
+    observation = result.observation.with_hosts(*prepared)
     explain = partial(with_reason, changes, desired)
     with advice_for_cluster(desired):
         expected = preview(observation, desired, result.recreated, joining, explain)
@@ -294,6 +293,13 @@ def review_run(
         review = replace(review, plan=ONLY_OUTSIDE_ETCD)
     cautions = find_cautions(changes, result.recreated, stops_service=expected.stops_service)
     return review.with_changes(changes, cautions)
+
+
+def _after_pulumi(host: ObservedHost, changes: Changes) -> ObservedHost:
+    """Return the host with the desired file set installed, and a resized data volume replaced."""
+    if changes.data_sizes.get(host.name) and not changes.keeps_data_size(host.name):
+        host = copy_with(host, disk_size=0, disk_free=0)  # unknown
+    return copy_with(host, missing=())
 
 
 def _with_plan(review: Review, expected: Preview, installation: list[str]) -> Review:

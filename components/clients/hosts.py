@@ -32,7 +32,6 @@ def client_hosts_input(
     own_digests: pulumi.Input[str],
     adopted: pulumi.Output[list[str]],
     shared: Sequence[str],
-    revokes: bool,
 ) -> ClientHostsInput | None:
     """Return the input for writing client credentials to hosts, or None if no client has hosts.
 
@@ -46,9 +45,7 @@ def client_hosts_input(
     shared_digests = authority_digests("".join(shared))
     former = adopted.apply(lambda pems: authority_digests("".join(pems)) - shared_digests)
     adopted_digests = former.apply(lambda digests: " ".join(sorted(digests)))
-    return ClientHostsInput(
-        clients=clients, authorities=[own_digests, adopted_digests], revokes=revokes
-    )
+    return ClientHostsInput(clients=clients, authorities=[own_digests, adopted_digests])
 
 
 def _client_input(

@@ -53,6 +53,7 @@ def desired_input(
         restored_cluster=spec.restored_cluster or None,
         adopt=spec.adopt,
         preflight=preflight_input(spec),
+        revokes_clients=rotation.revoked or None,
         renewal=copy_with(rotation, quiet=spec.limits.quiet) if is_rotating else None,
     )
     desired = with_users(desired, spec, values.passwords).with_client_hosts(values.client_hosts)

@@ -69,7 +69,7 @@ async def refuse_like_preview(
     from etcd_cluster.components.bridge import probe  # noqa: PLC0415  slow to import
 
     joining = result.joining(run.created_memberships(departures))
-    if probe.early_refusal(result, joining):
+    if probe.early_refusal(result, joining, changes=changes):
         # Inspect the hosts for missing files only if the run would be refused.
         installed = installations(late.spec, run.hosts, memory)
         installing = [name for name, host in installed.items() if await host.missing_files()]
@@ -106,7 +106,6 @@ class ExpectedRun:
                 own_digests=next(iter(self._recorded.get("client_authorities", ())), UNKNOWN),
                 adopted=self.pki.adopted("client"),
                 shared=company_certificates(self.pki.signatures, rotation),
-                revokes=rotation.revoked,
             ),
         )
         return desired_input(spec, self.memory, rotation, values)

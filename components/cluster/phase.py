@@ -30,12 +30,15 @@ class RolloutResult:
 def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Rotation:
     """Return the last completed phase of the CA rotation, given the result of this run's rollout.
 
-    Raise RunError if the rotation would end although the rollout skipped a member.
+    Raise RunError if a rotation would end, or a revocation succeed, without a skipped member.
     """
-    if rollout.left_out and now.phase == "done" and last.phase != "done":
-        # At the end of the run, Pulumi would delete the previous authorities.
+    # At the end of a rotation, Pulumi would delete the previous CAs.
+    ends_rotation = now.phase == "done" and last.phase != "done"
+    starts_revoking = now.revoked and (not last.revoked or now.generation > last.generation)
+    if rollout.left_out and (ends_rotation or starts_revoking):
+        work = "revocation" if now.revoked else "rotation of the CAs"
         raise messages.run_error(
-            f"the rotation of the CAs cannot finish without {', '.join(rollout.left_out)}. "
+            f"the {work} cannot finish without {', '.join(rollout.left_out)}. "
             f"Run {quoted_pulumi('up')} again when every host answers, or is replaced"
         )
     if not rollout.applied or rollout.waiting or rollout.left_out:

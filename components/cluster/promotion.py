@@ -1,7 +1,6 @@
 """Blocks changes until another stack has run them successfully (promotion).
 
-It also records what this stack runs, for the stacks that follow it. A failed run keeps the outputs
-of the last successful one, so a value that never became healthy is not recorded.
+It also records what this stack runs, for the stacks that follow it.
 """
 
 from collections.abc import Mapping
@@ -13,7 +12,7 @@ import pulumi
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.common.stack_names import backend_name, is_outputs_file
 from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
-from etcd_cluster.components.common.base_component import run_in_thread
+from etcd_cluster.components.common.base_component import Component, run_in_thread
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.saved_plans import is_bound_to_plan, unknown_in_preview
 from etcd_cluster.components.engine.stack_state import (
@@ -28,7 +27,6 @@ from etcd_cluster.environments import gate
 from etcd_cluster.environments.history import (
     OUTPUT,
     History,
-    changed_keys,
     history_from_outputs,
     timestamp,
     with_health_check,
@@ -41,30 +39,37 @@ from etcd_cluster.stack.export import read_resources
 from etcd_cluster.stack.histories import whole_history
 from etcd_cluster.stack.other_stacks import counterpart_among, read_counterpart
 from etcd_cluster.stack.project import promotion_circle
-from etcd_cluster.state.recorded import ROLLOUT, LastRun, Resources
+from etcd_cluster.state.recorded import BEGUN, BEGUN_RUN, ROLLOUT, LastRun, Resources, begun_record
 
 # The output that records the override reasons that were used, by timestamp.
 OVERRIDES = "promotion_overrides"
 
 
-def record_history(spec: ClusterSpec, memory: Memory, cluster: BootstrapAndRollout) -> None:
-    """Store in `memory.outputs` since when each release and setting has been running healthy."""
+def record_history(
+    spec: ClusterSpec, memory: Memory, cluster: BootstrapAndRollout, opts: pulumi.ResourceOptions
+) -> None:
+    """Store in `memory.outputs` since when each release and setting has been running healthy.
+
+    A failed run stores nothing there. So the values that this run takes back are stored at once, in
+    a resource of their own.
+    """
     last = memory.last
     previous = _own_history(memory)
+    values = comparable_values(spec)
+    begun = gate.begun_returns(previous, begun_record(memory.resources, memory.cluster), values)
+    Component(BEGUN_RUN, f"{spec.name}{BEGUN}", opts).register_outputs(begun)
+    before = gate.with_returns(previous, begun)
     overrides = last.promotion_overrides
     reason = spec.configuration.promotion.reason if spec.configuration.promotion else ""
 
     def outputs_after(rollout: list[Any]) -> pulumi.Input[tuple[History, Mapping[str, str]]]:
         _, waiting, left_out, is_applied = rollout
-        values = comparable_values(spec)
-        is_done = not (waiting or left_out)
-        if not is_done:  # the other stacks must learn at once that a value is taken back
-            values = gate.with_reverts(previous, values)
-        if not (is_applied and (is_done or changed_keys(previous, values))):
-            return last.healthy_since or {}, overrides
+        if waiting or left_out or not is_applied:
+            has_returns = is_applied and before != previous  # a file of outputs must show them too
+            return before if has_returns else last.healthy_since or {}, overrides
         now = datetime.now(UTC)
-        history = with_health_check(previous, values, now)
-        has_changed = is_done and effective_history(history) != effective_history(previous)
+        history = with_health_check(before, values, now)
+        has_changed = effective_history(history) != effective_history(previous)
         used = {timestamp(now): reason} if has_changed and _is_unused(reason, last) else {}
         recorded = history, {**overrides, **used}
         has_new_time = history != previous
@@ -188,6 +193,7 @@ def _reasons_to_wait(promotion: Promotion, changes: list[gate.Change], memory: M
             history = whole_history(_backend_name(other), source.name, history)
     except OperationError as error:
         return [str(error)]
+    history = gate.with_returns(history, begun_record(source.resources, source.name))
     if reasons := gate.reasons_to_wait(changes, promotion, history, datetime.now(UTC)):
         return reasons
     if changes and not is_outputs_file(other):

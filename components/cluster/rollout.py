@@ -41,7 +41,8 @@ from etcd_cluster.components.stack.applied import known_changes, read_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.review.changes import Changes
 from etcd_cluster.review.result import result_lines, result_text
-from etcd_cluster.state.recorded import MEMBERSHIP, STASH, RolloutOutput
+from etcd_cluster.state.destroy import destroy_stage
+from etcd_cluster.state.recorded import MEMBERSHIP, ROLLOUT, STASH, RolloutOutput
 
 
 class BootstrapAndRollout(Component):
@@ -104,6 +105,8 @@ class BootstrapAndRollout(Component):
         if needs_bootstrap_resource(spec, memory):
             cluster_id = create_bootstrap(desired, self, after=self.memberships)
             desired = replace(desired, known_cluster=cluster_id)
+        elif known := _cluster_after_destroy(memory):
+            desired = replace(desired, known_cluster=known)
         self._create_rollout(desired)
         self.known_cluster = self._record_cluster_id()
         self.register_outputs({"cluster_id": self.cluster_id, "waiting": self.waiting})
@@ -265,6 +268,15 @@ class BootstrapAndRollout(Component):
         options = self.child(replace_on_changes=["input"])
         stash = pulumi.Stash(f"{self._cluster_name}-founded", input=cluster_id, opts=options)
         return stash.output
+
+
+def _cluster_after_destroy(memory: Memory) -> str:
+    """Return the cluster's ID if a destroy was ever interrupted, or else "".
+
+    The rollout knows its cluster from its previous output, which that destroy may have deleted.
+    """
+    is_unfinished = destroy_stage(memory.resources, memory.cluster, memory.last)
+    return memory.recorded_input(ROLLOUT).known_cluster or (is_unfinished and memory.cluster_id)
 
 
 def _membership_input(desired: DesiredInput) -> DesiredInput:

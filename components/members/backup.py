@@ -19,6 +19,7 @@ from etcd_cluster.config import backup as configured
 from etcd_cluster.config.spec import BackupSpec, ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.etcd.members import Member
+from etcd_cluster.review.changes import Changes
 from etcd_cluster.shell import library
 from etcd_cluster.state.backups import store_causes
 
@@ -55,6 +56,13 @@ def backup_password(
 
     password = late.value(configured, ("backup", "password"))
     return pulumi.Output.secret(pulumi.Output.all(password, adopted, operator_key).apply(choose))
+
+
+def is_store_known(changes: Changes) -> bool:
+    """Return whether the last finished run had the configured backup store."""
+    store = changes.text("backup", "store")
+    is_same = changes.is_whole and changes.previous_text("backup", "store") == store
+    return bool(store) and is_same and not changes.is_first_run
 
 
 def backup_installation(

@@ -40,6 +40,7 @@ class SharedInputs:
     password: pulumi.Output[str]  # of the backups
     client_expiry: pulumi.Input[ExpiryByClient]  # empty unless the hosts write metrics
     setup_digest: pulumi.Output[str]
+    is_store_known: bool  # the backup store has had a repository, so none is created
     uploads: Mapping[str, Upload]  # shared, so that each file is verified only once
 
 
@@ -220,6 +221,7 @@ def install_script(
             *parts,
             INSTALL_MEMBER=member.name,
             SETUP_DIGEST=digest,
+            KNOWN_STORE="yes" if shared.is_store_known else "",
             BINARY_SUMS="\n".join(checksums),
             SETTINGS_BUNDLE=pack_public(own_files),
             **timers.timer_bundles(spec, member, expiry),

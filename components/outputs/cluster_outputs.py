@@ -57,15 +57,17 @@ class ClusterParts:
         files = self.client_directories[ADMIN]
         return outputs.etcdctl_command(spec.release.etcdctl, spec.etcd_members, files)
 
-    def with_memory(self, late: LateSpec, memory: Memory) -> dict[str, pulumi.Input[Any]]:
-        """Return the outputs to store on the component, which the next run reads back."""
+    def with_memory(
+        self, late: LateSpec, memory: Memory, **more: pulumi.Input[Any]
+    ) -> dict[str, pulumi.Input[Any]]:
+        """Return the outputs to store on the component, with `more`. The next run reads them."""
         origin = {"from_arguments": True} if late.spec.from_arguments else {}
         remembered = {
             "cluster_id": self.rollout.cluster_id,
             "ca_certificate": self.pki.issuers.client.trusted,  # without a company's CAs
             "risks": [*risk_warnings(late.spec), *self.pki.signatures.warnings],
             "authority_renew_days": late.spec.certificates.authority.renew_days,
-            "has_last_backup": late.spec.backup is not None,
+            **more,
             **origin,
             **applied_outputs(late, memory, self.rollout.applied),
             **memory.outputs,

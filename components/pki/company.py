@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pulumi
 
-from etcd_cluster.advice.actions import UP, RemoveKey, generation_action
+from etcd_cluster.advice.actions import COMPANY_FOLDER_KEY, UP, RemoveKey, generation_action
 from etcd_cluster.advice.fixes import fix_option, revoke_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page, quoted_pulumi
@@ -27,7 +27,6 @@ from etcd_cluster.state.authorities import PLANES, Plane, Rotation, RotationPhas
 from etcd_cluster.state.recorded import AUTHORITY
 
 LOCK_OUT = "clients may be locked out until they have their new files"
-KEY = ("certificates", "authority", "company_folder")
 PAGE = manual_page("certificates")
 
 Chains = Mapping[tuple[Plane, int], CompanyChain | None]  # by generation. None: self-signed
@@ -180,7 +179,7 @@ def write_request(folder: str, plane: Plane, generation: int, request: str) -> N
 
 def _folder_error(path: Path, action: str, error: OSError) -> pulumi.RunError:
     return messages.run_error(
-        f"{key_path(KEY)}: {path} cannot be {action}: {error.strerror}. "
+        f"{key_path(COMPANY_FOLDER_KEY)}: {path} cannot be {action}: {error.strerror}. "
         "Check the permissions of the folder, or configure another one"
     )
 
@@ -210,8 +209,9 @@ def _warnings(spec: ClusterSpec, chains: Chains, now: Rotation) -> Iterator[str]
         after = "" if now.phase == "done" else ", and the current CA rotation has finished"
         rotate = generation_action(now.generation + 1)
         fix = fix_option(rotate, UP, when=f"your company should sign new ones{after}")
-        problem = f"{key_path(KEY)} has no effect, because the CAs of {spec.name} are self-signed"
-        yield problem_with_fix(problem, [fix, fix_option(RemoveKey(key=KEY))])
+        key = key_path(COMPANY_FOLDER_KEY)
+        problem = f"{key} has no effect, because the CAs of {spec.name} are self-signed"
+        yield problem_with_fix(problem, [fix, fix_option(RemoveKey(key=COMPANY_FOLDER_KEY))])
     elif chain and chain != UNSIGNED and not chain.issuers:
         path = authority_file(configured.company_folder, "client", now.generation, "crt")
         yield (
@@ -235,7 +235,7 @@ def _no_bridge_error(generation: int) -> str:
         f"clients with files of generation {generation - 1} cannot verify generation {generation}: "
         f"a path length (pathlen) in client-g{generation - 1}.crt forbids a cross-certificate, and "
         "the two have no common root.\n"
-        f"Use {key_path(KEY)}, and have generation {generation} signed under "
+        f"Use {key_path(COMPANY_FOLDER_KEY)}, and have generation {generation} signed under "
         f"the same root.\n{revoke_option(LOCK_OUT)}"
     )
 
@@ -243,7 +243,7 @@ def _no_bridge_error(generation: int) -> str:
 def _lost_files_error(generation: int) -> str:
     files = _both_files("", generation, "crt")
     return (
-        f"{key_path(KEY)}: needs to be the folder with {files}, "
+        f"{key_path(COMPANY_FOLDER_KEY)}: needs to be the folder with {files}, "
         f"because your company has signed the CAs of generation {generation}.\n"
         "Restore these files, or have their requests signed again"
     )

@@ -1,8 +1,9 @@
 """Records which client certificates may still be in use, and warns about outdated copies."""
 
 from collections.abc import Mapping
+from dataclasses import replace
 from datetime import datetime
-from functools import partial
+from typing import Any
 
 import pulumi
 
@@ -13,6 +14,7 @@ from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.observe.certificates import parse_certificates
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.client_copies import (
     COPIES_OUTPUT,
@@ -29,11 +31,31 @@ def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[
     """Store which client certificates may be in use, and return each client's earliest expiry."""
     current = pulumi.Output.all(**{client: pair.not_after for client, pair in pki.clients.items()})
     behind = expiries_behind(spec, memory)
-    in_use = current.apply(
-        partial(in_use_after_run, spec, memory.last, pki.rotation, behind=behind)
-    )
+
+    def after_run(values: list[Any]) -> dict[str, ExpiryByGeneration]:
+        last = with_replaced_ca(memory.last, pki.rotation, signer=values[1])
+        return in_use_after_run(spec, last, pki.rotation, values[0], behind=behind)
+
+    in_use = pulumi.Output.all(current, pki.issuers.client.signs.certificate).apply(after_run)
     memory.outputs[COPIES_OUTPUT] = in_use.apply(copies_output)
     return in_use.apply(_first_expiry)
+
+
+def with_replaced_ca(last: LastRun, phase: Rotation, *, signer: str | None) -> LastRun:
+    """Return `last`, in which copies expire with their ca.crt if their CA has a new certificate.
+
+    That happens when a company signs the same CA again. `signer` is the CA's certificate now.
+    """
+    is_same_ca = rotation.completed_phase(last).trust("client").signs == phase.trust("client").signs
+    previous = parse_certificates(last.ca_certificate.encode()) if is_same_ca and signer else []
+    if not previous or parse_certificates(str(signer).encode())[0] in previous:
+        return last
+    end = min(certificate.expires for certificate in previous)
+    copies = {
+        client: _as_texts({one: min(end, own) for one, own in _in_use_before(last, client).items()})
+        for client in last.client_copies
+    }
+    return replace(last, client_copies=copies)
 
 
 def expiries_behind(spec: ClusterSpec, memory: Memory) -> dict[str, datetime]:
@@ -98,7 +120,7 @@ def _as_texts(ends: ExpiryByGeneration) -> dict[str, str]:
 
 
 def _in_use_before(last: LastRun, client: str) -> ExpiryByGeneration:
-    if ends := last.client_copies.get(client) or last.removed_clients.get(client):
+    if ends := {**last.client_copies.get(client, {}), **last.removed_clients.get(client, {})}:
         return {int(generation): datetime.fromisoformat(end) for generation, end in ends.items()}
     # Stacks of earlier versions have recorded only the certificate of their last run.
     end = last.certificates.get(f"client-{client}")

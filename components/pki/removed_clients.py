@@ -8,6 +8,7 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.state.authorities import Rotation
+from etcd_cluster.state.client_hosts.hosts import client_and_host
 
 
 def record_removed_clients(spec: ClusterSpec, memory: Memory, phase: Rotation) -> None:
@@ -16,13 +17,17 @@ def record_removed_clients(spec: ClusterSpec, memory: Memory, phase: Rotation) -
     trusted = set(map(str, phase.trust("client").trusted))
     valid = {
         name: ends
-        for name, ends in {**last.removed_clients, **last.client_copies}.items()
+        for name, ends in {**last.client_copies, **last.removed_clients}.items()
         if not trusted.isdisjoint(ends)
     }
     configured = set(spec.certificates.client_names)
-    if removed := {name: valid[name] for name in sorted(valid.keys() - configured)}:
-        memory.outputs["removed_clients"] = removed
-    returning = configured.intersection(valid, last.removed_clients)
+    # Copies that were made by hand count again if a client's `hosts` are removed.
+    delivered = {client_and_host(name)[0] for name in memory.rollout.client_hosts}
+    had_copies = valid.keys() - delivered.difference(last.removed_clients)
+    kept = (valid.keys() - configured) | (had_copies & spec.clients_with_hosts.keys())
+    if kept:
+        memory.outputs["removed_clients"] = {name: valid[name] for name in sorted(kept)}
+    returning = configured.intersection(valid, last.removed_clients).difference(last.client_copies)
     if returning and spec.configuration.authentication:
         messages.warn(
             f"an earlier client had this name: {', '.join(sorted(returning))}. Its private key "

@@ -20,6 +20,7 @@ from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki import company, cross_signing
 from etcd_cluster.components.pki.authority import authority_name
+from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import (
     PKI,
@@ -27,7 +28,12 @@ from etcd_cluster.components.stack.recorded_keys import (
 )
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.plan.rotation.phases import describe_phase, last_valid_phase, next_phase
+from etcd_cluster.plan.rotation.phases import (
+    describe_phase,
+    last_valid_phase,
+    next_phase,
+    refuse_idle_revocation,
+)
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.authorities import PLANES, Rotation, RotationPhases
 from etcd_cluster.state.client_hosts.hosts import client_host_name
@@ -92,8 +98,6 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, is_signe
     quiet = format_duration(timedelta(seconds=spec.limits.quiet))
     if description := describe_phase(before, now, quiet, by_hand=bool(spec.clients_by_hand)):
         messages.inform(f"{spec.name}: {description}")
-    if spec.certificates.authority.revoke_former and now.phase == "done":
-        warn_about_revoke_former()
     if not now.has_new_client_files:
         return
     files = cluster_folders(spec).clients
@@ -104,8 +108,20 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, is_signe
         messages.warn(outputs.other_clients_warning(files, spec.clients_by_hand))
 
 
-def warn_about_revoke_former() -> None:
-    """Warn that `revoke_former` is still set at the end of a rotation."""
+def check_revocation(spec: ClusterSpec, memory: Memory, phases: RotationPhases) -> None:
+    """Raise RunError if this run adds `revoke_former` without effect. Warn if it was left set."""
+    authority = spec.certificates.authority
+    if not (authority.revoke_former and memory.last.cluster_id):
+        return
+    if refusal := refuse_idle_revocation(phases, authority.generation):
+        if not plain_changes(spec, memory).previous_text(*REVOKE_FORMER.key):
+            raise messages.RefusedRunError(refusal)
+        messages.warn(refusal.words)
+    elif phases.now.phase == "done":
+        _warn_that_key_stays()
+
+
+def _warn_that_key_stays() -> None:
     problem = (
         f"{key_path(REVOKE_FORMER.key)} is still set, so the next rotation of the CAs would refuse "
         "all clients until they have their new files"

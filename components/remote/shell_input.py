@@ -26,9 +26,11 @@ def shell_input(script: str, data: str, recorded: str = "") -> str:
     `recorded` is the stdin in the state, if any. Its encoding is reused if the script is unchanged.
     """
     encoded, recorded_data = _split(recorded)
-    # Better handling of errors is no reason to install the same files again.
-    previous = without_stages(_decode(encoded)) if encoded else None
-    if recorded_data == data and previous == without_stages(script):
+    if (
+        encoded
+        and recorded_data == data
+        and _installed_by(_decode(encoded)) == _installed_by(script)
+    ):
         return recorded
     # The zlib of another machine can compress differently, which must not look like a change.
     if not encoded or _decode(encoded) != script:
@@ -40,6 +42,14 @@ def readable_input(stdin: str) -> str:
     """Decompress the script in a `shell_input` result. Uncompressed text is returned unchanged."""
     encoded, data = _split(stdin)
     return f"{_decode(encoded)}\n{data}" if encoded else stdin
+
+
+def _installed_by(script: str) -> str:
+    """Return the script without what is no reason to install the same files again.
+
+    That is its handling of errors, and whether the backup store was new when it ran.
+    """
+    return re.sub("(?m)^KNOWN_STORE=.*\n", "", without_stages(script))
 
 
 def _split(stdin: str) -> tuple[str, str]:

@@ -15,7 +15,8 @@ from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.hosts import SshMember
-from etcd_cluster.config.namespace import key_path
+from etcd_cluster.config.load import hidden_keys
+from etcd_cluster.config.namespace import NAMESPACE, key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.values import configured_text
 from etcd_cluster.stack.stack_files import stack_subject
@@ -50,6 +51,22 @@ def add_cluster(late: LateSpec) -> list[LateSpec]:
         )
     clusters.append(late)
     return clusters[:-1]
+
+
+def warn_of_hidden_keys(late: LateSpec) -> None:
+    """Warn about `etcd-cluster:*` keys that no cluster of the program reads or gets as arguments.
+
+    Call it after the program has created its clusters. Only the first one warns.
+    """
+    clusters = _clusters_of_program()
+    if late is not clusters[0] or not all(one.spec.from_arguments for one in clusters):
+        return
+    if keys := set.intersection(*(set(hidden_keys(one.arguments)) for one in clusters)):
+        names = ", ".join(f"{NAMESPACE}:{key}" for key in sorted(keys))
+        messages.warn(
+            f"these keys of the stack's configuration have no effect, because {late.title} has "
+            f"arguments: {names}. Pass them as arguments too, or remove them from the configuration"
+        )
 
 
 def advice_for_cluster(desired: Desired) -> AbstractContextManager[None]:

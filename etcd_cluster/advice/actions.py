@@ -33,6 +33,7 @@ from etcd_cluster.config.namespace import (
 
 IN_PROJECT = "in the project directory, run"
 GENERATION_KEY = ("certificates", "authority", "generation")
+COMPANY_FOLDER_KEY = ("certificates", "authority", "company_folder")
 # In JSON, a configuration key is written as for `pulumi config set --path`.
 ConfigKey = Annotated[
     Place,

@@ -1,14 +1,23 @@
 """The promotion gate: decides which changes must wait for another stack, and for how long. Pure."""
 
 import json
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
+from typing import Any
 
 from etcd_cluster.common.quantities import format_duration
 from etcd_cluster.common.stack_names import is_outputs_file
 from etcd_cluster.config.promotion import Promotion
-from etcd_cluster.environments.history import History, Period, changed_keys, periods, running_values
+from etcd_cluster.environments.history import (
+    NOT_YET,
+    History,
+    Period,
+    changed_keys,
+    periods,
+    running_values,
+    timestamp,
+)
 from etcd_cluster.environments.profiles import effective_history, effective_values, profile_value
 from etcd_cluster.environments.values import (
     DEFAULT,
@@ -18,6 +27,7 @@ from etcd_cluster.environments.values import (
     SETTINGS,
     format_pair,
     is_same_version,
+    release_version,
 )
 
 ALMOST_A_MINUTE = timedelta(seconds=59)  # times are printed without seconds
@@ -50,6 +60,11 @@ def is_excepted(key: str, exceptions: Iterable[str]) -> bool:
     return any(f"{key}.".startswith(f"{exception}.") for exception in exceptions)
 
 
+def has_own_files(exceptions: Iterable[str]) -> bool:
+    """Return whether `exceptions` lets the stacks get one version of etcd from different files."""
+    return any(exception.startswith(f"{RELEASE}.") for exception in exceptions)
+
+
 def gated_changes(
     own: History, values: Mapping[str, str], exceptions: Iterable[str]
 ) -> list[Change]:
@@ -58,9 +73,12 @@ def gated_changes(
     `own` is this stack's configuration history. A change back to a value that this stack has run
     before is not returned, and neither is a change to a key in `exceptions`.
     """
-    own = effective_history(own)
     exceptions = tuple(exceptions)
-    changes = _changes_by_key(own, effective_values(values))
+    own = _compared_history(own, exceptions)
+    compared = {
+        key: _compared(key, one, exceptions) for key, one in effective_values(values).items()
+    }
+    changes = _changes_by_key(own, compared)
     profile = changes.pop(PROFILE, None)
     direct: list[Change] = []
     by_profile: list[Change] = []
@@ -75,6 +93,18 @@ def gated_changes(
         settings = tuple(change for change in by_profile if is_gated(change.key, exceptions))
         direct.insert(0, replace(profile, settings=settings))
     return [change for change in direct if is_gated(change.key, exceptions)]
+
+
+def _compared_history(history: History, exceptions: Collection[str]) -> History:
+    return {
+        key: {time: _compared(key, value, exceptions) for time, value in times.items()}
+        for key, times in effective_history(history).items()
+    }
+
+
+def _compared(key: str, value: str, exceptions: Collection[str]) -> str:
+    """Return the value, or only the version of a release whose source or files may differ."""
+    return release_version(value) if key == RELEASE and has_own_files(exceptions) else value
 
 
 def _changes_by_key(history: History, values: Mapping[str, str]) -> dict[str, Change]:
@@ -105,7 +135,7 @@ def reasons_to_wait(
 
     `history` holds the values that the source stack of the promotion has run.
     """
-    history = effective_history(history)
+    history = _compared_history(history, promotion.exceptions)
     texts = []
     for change in changes:
         reasons = []
@@ -128,7 +158,7 @@ def reason_to_wait(
     other = describe_source(source)
     all_periods = periods(history, change.key)
     counted = _periods_that_count(all_periods, change.value)
-    if any((period.end or now) - period.start >= healthy_for for period in counted):
+    if any(min(period.end or now, now) - period.start >= healthy_for for period in counted):
         return ""
     next_steps = _next_steps(source, healthy_for)
     if not counted:
@@ -140,6 +170,8 @@ def reason_to_wait(
             f"{other} ran this value only from {since} to {format_time(last.end)}; "
             f"make this change in {other} again{next_steps}"
         )
+    if timestamp(last.start) == NOT_YET:
+        return f"{other} has not finished its return to this value; finish it{next_steps}"
     if last.start > now:
         return (
             f"{other} has run this value since {since}, "
@@ -164,16 +196,39 @@ def _next_steps(source: str, healthy_for: timedelta) -> str:
     return text
 
 
-def with_reverts(history: History, values: Mapping[str, str]) -> dict[str, str]:
-    """Return the running values, changed only where `values` returns to one that has proved good.
+def begun_returns(
+    history: History, last: Mapping[str, Any], values: Mapping[str, str]
+) -> dict[str, Any]:
+    """Return the record of all returns to earlier values that have begun since `history` changed.
 
-    A value that was taken back before has to pass a whole rollout again, like a new one.
+    `last` is the previous such record, and `values` are those of the run that begins now. Only a
+    return to a value that has proved good counts. One that was taken back before has to pass a
+    whole rollout again, like a new one.
     """
-    result = running_values(history)
-    for key in history:
-        if _periods_that_count(periods(history, key), values.get(key, DEFAULT)):
-            result[key] = values.get(key, DEFAULT)
-    return {key: value for key, value in result.items() if value != DEFAULT}
+    begun = with_returns(history, last)
+    returns = {key: times[NOT_YET] for key, times in begun.items() if NOT_YET in times}
+    for key in set(changed_keys(begun, values)).intersection(begun):
+        if _periods_that_count(periods(begun, key), values.get(key, DEFAULT)):
+            returns[key] = values.get(key, DEFAULT)
+    return {"after": _last_timestamp(history), "returns": returns}
+
+
+def with_returns(history: History, begun: Mapping[str, Any]) -> History:
+    """Return the history with the returns in `begun`, unless a run has finished since.
+
+    A return takes back the later values at once, but its own period has not started yet.
+    """
+    returns = begun["returns"] if begun.get("after") == _last_timestamp(history) else {}
+    return {
+        key: {**times, NOT_YET: returns[key]} if key in returns else times
+        for key, times in history.items()
+    }
+
+
+def _last_timestamp(history: History) -> str:
+    return max(
+        (time for times in history.values() for time in times if time != NOT_YET), default=""
+    )
 
 
 def _periods_that_count(all_periods: Sequence[Period], value: str) -> list[Period]:
@@ -196,10 +251,11 @@ def _why_no_period_counts(
     indexes = [index for index, period in enumerate(all_periods) if period.value == change.value]
     if indexes and (revert := _revert_of(all_periods, indexes[-1])):
         previous, _ = format_pair(change.key, revert.value, change.value)
+        words = f"returned from this value to {previous} on {format_time(revert.start)}"
+        if timestamp(revert.start) == NOT_YET:
+            words = f"has begun to return from this value to {previous}"
         return (
-            f"{other} returned from this value to {previous} "
-            f"on {format_time(revert.start)}; "
-            f"if the value is good, make this change in {other} again{next_steps}"
+            f"{other} {words}; if the value is good, make this change in {other} again{next_steps}"
         )
     running, wanted = format_pair(change.key, all_periods[-1].value, change.value)
     if change.key == RELEASE and is_same_version(running, wanted):

@@ -4,7 +4,7 @@ It is stored as a stack output.
 """
 
 from collections.abc import Mapping
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from typing import NamedTuple
 
 from etcd_cluster.advice.errors import OperationError
@@ -18,6 +18,7 @@ History = Mapping[str, Mapping[str, str]]  # key -> time -> the value since then
 OUTPUT = "healthy_since"
 KEPT = 10  # values kept per key
 TIME_FORMAT = "%Y-%m-%dT%H:%M:%SZ"  # sorts chronologically as text
+NOT_YET = "9999-01-01T00:00:00Z"  # the time of a value to which the cluster has begun to return
 
 
 class Period(NamedTuple):
@@ -81,6 +82,12 @@ def changed_keys(history: History, values: Mapping[str, str]) -> tuple[str, ...]
 
 def with_health_check(history: History, values: Mapping[str, str], now: datetime) -> History:
     """Return `history` with each changed entry of `values` recorded as healthy since `now`."""
+    # A return that is given up must stay in the history too, so it ends just before `now`.
+    returned_at = timestamp(now - timedelta(seconds=1))
+    history = {
+        key: {returned_at if time == NOT_YET else time: times[time] for time in sorted(times)}
+        for key, times in history.items()
+    }
     keys = changed_keys(history, values)
     if not keys:
         return history

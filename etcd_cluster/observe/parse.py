@@ -66,6 +66,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
     if values["incomplete"]:
         current = None
     last_good, last_good_release = _parse_links(values["last_good"])
+    file_sets = re.findall(r"^\d+ (\S+) (\S+)$", values["file_sets"], re.MULTILINE)
     disk_size, disk_free, inodes, free_inodes = [*values["disk"].split(), "", "", "", ""][:4]
     return ObservedHost(
         name=member.name,
@@ -78,11 +79,13 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         credentials=values["credentials"],
         last_good=last_good,
         last_good_release=last_good_release,
+        earlier=next((pair for pair in file_sets if pair != (release, values["settings"])), None),
         running=values["running"] or None,
         restart=values["restart"] or None,
         identity=_parse_identity(values["identity"]),
         initial=_parse_initial(values["initial"]),
         data=bool(values["data"]),
+        archives=tuple(values["archives"].splitlines()),
         rebuild=values["rebuild"],
         unmounted=values["unmounted"],
         read_only=values["read_only"],

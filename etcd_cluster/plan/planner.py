@@ -41,6 +41,7 @@ from etcd_cluster.plan.ownership import (
 )
 from etcd_cluster.plan.questions import is_checked, members_with_data
 from etcd_cluster.plan.restore.unfinished import refuse_during_restore
+from etcd_cluster.plan.rollout.pausing import within_pause
 from etcd_cluster.plan.rollout.rollout import plan_rollout
 from etcd_cluster.plan.slow_disks import unless_disk_blocks
 from etcd_cluster.plan.steps import Plan, RecordNewMember, Refusal
@@ -95,9 +96,10 @@ def plan_early_joins(observation: Observation, desired: Desired, *names: str) ->
     if not observation.identities or members_to_take_over(observation, desired):
         return ()  # the rollout bootstraps these members, or takes them over
     refusal = refuse_any_change(observation, desired) or refuse_small_quota(observation, desired)
-    return refusal or _with_quorum_advice(
-        plan_joins(observation, desired, *names, rule=refuse_new_host), observation, desired
-    )
+    if refusal:
+        return refusal
+    planned = plan_joins(observation, desired, *names, rule=refuse_new_host)
+    return _with_quorum_advice(within_pause(planned, observation, desired), observation, desired)
 
 
 def _with_quorum_advice(

@@ -65,12 +65,18 @@ class Bootstrap(Step):
 
 
 class SwitchFileSet(Step):
-    """Switches members that were never healthy to another file set, all at the same time.
+    """Switches members that are down to another file set, all at the same time.
 
     Running members are restarted.
     """
 
     template = "switch {names} to the desired revision"
+
+
+class RegainQuorum(SwitchFileSet):
+    """Starts members that are down with the desired file set, and waits until there is a quorum."""
+
+    template = "start {names} with the configured files, and wait for quorum"
 
 
 class Start(Step):

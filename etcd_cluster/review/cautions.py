@@ -10,6 +10,7 @@ from etcd_cluster.etcd.effects import Caution, Effect
 from etcd_cluster.etcd.firewall import excludes
 from etcd_cluster.etcd.versions import Version
 from etcd_cluster.review.changes import DATA_DISK, Changes
+from etcd_cluster.review.unused import effective_edits
 from etcd_cluster.state.client_hosts.hosts import client_host_name
 
 MACHINE_KEYS = ("machine_id", "former_host_key", "host_key")  # the first that is set is used
@@ -23,7 +24,7 @@ def find_cautions(
     if changes.is_first_run:
         return tuple(changes.vm_cautions)
     found = [*_fewer_members(changes), *_rebuilds(changes), *changes.vm_cautions]
-    for edit in changes.edits:
+    for edit in effective_edits(changes):
         found += [
             *_declared_cautions(edit, changes),
             *_losses(edit, changes),

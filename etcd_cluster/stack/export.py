@@ -16,8 +16,9 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.stack import clusters, version
 from etcd_cluster.stack.clusters import RecordedCluster
 from etcd_cluster.stack.pulumi_cli import READ_STATE, run_pulumi, set_deadline
+from etcd_cluster.stack.run_notes import read_run_note
 from etcd_cluster.stack.unreadable import unreadable_error
-from etcd_cluster.stack.vms import with_recorded_users
+from etcd_cluster.stack.vms import same_users_topic, with_recorded_users
 from etcd_cluster.state.desired import Desired, DesiredMember, LastRunFacts
 from etcd_cluster.state.destroy import destroy_refusal
 from etcd_cluster.state.recorded import (
@@ -82,7 +83,8 @@ def read_resources(stack: str, *, secrets: bool = True) -> Resources:
 
 def read_vm_users(desired: Desired) -> Desired:
     """Return `desired` with the SSH users that its VMs have now, if the state can be read."""
-    if any(member.data_volume for member in desired.members):
+    has_vms = any(member.data_volume for member in desired.members)
+    if has_vms and not read_run_note(same_users_topic(desired.stack, desired.cluster)):
         with suppress(OperationError):
             return with_recorded_users(desired, read_resources(desired.stack))
     return desired
@@ -127,6 +129,8 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
         renew_authorities=timedelta(days=cluster.memory.authority_renew_days),
         risks=tuple(cluster.memory.risks),
         destroy=cluster.destroy_stage,
+        has_backups=cluster.memory.has_last_backup,
+        setup_digest=cluster.memory.setup_digest,
     )
     return with_records(desired, rollout, cluster=cluster, last_run=last_run)
 

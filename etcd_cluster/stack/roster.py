@@ -71,6 +71,7 @@ def with_newest_state(desired: Desired, own: str, resources: Resources) -> Desir
     """Return `desired` with the members and client hosts that the stack's state now records."""
     cluster = export.own_cluster(desired, resources)
     if own:
+        desired = copy_with(desired, known_cluster=cluster.cluster_id or desired.known_cluster)
         if newest := export.newest_desired(cluster):
             desired = _with_members_of(newest, with_client_hosts_of(newest, desired), own)
     else:
@@ -134,7 +135,6 @@ def _with_members_of(newest: Desired, desired: Desired, own: str) -> Desired:
     return copy_with(
         desired,
         members=tuple(members.values()),
-        known_cluster=newest.known_cluster,
         preflight=preflight,
     )
 

@@ -78,6 +78,11 @@ def with_recorded_users(desired: Desired, resources: Resources) -> Desired:
     return copy_with(desired, members=tuple(map(with_user, desired.members)))
 
 
+def same_users_topic(stack: str, cluster: str) -> str:
+    """Return the topic of the run note that all VMs have the configured user. It saves exports."""
+    return f"users of the VMs of {stack}, cluster {cluster}"
+
+
 def data_volumes(resources: Resources, cluster: str) -> dict[str, RecordedResource]:
     """Return the recorded data volumes of the cluster, by the name of the member."""
     volumes = {}

@@ -18,8 +18,8 @@ from etcd_cluster.state.desired import Desired
 
 COPIES_OUTPUT = "client_copies"  # of the stack: the `ExpiryByGeneration` of each client
 ON_API_SERVERS = (
-    "API servers have them in /etc/kubernetes/pki, as apiserver-etcd-client.crt and .key, "
-    "and need no restart."
+    "API servers have them in /etc/kubernetes/pki, as apiserver-etcd-client.crt and .key, and "
+    "etcd/ca.crt. They need a restart only for a new ca.crt."
 )
 
 # For each CA generation, the earliest expiry of a certificate that may be in use.
@@ -73,7 +73,8 @@ def old_copies_warning(
     )
     replace = ByHand(
         task="replace_copies",
-        words=f"replace all copies of client.crt and client.key from {clients_folder}/{client}",
+        words=f"replace all copies of client.crt and client.key from {clients_folder}/{client}, "
+        "and of ca.crt if it differs",
     )
     confirm = SetKey(key=("certificates", "copied", client), value=iso_date(current))
     note = ON_API_SERVERS if client == KUBERNETES_CLIENT else ""

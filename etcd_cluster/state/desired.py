@@ -220,6 +220,8 @@ class LastRunFacts(Record):
     renew_authorities: timedelta  # CAs are due this long before they expire
     risks: tuple[str, ...]  # warnings about the configuration
     destroy: DestroyStage = ""
+    has_backups: bool = False
+    setup_digest: str = Field(default="", repr=False)  # it depends on a password
 
 
 class Desired(Record):

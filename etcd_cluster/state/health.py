@@ -21,6 +21,7 @@ from etcd_cluster.state.causes import (
 )
 from etcd_cluster.state.desired import Desired, DesiredMember
 from etcd_cluster.state.journal import evidence
+from etcd_cluster.state.last_change import revert_fix
 from etcd_cluster.state.links import link_cause
 from etcd_cluster.state.member_list import (
     has_lost_data,
@@ -239,7 +240,7 @@ def _silence_cause(host: ObservedHost, observation: Observation, desired: Desire
     cause = unknown_cause(host, observation)
     if not cause.fix and _has_failed_first_start(host, observation, desired):
         return copy_with(cause, fix=AFTER_FAILED_CHANGE)
-    return cause
+    return copy_with(cause, fix=(*revert_fix(host.name, observation, desired), *cause.fix))
 
 
 def _has_failed_first_start(host: ObservedHost, observation: Observation, desired: Desired) -> bool:

@@ -160,12 +160,15 @@ class ObservedHost(Record):
     credentials: str = Field(default="", exclude=True)  # and its certificates
     last_good: str | None = None  # the last good file set: the member was healthy with it
     last_good_release: str | None = None  # the release of the last good file set
+    # The release and the settings before their last change. Read only after a crash.
+    earlier: tuple[str, str] | None = Field(default=None, exclude=True)
     running: str | None  # the file set of the running process
     restart: str | None  # the restart digest of the running file set
 
     identity: Identity | None
     initial: InitialSettings | None
     data: bool  # the host has a write-ahead log
+    archives: tuple[str, ...] = Field(default=(), exclude=True)  # data from before it last left
     rebuild: str = Field(default="", exclude_if=not_)  # the mark of state/rebuilds.py
     unmounted: str = ""  # the mount point of the data, if nothing is mounted there
     # A directory that etcd or its start needs, and that is read-only. Empty while etcd runs.

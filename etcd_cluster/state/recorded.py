@@ -22,6 +22,7 @@ LOCAL_COMMAND = "command:local:Command"
 STASH = "pulumi:index:Stash"
 AUTHORITY = "etcd:pki:Authority"
 HYPERVISOR = "etcd:hosts:Hypervisor"
+BEGUN_RUN = "etcd:cluster:Run"
 # Parts of URNs. They include the parent, because users may have resources of the same type.
 ROOT = "::pulumi:pulumi:Stack::"
 COMMAND = "etcd:cluster:Cluster$command:local:Command::"
@@ -35,6 +36,7 @@ VACATE = "-vacate"  # its input has one member, on an existing host
 SHUTDOWN = "-lifecycle-shutdown"  # its input has one member, on the machine that exists now
 LAST_BACKUP = "-last-backup"
 REMOVAL = "-client-files"  # its input is not a desired state, but `ClientFiles`
+BEGUN = "-run"  # not a command: it records the values that the latest run takes back
 # A secret is an object that has this key with this value.
 SIGNATURE = "4dabf18193072939515e22adb298388d"
 SECRET = "1b47061264138c4ac30d75fd1eb44270"  # noqa: S105
@@ -88,6 +90,7 @@ class RecordedInput:
     metrics_networks: Sequence[str] = ()
     stamps: str | None = None
     authentication: bool = False
+    known_cluster: str = ""
     restored_cluster: str | None = None
 
     @classmethod
@@ -146,6 +149,7 @@ class LastRun:
     from_arguments: bool = False  # a program describes this stack cluster
     applied_configuration: str = ""  # a secret
     has_last_backup: bool = False  # a destroy starts with a backup. Recorded since 0.9.0
+    setup_digest: str = ""  # of the hosts' backups and timers; a secret. Recorded since 0.10.0
     features: Mapping[str, str] | None = None  # what `compare` shows, and no promotion copies
     risks: Sequence[str] = ()
     authority_renew_days: float = 365  # releases before 0.5.0 have not recorded it
@@ -156,7 +160,8 @@ class LastRun:
     authorities: Mapping[str, Any] = field(default_factory=dict)  # a `Rotation`
     # When each client's certificates expire, by the generation of their CA.
     client_copies: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-    # The entries that `client_copies` had for removed clients, while members trust their CA.
+    # The entries that `client_copies` had before a client was removed or got `hosts`, while
+    # members trust their CA.
     removed_clients: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     certificates: Mapping[str, str] = field(default_factory=dict)  # only before 0.3.0
 
@@ -260,3 +265,8 @@ def rollout_output(resources: Resources, cluster: str) -> RolloutOutput:
     )
     outputs = (RolloutOutput.parse(command.stdout) for command in commands)
     return next((output for output in outputs if output != RolloutOutput()), RolloutOutput())
+
+
+def begun_record(resources: Resources, cluster: str) -> Mapping[str, Any]:
+    """Return what the cluster's latest run, even a failed one, has begun to take back, or {}."""
+    return find_resource(resources, BEGUN_RUN, cluster + BEGUN).outputs

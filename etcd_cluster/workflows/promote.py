@@ -33,7 +33,7 @@ from etcd_cluster.environments import config_changes, gate
 from etcd_cluster.environments.argument_changes import argument_changes
 from etcd_cluster.environments.edit import NotEditableError, edit_yaml
 from etcd_cluster.environments.history import History, running_values
-from etcd_cluster.environments.values import DEFAULT, PROFILE, PROFILE_KEYS
+from etcd_cluster.environments.values import DEFAULT, PROFILE, PROFILE_KEYS, release_version
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.stack import text_file
@@ -224,7 +224,9 @@ def _find_changes(
     source_draft = parse_draft(source_configuration, files=files, secrets=frozenset())
     changes = config_changes.settings_changes(draft, running, exceptions, profile)
     changes = config_changes.with_written_options(changes, configuration.get("settings"))
-    if not gate.is_excepted("release", exceptions):
+    has_version = str(getattr(draft.release, "version", "")) == release_version(running["release"])
+    keeps_files = has_version and gate.has_own_files(exceptions)
+    if not (gate.is_excepted("release", exceptions) or keeps_files):
         changes |= config_changes.release_changes(draft, source_draft, running, files)
     if image and not gate.is_excepted("image", exceptions):
         changes |= config_changes.image_changes(source_draft, running, files)

@@ -57,6 +57,14 @@ def test_release_and_settings_become_those_of_the_other_stack(project: Path) -> 
     assert promoted(project, new) == new
 
 
+def test_an_exception_for_the_url_copies_a_new_version_but_no_other_files_of_the_same_one(project: Path) -> None:
+    text = f"config:\n  etcd-cluster:release: {RELEASE}\n  etcd-cluster:settings: {{metrics: extensive}}\n"
+    text += "  etcd-cluster:promotion: {from: staging.json, except: [release.url]}\n"
+    own_files = text.replace("3.6.16", "3.6.17")
+    assert promoted(project, text) == own_files.replace(OLD, NEW)
+    assert promoted(project, own_files) == own_files
+
+
 @pytest.mark.parametrize(
     ("release", "place"),
     [("{secure: v1:abc}", "release"), ("{version: 3.6.16, url: {secure: v1:abc}}", "release.url")],

@@ -149,6 +149,7 @@ async def run_program(config: dict[str, Any], state: dict[str, Any]) -> MockedRu
         for urn, one in monitor.resources.items()
     }
     said = sorted(one for one in messages if "\nchanges: " not in one)
+    said += re.findall("No effect, because .*", "\n".join(messages))
     return MockedRun(providers.inputs, recorded, said, "", expected)
 
 

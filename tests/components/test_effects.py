@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from etcd_cluster.etcd.effects import Effect
-from tests.config.edits import DECLARED, EXAMPLES, PLAIN, Together, with_values
+from tests.config.edits import DECLARED, EXAMPLES, IDLE_EXAMPLES, PLAIN, Together, with_values
 from tests.helpers.program import PROJECT
 from tests.helpers.wrapping import one_line
 
@@ -82,11 +82,25 @@ def is_visible_on_a_host_that_missed_it(key: str, seen: dict[str, Any]) -> bool:
     return not seen["installs"] or seen["switches_files"] or seen["changes_setup"]
 
 
+def says_no_effect(key: str, seen: dict[str, Any]) -> bool:
+    notes = [note for note in seen.get("says", "").splitlines() if "no effect" in note.lower()]
+    return any(part in note for note in notes for part in key.split(".")[:3] if part != "x")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("given", "edits"), IDLE_EXAMPLES, ids=["hosts", "VMs"])
+def test_the_preview_says_why_an_edit_has_no_effect(given: dict[str, Any], edits: dict[str, Any]) -> None:
+    seen = observed_edits(given, edits)
+    assert {key: seen[key] for key in edits if not says_no_effect(key, seen[key])} == {}
+    assert [key for key in edits if "check this before" in seen[key]["says"]] == []
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(("given", "edits"), EXAMPLES, ids=["hosts", "backups", "clients", "kubeadm", "gateway", "VMs"])
 def test_each_edit_has_its_declared_effect_and_is_predicted(given: dict[str, Any], edits: dict[str, Any]) -> None:
     seen = observed_edits(given, edits)
     assert not any(seen["nothing"].values())
     assert {key: seen[key] for key in edits if DECLARED[key][0] not in fitting_effects(key, seen[key])} == {}
+    assert [key for key in edits if says_no_effect(key, seen[key])] == []
     assert {key: wrong for key in edits if (wrong := seen[key].get("mispredicted"))} == {}
     assert [key for key in edits if not is_visible_on_a_host_that_missed_it(key, seen[key])] == []

@@ -72,11 +72,13 @@ def test_an_argument_that_is_no_plain_value_is_named(tmp_path: Path) -> None:
         )
 
 
-def test_keys_of_the_configuration_that_arguments_hide_are_named(tmp_path: Path) -> None:
-    program = own_program(tmp_path, f"EtcdCluster(probe=False, **{CONFIG!r})")
+@pytest.mark.parametrize("start", ["EtcdCluster(", "Cluster('c', "])
+def test_keys_of_the_configuration_that_arguments_hide_are_named(tmp_path: Path, start: str) -> None:
+    program = own_program(tmp_path, f"{start}probe=False, **{CONFIG!r})")
     hidden = {"name": "c", "promotion": {"from": "staging"}, "settings": {"quota": "4GiB"}}
     _, messages = run_with_messages(hidden, {}, program)
-    assert "because EtcdCluster has arguments: etcd-cluster:promotion, etcd-cluster:settings. " in messages
+    assert f"because {start.partition('(')[0]}" in messages
+    assert " has arguments: etcd-cluster:promotion, etcd-cluster:settings. " in messages
     assert "no effect" not in run_with_messages({"name": "c"}, {}, program)[1]
 
 

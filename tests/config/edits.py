@@ -198,3 +198,30 @@ EXAMPLES: list[tuple[dict[str, Any], dict[str, Any]]] = [
         },
     ),
 ]
+
+# What a running cluster has besides PLAIN, and the edits that cannot act on it.
+IDLE_EXAMPLES: list[tuple[dict[str, Any], dict[str, Any]]] = [
+    (
+        {"clients.x": {}},
+        {
+            **below("ssh", {"sudo_password": "open sesame", "sudo_passwords": {"m1": "open sesame"}}),
+            **below("clients.x", {"directory": "/y", "reload": "true", "access.read": ["/b/"]}),
+            "ssh.private_keys": SSH["private_keys"],
+            "limits.boot": "77s",
+            "machine.protect_data": False,
+            "adopt_without": ["backups"],
+            "adopted_certificates": "replace",
+            "certificates.authority.company_folder": "/company",
+        },
+    ),
+    (
+        EXAMPLES[-1][0] | {"backup": S3 | {"read_only": True}},
+        {
+            **below("ssh", {"private_key": KEY("BBBB"), "identity_file": "/other.pub", "agent": "/agent"}),
+            **below("ssh", {"jump": JUMP, "proxy_command": "nc %h %p"}),
+            **below("backup", {"every": "1h", "keep.last": 3}),
+            "hypervisors.far.pool": "other",
+            "on_leave": "delete_data",
+        },
+    ),
+]

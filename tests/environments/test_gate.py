@@ -1,10 +1,21 @@
 """Which changes wait for another stack, and what the refusal says."""
 
+import json
 from datetime import timedelta
 
 import pytest
 
-from etcd_cluster.environments.gate import Change, gated_changes, reason_to_wait, refusal_text
+from etcd_cluster.config.promotion import Promotion
+from etcd_cluster.environments.gate import (
+    Change,
+    begun_returns,
+    gated_changes,
+    reason_to_wait,
+    reasons_to_wait,
+    refusal_text,
+    with_returns,
+)
+from etcd_cluster.environments.history import with_health_check
 from tests.environments.histories import RUNS, after, run
 
 DAY = timedelta(days=1)
@@ -117,3 +128,40 @@ def test_a_refusal_asks_for_another_reason_if_the_one_in_the_file_was_used() -> 
     assert 'a new reason into promotion.override. "CVE-1" was written for an earlier change' in refusal_text(
         "p", "s", ["x"], "CVE-1"
     )
+
+
+@pytest.mark.parametrize("key", ["url", "sha256", "directory"])
+def test_an_exception_for_the_files_of_a_release_lets_no_other_version_pass(key: str) -> None:
+    promotion = Promotion.model_validate_json(json.dumps({"from": "staging", "except": [f"release.{key}"]}))
+    own, staging = run((0, RUNS)), run((0, RUNS), (5, {"release": "3.6.17-cccccccc"}))
+    assert not gated_changes(own, {"release": "3.6.16-cccccccc"}, promotion.exceptions)
+    changes = gated_changes(own, NEWER, promotion.exceptions)
+    assert reasons_to_wait(changes, promotion, own, after(999))
+    assert not reasons_to_wait(changes, promotion, staging, after(999))
+
+
+QUOTA = {"settings.quota": "4GiB"}
+LARGER = {"settings.quota": "8GiB"}
+
+
+def test_a_setting_stops_counting_when_its_revert_begins_even_if_that_run_fails() -> None:
+    staging = run((0, QUOTA), (50, LARGER))
+    change = Change("settings.quota", "4GiB", "8GiB")
+    assert not reason_to_wait(change, "staging", staging, DAY, after(99))
+    begun = begun_returns(staging, {}, QUOTA)
+    for record in (begun, begun_returns(staging, begun, LARGER)):  # the next run may fail too
+        reason = reason_to_wait(change, "staging", with_returns(staging, record), DAY, after(99))
+        assert reason.startswith("staging has begun to return from this value to 4GiB")
+    given_up = with_health_check(with_returns(staging, begun), LARGER, after(100))
+    assert reason_to_wait(change, "staging", with_returns(given_up, begun), DAY, after(101))
+    assert not reason_to_wait(change, "staging", with_returns(given_up, begun), DAY, after(125))
+
+
+def test_a_paused_return_does_not_start_the_period_of_its_value() -> None:
+    staging = run((0, QUOTA), (1, LARGER))
+    paused = with_returns(staging, begun_returns(staging, {}, QUOTA))
+    change = Change("settings.quota", "2GiB", "4GiB")
+    assert "has not finished its return to this value" in reason_to_wait(change, "staging", paused, DAY, after(99))
+    finished = with_health_check(paused, QUOTA, after(100))
+    assert reason_to_wait(change, "staging", finished, DAY, after(101))
+    assert not reason_to_wait(change, "staging", finished, DAY, after(125))

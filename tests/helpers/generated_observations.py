@@ -96,8 +96,8 @@ def drawn_host(draw: Draw, wanted: Desired, name: str) -> ObservedHost | Unreach
         entries=draw.maybe(lambda: drawn_entries(draw, wanted)),
         complaint="",
         clock=0,
-        disk_size=2,
-        disk_free=1,
+        disk_size=2 << 30,
+        disk_free=1 << 30,
     )
 
 
@@ -106,7 +106,7 @@ def firewall_for(wanted: Desired) -> str:
     return cluster_files(wanted.voters, Networks()).digest
 
 
-FACTS: dict[str, Any] = {"clock": 0, "disk_size": 2, "disk_free": 1}
+FACTS: dict[str, Any] = {"clock": 0, "disk_size": 2 << 30, "disk_free": 1 << 30}
 HEALTHY: dict[str, Any] = {
     "cluster_id": "c1",
     "leader": "1",

@@ -153,8 +153,8 @@ def _host(number: int, host: real.Host, report: Report | None) -> ObservedHost:
         entries=_entries(report.listed) if report and report.listed and not report.learner else None,
         complaint="",
         clock=0,
-        disk_size=2,
-        disk_free=1,
+        disk_size=2 << 30,
+        disk_free=1 << 30,
         restore=restore_of(number, host.restore, former_data_lost=host.lost_previous_data),
     )
 

@@ -15,6 +15,7 @@ from etcd_cluster.state.observed import Observation, Unreachable
 from etcd_cluster.state.unreachable import RECORD_LOGIN
 from tests.helpers.desired_states import with_last_run
 from tests.helpers.generated_observations import confirmed
+from tests.helpers.wrapping import one_line
 from tests.stack.two_clusters import wanted
 
 
@@ -37,7 +38,7 @@ def test_copies_are_replaced_from_the_folder_of_their_cluster() -> None:
     previous, renewed = datetime(2030, 1, 1, tzinfo=UTC), datetime(2031, 1, 1, tzinfo=UTC)
     state = with_last_run(wanted("events"), clients={"api": renewed}, client_copies={"api": previous})
     [warning] = expiry_warnings(state, 0)
-    assert f"from {Folders('s', 'events').clients / 'api'}.\n" in str(warning)
+    assert f"from {Folders('s', 'events').clients / 'api'}, and of ca.crt" in one_line(str(warning))
 
 
 def test_an_error_in_an_argument_has_no_command_for_the_file_of_the_stack() -> None:

@@ -54,9 +54,10 @@ class AccountScripts:
         return has_newer or are_tools_root(self.world, self.name)
 
     def _inspect(self: Any) -> str:
+        setup = f"setup {self.machine.installed_at} {self.machine.setup or 'none'}\n" if self.machine.current else ""
         if not (self.machine.opened and self.machine.data.users.is_enabled):
-            return ""
-        return f"authentication {'on' if are_tools_root(self.world, self.name) else 'denied'}\n"
+            return setup
+        return f"{setup}authentication {'on' if are_tools_root(self.world, self.name) else 'denied'}\n"
 
     def _accounts(self: Any) -> str:
         if not self.is_root():

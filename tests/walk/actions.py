@@ -39,14 +39,14 @@ from tests.walk.accounts import change_users
 from tests.walk.client_hosts import start
 from tests.walk.commands import UP, Line
 from tests.walk.connections import user_of
-from tests.walk.etcd import REFUSED
+from tests.walk.etcd import BUG, REFUSED, is_fragile
 from tests.walk.events import NETWORKS, RELEASES, WRONG_NETWORKS, bring_back, can_come_back, lose_state, write_successor
 from tests.walk.laws import DESTROY
 from tests.walk.scripts import save_snapshot
 from tests.walk.stack import CLIENT_HOSTS, DB_PREFIX, Configuration, Declared
 from tests.walk.users import CLIENT
-from tests.walk.vm_engine import new_world, refresh
-from tests.walk.world import Machine, Restore, World
+from tests.walk.vm_engine import new_world, refresh, unprotect
+from tests.walk.world import FRAGILE_RELEASES, Machine, Restore, World
 
 Work = Callable[[], object] | Line  # by hand, or a command
 RESTORE = ("restore", "--yes", "--json")  # the administrator agrees to what the advice has named
@@ -71,7 +71,7 @@ CLIENT_TASKS = {
     "allow_kubeadm_config",
     "move_manifest_copies",
 }
-DESTROY_TASKS = {"repair_last_backup", "waive_last_backup", "confirm_loss", "adopt_in_new_stack"}
+DESTROY_TASKS = {"repair_last_backup", "waive_last_backup", "confirm_loss", "confirm_deletion", "adopt_in_new_stack"}
 HOST_TASKS = {"speed_up_host", "repair_login", "mount_for_writing", "repair_findings"}
 VALUED = ("--from", "--lost")
 
@@ -84,7 +84,7 @@ def work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
 def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] | None:
     match action:
         case Again():
-            return [_again(line, action)]
+            return None if "--run-program" in action.add else [_again(line, action)]  # the model has no program
         case Pulumi():
             return _pulumi(world, action.arguments)
         case Command():
@@ -110,9 +110,8 @@ def _cluster_work(world: World, action: fixes.Action, line: Line) -> list[Work] 
 def _task(world: World, action: ByHand, line: Line) -> list[Work] | None:
     if action.task in ADOPTION_TASKS:
         return _adoption_task(world, action)
-    if action.task == "read_journal" and world.configuration.vms:  # `guard` shows the error, and names no cause
-        full = [machine for machine in map(world.machines.get, action.members) if machine.full]
-        return [partial(setattr, machine, "full", False) for machine in full] or None
+    if action.task == "read_journal":
+        return _causes_in_journal(world, [world.machines[name] for name in action.members])
     if action.task == "repair_findings" and (failed := _failed_disks(world, action.members)):
         return [partial(_new_disk, world, name) for name in failed]
     if action.task in HOST_TASKS:
@@ -120,6 +119,16 @@ def _task(world: World, action: ByHand, line: Line) -> list[Work] | None:
     if action.task in DESTROY_TASKS:
         return _destroy_task(world, action)
     return _account_task(world, action) if action.task in ACCOUNT_TASKS else _by_hand(world, action, line)
+
+
+def _causes_in_journal(world: World, machines: list[Machine]) -> list[Work] | None:
+    """Return the repairs that need no expert. For a crash on several hosts, the advice must name the last change."""
+    suspects = [one for one in world.machines.values() if one.error == BUG and not all(map(is_fragile, one.file_sets))]
+    is_named = len(suspects) > 1 and not world.is_restoring
+    works = [partial(setattr, one, "breaks_fragile", False) for one in machines if one.error == BUG and not is_named]
+    if world.configuration.vms:  # `guard` shows the error, and names no cause
+        works += [partial(setattr, machine, "full", False) for machine in machines if machine.full]
+    return works or None
 
 
 def _is_of_clients(action: fixes.Action) -> bool:
@@ -189,6 +198,8 @@ def _again(line: Line, action: Again) -> Line:
 def _pulumi(world: World, arguments: Line) -> list[Work] | None:
     if arguments == ("refresh",) and world.configuration.vms:
         return [partial(refresh, world)]
+    if arguments[:2] == ("state", "unprotect"):
+        return [partial(unprotect, world, arguments[2])]
     if arguments[0] == "destroy" and world.is_destroy_wanted:
         return [DESTROY]
     if arguments == ("destroy",) and not world.stack.cluster_id and not world.configuration.vms:
@@ -283,10 +294,7 @@ def _by_hand(world: World, action: ByHand, line: Line) -> list[Work] | None:
             is_new = "--from" in line and "latest" not in line and any(one.backups for one in world.machines.values())
             return [_again(line, Again(add=("--from", "latest")))] if world.store and is_new else None
         case "correct_change" | "correct_configuration":
-            is_wrong = world.configuration.settings == "refused"
-            if action.task == "correct_configuration":  # it may be corrected already, but not recorded
-                is_wrong |= any(machine.error == REFUSED for machine in world.machines.values())
-            return [partial(_set, world, settings="plain")] if is_wrong else None
+            return _correction(world, is_recorded=action.task == "correct_configuration")
         case "create_from_backup":
             is_gone = not any(world.machines[name].good_data for name in world.configuration.names)
             return [partial(_new_stack, world), UP, RESTORE] if is_gone and world.store else None
@@ -294,10 +302,18 @@ def _by_hand(world: World, action: ByHand, line: Line) -> list[Work] | None:
             return None  # the condition of its way is never true in a walk
         case "set_ssh_address":
             return None  # SSH and etcd have the same address
-        case "restore_by_hand" | "take_snapshot" | "choose_backup" | "read_journal":
+        case "restore_by_hand" | "take_snapshot" | "choose_backup":
             return None  # no walk needs an expert
         case _:
             raise NotImplementedError(f"tests/walk/actions.py has no task {action.task}")
+
+
+def _correction(world: World, *, is_recorded: bool) -> list[Work] | None:
+    """Return the edit that removes a bad value. One that `is_recorded` may be gone from the file already."""
+    if _is_fragile(world):
+        return [partial(_apply, world, world.configuration, _before_fragile(world.configuration))]
+    is_on_host = is_recorded and any(machine.error == REFUSED for machine in world.machines.values())
+    return [partial(_set, world, settings="plain")] if is_on_host or world.configuration.settings == "refused" else None
 
 
 def repairs_of_hosts(world: World, names: Iterable[str]) -> list[Work] | None:
@@ -328,6 +344,8 @@ def _destroy_task(world: World, action: ByHand) -> list[Work] | None:
             return [partial(setattr, world, "is_last_backup_waived", True)]
         case "confirm_loss":
             return [partial(setattr, world, "is_loss_confirmed", True)]
+        case "confirm_deletion":
+            return [partial(setattr, world, "is_deletion_confirmed", True)]
         case _ if world.configuration.vms:
             return None  # the model cannot turn VMs into existing hosts
         case _:
@@ -387,11 +405,17 @@ def _write_members(world: World) -> list[Work] | None:
 def _with_adoption_key(now: Configuration, action: SetKey | RemoveKey) -> Configuration:
     if action.key == ("adopt",):
         return now._replace(adopt=getattr(action, "value", ""))
-    return now._replace(replace=True) if action.key == ("adopted_certificates",) else now._replace(revoke=True)
+    if action.key == ("adopted_certificates",):
+        return now._replace(replace=True)
+    return now._replace(revoke=isinstance(action, SetKey))
 
 
 def _edit(world: World, action: fixes.Action) -> Work | None:
     now = world.configuration
+    if isinstance(action, RevertKeys) and _is_fragile(world) and not action.values and action.keys != (("members",),):
+        good = _before_fragile(now, action.keys)
+        if good != now:
+            return partial(_apply, world, now, good)
     is_of_adoption = key_path(getattr(action, "key", ())) in ADOPTION_KEYS
     edited = (
         _with_adoption_key(now, action)
@@ -399,6 +423,21 @@ def _edit(world: World, action: fixes.Action) -> Work | None:
         else _with_named_value(now, action) or _edited(now, world.previous, action)
     )
     return None if edited is None or not edited.members else partial(_apply, world, now, edited)
+
+
+def _is_fragile(world: World) -> bool:
+    """Return whether the configured release or settings crash on some host."""
+    is_broken = any(machine.breaks_fragile for machine in world.machines.values())
+    return is_broken and _before_fragile(world.configuration) != world.configuration
+
+
+def _before_fragile(now: Configuration, keys: tuple[Place, ...] = ()) -> Configuration:
+    """Return the configuration with these keys, or all, as they were before the change that crashes."""
+    if now.settings == "fragile" and (not keys or ("settings",) in keys):
+        now = now._replace(settings="plain")
+    if now.version in FRAGILE_RELEASES and (not keys or ("release",) in keys):
+        now = now._replace(version=RELEASES[FRAGILE_RELEASES.index(now.version)])
+    return now
 
 
 def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration | None:
@@ -412,6 +451,8 @@ def _with_named_value(now: Configuration, action: fixes.Action) -> Configuration
             return now.with_member((now.member(name) or Declared(name))._replace(key=key))
         case ["certificates", "authority", "generation"]:
             return now._replace(generation=int(named.value))
+        case ["machine", "protect_data"]:
+            return now._replace(protect_data=named.value == "true")
         case ["release", "version"]:
             return now._replace(version=named.value, downgrade=now.downgrade * named.value.startswith(now.downgrade))
     return None
@@ -450,6 +491,8 @@ def _reverted(now: Configuration, previous: Configuration, keys: tuple[Place, ..
         match key:
             case ["release"]:
                 now = now._replace(version=previous.version, downgrade=previous.downgrade)
+            case ["settings"]:
+                now = now._replace(settings=previous.settings)
             case ["image" | "machine", *_]:
                 now = now._replace(vms=previous.vms)
             case ["members"]:

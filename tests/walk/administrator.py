@@ -10,7 +10,7 @@ from tests.walk import client_hosts
 from tests.walk.actions import Work, repairs_of_hosts, work
 from tests.walk.commands import STATUS, UP, Line, Outcome, command
 from tests.walk.etcd import settle
-from tests.walk.laws import DESTROY, BrokenLawError, writes_in
+from tests.walk.laws import DESTROY, BrokenLawError
 from tests.walk.scripts import NOT_WRITABLE, token_of
 from tests.walk.states import state_of
 from tests.walk.world import World
@@ -21,7 +21,7 @@ LONGEST = 30  # commands
 def lead_out(world: World, first: Line) -> None:
     """Follows the advice from this command on until the cluster is healthy; BrokenLawError if it does not get there."""
     world.history.append("the administrator begins")
-    known, certain = writes_in(world), _certain_writes(world)
+    known, certain = world.writes, _certain_writes(world)
     _follow(world, first)
     if world.is_destroyed:
         return

@@ -28,6 +28,7 @@ from tests.walk.hosts import Run
 from tests.walk.laws import DESTROY
 from tests.walk.layout import check_once, check_output
 from tests.walk.recovery_folder import recovery_folder
+from tests.walk.stack import file_set
 from tests.walk.states import seen_states, state_of
 from tests.walk.vm_engine import UpOnVms
 from tests.walk.world import World
@@ -54,6 +55,7 @@ class Outcome:
 def command(world: World, *line: str, killed_after: int | None = None) -> Outcome:
     """Runs `pulumi up`, or a command of the product for the stack. It can be killed after a number of changes."""
     before, world.most_quorums = world.copy(), 0
+    world.hours += 1
     with recovery_folder(world, is_read_only=world.is_project_read_only and line == DESTROY):
         outcome = _outcome(Run(world, killed_after), line)
     if line[0] == "pulumi":
@@ -61,6 +63,8 @@ def command(world: World, *line: str, killed_after: int | None = None) -> Outcom
     ending = f"killed after {killed_after} changes" if outcome.code == KILLED else f"exit code {outcome.code}"
     error = f": {outcome.words}" if outcome.code and outcome.words else ""
     world.history.append(f"$ {' '.join(line)} -> {ending}{error}")
+    if line[:2] == UP:
+        _note_switches(before, world)
     laws.check(before, world, outcome)
     check_output(outcome.progress)
     if line[0] == "restore" and not before.is_restoring:
@@ -70,6 +74,13 @@ def command(world: World, *line: str, killed_after: int | None = None) -> Outcom
     write(world)
     seen_states.add(state_of(world))
     return outcome
+
+
+def _note_switches(before: World, after: World) -> None:
+    """Tell the truth about staging which file sets this run has activated, unless the run has finished with them."""
+    changed = [one.current for name, one in after.machines.items() if one.current != before.machines[name].current]
+    wanted = file_set(after.configuration, after.stack, after.stack.begun)
+    after.stack.staging.note_switches([one for one in changed if one], wanted)
 
 
 def _outcome(run: Run, line: Line) -> Outcome:

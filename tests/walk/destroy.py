@@ -9,7 +9,10 @@ from collections.abc import Iterator
 from functools import partial
 from unittest.mock import patch
 
-from etcd_cluster.stack.deletions import HOSTS_LOST
+from etcd_cluster.advice.actions import AGAIN, Pulumi
+from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.advice.fixes import fix_option
+from etcd_cluster.stack.deletions import DELETE_VOLUMES, HOSTS_LOST
 from etcd_cluster.version import VERSION
 from etcd_cluster.workflows.destroy.last_backup import WAIVER
 from tests.walk.engine import Task, operation, side_by_side
@@ -26,11 +29,15 @@ class Destroy:
         self.run, self.world, self.stack = run, run.world, run.world.stack
 
     def delete_all(self) -> None:
-        with patch.dict(os.environ, {HOSTS_LOST.variable: "c"} if self.world.is_loss_confirmed else {}):
+        confirmed = {HOSTS_LOST: self.world.is_loss_confirmed, DELETE_VOLUMES: self.world.is_deletion_confirmed}
+        with patch.dict(os.environ, {one.variable: "c" for one in confirmed if confirmed[one]}):
             self._delete_in_order()
 
     def _delete_in_order(self) -> None:
         self.world.is_destroy_wanted = True
+        if self.stack.has_protected_marker or any(vm.is_protected for vm in self.stack.vms.values()):
+            unprotect = Pulumi(arguments=("state", "unprotect", "--all"))  # Pulumi's own error names this command
+            raise RefusalError("a resource is protected.", fix_option(unprotect, AGAIN))
         self._delete_safeguards()
         self._delete_rollout()
         self._delete_members()

@@ -44,7 +44,7 @@ def _configured(*_: object) -> ClusterSpec:
     configuration = runs[-1].world.configuration
     clients = {"clients": configuration.clients, "check": configuration.check}
     clients["update_kubeadm_config"] = configuration.update_kubeadm_config
-    keys = {"vms": configuration.vms, "on_leave": configuration.on_leave}
+    keys = {"vms": configuration.vms, "on_leave": configuration.on_leave, "protect_data": configuration.protect_data}
     return _spec(Configuration(configuration.members, configuration.version, **keys, **clients))
 
 

@@ -33,7 +33,7 @@ from etcd_cluster.plan.adoption.takeover import refusals_before_installation
 from etcd_cluster.plan.ownership import refuse_unknown_owner
 from etcd_cluster.plan.planner import refuse_foreign
 from etcd_cluster.plan.preview.preview import preview
-from etcd_cluster.plan.rotation.phases import last_valid_phase, next_phase
+from etcd_cluster.plan.rotation.phases import last_valid_phase, next_phase, refuse_idle_revocation
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.review.review import Review
 from etcd_cluster.stack.client_directories import ClientFiles
@@ -41,8 +41,8 @@ from etcd_cluster.stack.clusters import find_cluster
 from etcd_cluster.stack.export import newest_desired, parse_desired
 from etcd_cluster.stack.previous_output import PREVIOUS
 from etcd_cluster.state.adoption.former_etcd import Adopted
-from etcd_cluster.state.authorities import Rotation
-from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.authorities import Rotation, RotationPhases
+from etcd_cluster.state.desired import Desired, FileSet
 from etcd_cluster.state.inventory import Inventory
 from etcd_cluster.state.member_notes import MemberNotes
 from etcd_cluster.state.observed import Observation
@@ -84,6 +84,7 @@ class Up:
         self.is_takeover = bool(self.configuration.adopt) and not self.stack.cluster_id
         self.stack.root_tools |= self.configuration.authentication is not None
         self.renewal = self._phase()
+        self._check_revocation()
         if self.is_takeover:
             self.stack.adopted = self._look_at_former_cluster()
         self.wanted = wanted(self.configuration, self.stack, self.renewal)
@@ -96,6 +97,10 @@ class Up:
         self.has_rolled_out = False
         self.owners: Observation | None = None  # shows whose hosts these are
         self.warning: Fix = ()  # the advice of the preview, if `status` cannot read the stack yet
+
+    @property
+    def _file_set(self) -> FileSet:
+        return file_set(self.configuration, self.stack, self.renewal)
 
     def _phase(self) -> Rotation:
         last = self.stack.completed
@@ -111,6 +116,13 @@ class Up:
         if isinstance(now, Refusal):
             raise now.error()
         return now
+
+    def _check_revocation(self) -> None:
+        applied = self.stack.applied
+        is_added = self.configuration.revoke and applied and not applied.revoke
+        phases = RotationPhases(completed=self.stack.completed, now=self.renewal)
+        if is_added and (refusal := refuse_idle_revocation(phases, self.configuration.generation)):
+            raise refusal.error()
 
     def _phase_of_adoption(self, last: Rotation) -> Rotation:
         configuration, taken = self.configuration, self.stack.adopted.members
@@ -191,6 +203,7 @@ class Up:
         self.check()
         self.stack.begun = self.renewal
         self.stack.has_authorities = True
+        self.stack.staging.begin(self._file_set)
         self._apply_members()
         self.stack.adoption_check = self._input_with_all_hosts() if self.wanted.get("adopt") else None
         self._bootstrap()
@@ -202,12 +215,21 @@ class Up:
     def _create_safeguards(self) -> None:
         """Create the resources whose commands `pulumi destroy` runs first."""
         configuration, stack = self.configuration, self.stack
+        if stack.applied and stack.applied.setup != configuration.setup:
+            self.run.change()  # the run can be killed after an installation that needs no step of the rollout
         stack.client_files = ClientFiles(cluster="", stacks=("s",), authorities=()).model_dump_json()
         stdin = self._input_with_all_hosts(recovery_page="the password")
         options = ("--required",) if configuration.before_destroy == "required" else ()
         stack.last_backup = (options, stdin) if configuration.backup else None
         stack.has_last_backup = bool(configuration.backup)
         stack.last_cluster_id, self.world.is_destroy_wanted = stack.cluster_id, False
+        stack.applied, stack.has_protected_marker = (
+            configuration,
+            bool(configuration.vms and configuration.protect_data),
+        )
+        output = json.loads(stack.rollout.stdout)
+        is_complete = not (output["waiting"] or output.get("left_out"))
+        stack.staging.finish(self._file_set, self.world.hours, is_complete=is_complete)
         stack.applied_rebuilds = {member.name: member.rebuild for member in self.configuration.members}
 
     def _input_with_all_hosts(self, **keys: str) -> str:
@@ -251,7 +273,8 @@ class Up:
             return False
         lines = [*(f"store /opt/etcd/{store}" for store in machine.installed), "user yes" if machine.has_user else ""]
         command = "".join(f" /opt/etcd/{store}" for store in resources.installed[0].directories)
-        return bool(Inventory.read("\n".join(lines)).missing(command, ""))
+        lines.append(f"digest {machine.setup}")
+        return bool(Inventory.read("\n".join(lines)).missing(command, f"SETUP_DIGEST={resources.installed[1]}"))
 
     def _member(self, member: Declared) -> Iterator[Task]:
         name = member.name
@@ -298,8 +321,8 @@ class Up:
 
     def _install(self, name: str) -> None:
         resources, machine = self.stack.members[name], self.world.machines[name]
-        made = file_set(self.configuration, self.stack, self.renewal)
-        inputs = made, self.configuration.backup
+        made = self._file_set
+        inputs = made, self.configuration.setup
         if resources.installed == inputs and not self._has_lost_files(name):
             return
         self.run.start_process()
@@ -314,6 +337,7 @@ class Up:
         self.run.change()
         machine.installed, machine.has_user = machine.installed | {*made.directories}, True
         machine.backups, resources.installed = self.configuration.backup, inputs
+        machine.setup, machine.installed_at = self.configuration.setup, self.world.count()
         settle(self.world)
 
     def _check_ownership(self, name: str) -> None:
@@ -345,6 +369,8 @@ class Up:
 
     def _rollout(self) -> None:
         known = {"known_cluster": json.loads(self.stack.bootstrap.stdout)["cluster_id"]} if self.stack.bootstrap else {}
+        if not known and not self.stack.rollout and self.stack.last_cluster_id:
+            known = {"known_cluster": self.stack.last_cluster_id}
         stamps = " ".join(self.stack.members[name].membership.stdout for name in self.configuration.names)
         stdin, last = json.dumps(self.wanted | self.phase | known | {"stamps": stamps}), self.stack.rollout
         if last is None or last.stdin != stdin or self._differs():

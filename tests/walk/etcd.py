@@ -10,7 +10,7 @@ from etcd_cluster.state.adoption.former_etcd import ADOPTED
 from etcd_cluster.state.desired import FileSet
 from tests.walk.connections import reconnect
 from tests.walk.stack import GIB, address
-from tests.walk.world import READ_ONLY, Cluster, Data, Entry, Machine, World
+from tests.walk.world import FRAGILE_RELEASES, READ_ONLY, Cluster, Data, Entry, Machine, World
 
 NO_USER = "etcd.service: Failed at step USER spawning /opt/etcd/current/settings/guard: No such process"
 NO_LOG = "etcd does not start: this member belongs to a cluster, but /opt/etcd/data/member/wal is empty."
@@ -18,6 +18,7 @@ FULL = "fatal: failed to create WAL: write /opt/etcd/data/member/wal/0.tmp: no s
 DAMAGED = "fatal: failed to read WAL, cannot be repaired: walpb: crc mismatch"
 EXITED = "etcd.service: Main process exited, code=exited, status=1/FAILURE"
 REFUSED = "fatal: failed to verify flags: a setting is not valid"
+BUG = "panic: runtime error: invalid memory address or nil pointer dereference"
 REMOVED = "fatal: server error: the member has been permanently removed from the cluster"
 
 
@@ -40,6 +41,10 @@ def names_in(members: str) -> frozenset[str]:
 
 def minor(file_set: FileSet) -> int:
     return int(file_set.release.split(".")[1])
+
+
+def is_fragile(file_set: FileSet) -> bool:
+    return file_set.settings.startswith("fragile") or file_set.release in FRAGILE_RELEASES
 
 
 def cluster_with(world: World, token: str, names: frozenset[str], version: int) -> Cluster:
@@ -86,6 +91,7 @@ def awaits_restore(world: World, name: str) -> bool:
 def _live(world: World, name: str, machine: Machine) -> None:
     machine.error = _crash(world, name, machine) or ("" if machine.running else _failed_start(world, name, machine))
     machine.last_error = machine.error
+    machine.file_sets = tuple(dict.fromkeys([machine.current, *machine.file_sets]))[:3]
     if machine.error:
         machine.running, machine.opened, machine.restarts = None, False, 1
     elif not machine.running:
@@ -116,6 +122,8 @@ def _crash(world: World, name: str, machine: Machine) -> str:
         return FULL
     if machine.data and machine.data.damaged:
         return DAMAGED
+    if machine.breaks_fragile and is_fragile(machine.running or machine.current):
+        return BUG
     return REMOVED if machine.data and not world.cluster_of(name) else ""
 
 

@@ -9,7 +9,7 @@ from random import Random
 
 from etcd_cluster.cli.shared.catalog import load_command
 from tests.walk.accounts import change_users
-from tests.walk.commands import UP, command
+from tests.walk.commands import STATUS, UP, command
 from tests.walk.connections import user_of
 from tests.walk.etcd import settle
 from tests.walk.laws import DESTROY
@@ -18,7 +18,7 @@ from tests.walk.stack import GIB, NAMES, Declared, Stack
 from tests.walk.typed import TYPED, random_line
 from tests.walk.users import CLIENT
 from tests.walk.vm_engine import refresh
-from tests.walk.world import LOGIN_FAULTS, READ_ONLY, READ_ONLY_ROOT, Machine, Shift, World
+from tests.walk.world import FRAGILE_RELEASES, LOGIN_FAULTS, READ_ONLY, READ_ONLY_ROOT, Machine, Shift, World
 
 Event = Callable[[World, Random], str | None]
 EVENTS: dict[Event, int] = {}
@@ -167,6 +167,34 @@ def an_edit_is_reverted(world: World, random: Random) -> None:
 
 
 @event(2)
+def backups_change(world: World, random: Random) -> None:
+    _change(
+        world, random, **random.choice([{"backup": not world.configuration.backup}, {"keep": random.randrange(1, 9)}])
+    )
+
+
+@event(2)
+def an_edit_is_interrupted_and_reverted(world: World, random: Random) -> None:
+    """No run follows the revert, so only `status` can tell what the hosts have."""
+    edit = random.choice([{"backup": not world.configuration.backup}, {"keep": 1}, {"settings": "plain"}])
+    _change(world, random, may_wait=1, **edit)
+    command(world, *UP, killed_after=random.randint(1, len(world.configuration.members) + 1))
+    _change(world, random, may_wait=1, **world.before_edit)
+    command(world, *STATUS)
+
+
+@event(2)
+def a_setting_is_tried_and_taken_back(world: World, random: Random) -> None:
+    """It runs for some time. Its revert may pause or be killed."""
+    previous = world.configuration.settings
+    _change(world, random, may_wait=1, settings=random.choice(["faster", "slower"]))
+    for line in (UP, *[STATUS] * random.randrange(4)):
+        command(world, *line)
+    pause_after = min(random.randrange(2), (len(world.configuration.members) - 1) // 2)
+    _change(world, random, may_wait=0, settings=previous, pause_after=pause_after)
+
+
+@event(2)
 def settings_change(world: World, random: Random) -> None:
     _change(world, random, settings=random.choice(["plain", "faster", "refused"]))
 
@@ -175,6 +203,46 @@ def settings_change(world: World, random: Random) -> None:
 def a_change_pauses(world: World, random: Random) -> None:
     if len(world.configuration.members) > 2:
         _change(world, random, pause_after=1, settings=random.choice(["faster", "slower"]))
+
+
+@event(3)
+def a_paused_change_meets_another_event(world: World, random: Random) -> None:
+    """Each of these events can give more members the configured files."""
+    if len(world.configuration.members) < 3:
+        return
+    keys = random.choice([{"settings": "faster"}, {"settings": "slower"}, {"version": _next_release(world, RELEASES)}])
+    _change(world, random, may_wait=0.3, pause_after=1, **keys)
+    others = [data_are_deleted, a_member_is_added, a_member_is_rebuilt, a_member_is_removed, the_cas_are_revoked]
+    if world.configuration.vms:
+        others += [the_image_changes, the_vms_are_resized] * 2
+    world.history += filter(None, [random.choice(others)(world, random)])
+
+
+def _next_release(world: World, releases: tuple[str, ...]) -> str:
+    """Return the one of `releases` with the next minor version, or the last one."""
+    return next((one for one in releases if one[:3] > world.configuration.version[:3]), releases[-1])
+
+
+@event(3)
+def a_change_stops_members_later(world: World, random: Random) -> str | None:
+    """Settings, a patch release or a minor upgrade pass the rollout. Later, most members crash with them."""
+    if world.configuration.settings == "fragile" or world.configuration.version in FRAGILE_RELEASES:
+        return None  # no advice could tell two such changes apart
+    patch = next(one for one in FRAGILE_RELEASES if one[:3] == world.configuration.version[:3])
+    edits = [{"settings": "fragile"}, {"version": patch}, {"version": _next_release(world, FRAGILE_RELEASES)}]
+    _change(world, random, may_wait=1, **random.choice(edits))
+    if command(world, *UP).code:
+        return None
+    names = world.configuration.names
+    names = sorted(random.sample(names, random.randint(len(names) // 2 + 1, len(names))))
+    for name in names:
+        world.machines[name].breaks_fragile = True
+    return f"etcd crashes with this change on {', '.join(names)}"
+
+
+@event(1)
+def revoke_former_is_added_alone(world: World, random: Random) -> None:
+    _change(world, random, revoke=True)
 
 
 @event(3)
@@ -712,6 +780,12 @@ def a_vm_is_deleted_with_its_volumes(world: World, random: Random) -> str:
     return f"the VM of {name} is deleted with its volumes"
 
 
+def the_protection_changes(world: World, random: Random) -> None:
+    """The next step may delete volumes, also before a run has recorded the edit."""
+    _change(world, random, may_wait=0.5, protect_data=not world.configuration.protect_data)
+    random.choice([a_member_is_removed, pulumi_destroy, pulumi_up])(world, random)
+
+
 def pulumi_refresh(world: World, _: Random) -> str:
     refresh(world)
     return "$ pulumi refresh"
@@ -733,7 +807,7 @@ def on_vms(weights: dict[Event, int]) -> dict[Event, int]:
         *ADOPTION_EVENTS,
     )
     own = {the_image_changes: 4, the_vms_are_resized: 5, a_vm_is_deleted_with_its_volumes: 4, pulumi_refresh: 2}
-    return weights | dict.fromkeys(impossible, 0) | own
+    return weights | dict.fromkeys(impossible, 0) | own | {the_protection_changes: 4}
 
 
 def _erase(machine: Machine) -> None:

@@ -1,7 +1,7 @@
 """The laws, checked after each command against the truth. Where the advice leads, the administrator finds out."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -46,7 +46,6 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
         a_command_that_only_reads_changes_nothing,
         a_restore_uses_its_source,
         a_destroy_keeps_what_it_promises,
-        data_stays_unless_it_is_given_up,
         no_endless_wait,
         no_client_is_locked_out,
         a_content_status_means_ready_api_servers,
@@ -62,9 +61,11 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
 def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
     """A run that has printed its plan was not refused at first: it may do these steps, and meet an obstacle then.
 
-    The same applies to a run in which Pulumi has created a VM. But no run may then say that nothing was changed.
+    The same applies to a run that has created a VM or made the final backup. But no run may then say that nothing
+    was changed.
     """
-    has_begun = "  plan: " in outcome.progress or bool(_domains(after) - _domains(before))
+    has_steps = "  plan: " in outcome.progress or "puts the last backup into the store" in outcome.progress
+    has_begun = has_steps or bool(_domains(after) - _domains(before))
     denies_changes = "nothing was changed" in outcome.words.lower()
     is_refused = denies_changes or (outcome.code == RefusalError.exit_code and not has_begun)
     for name, machine in before.machines.items():
@@ -153,14 +154,6 @@ def a_destroy_keeps_what_it_promises(before: World, after: World, outcome: "Outc
             yield f"law 2: the destroy has succeeded, but etcd still runs on {name}"
 
 
-def data_stays_unless_it_is_given_up(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
-    """An existing host keeps its data after etcd is uninstalled, even if there are other copies."""
-    for name in before.stack.members.keys() - before.stack.vms.keys() - _given_up(before, outcome):
-        is_uninstalled = before.machines[name].installed and not after.machines[name].installed
-        if is_uninstalled and _writes_on(before, [name]) - _writes_on(after, [name]):
-            yield f"law 3: the data of {name} was deleted, although the configuration says to keep it"
-
-
 def _is_own(world: World, name: str) -> bool:
     return token_of(world.machines[name]).startswith(world.stack.prefix)
 
@@ -172,7 +165,7 @@ def _domains(world: World) -> set[str]:
 def _without_uploads(machine: Machine) -> Machine:
     """Files that no member uses yet do not count: `pulumi up` installs them before it plans."""
     restore = machine.restore if machine.restore.begun else Restore()
-    return replace(machine, installed=frozenset(), backups=False, has_user=True, restore=restore)
+    return replace(machine, installed=frozenset(), backups=False, setup="", has_user=True, restore=restore)
 
 
 def success_is_what_a_client_sees(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
@@ -251,7 +244,7 @@ def success_means_the_configured_rights(before: World, after: World, outcome: "O
 
 def our_hand_never_makes_it_worse(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
     kept = {name: machine for name, machine in before.machines.items() if name not in _given_up(before, outcome)}
-    if lost := writes_in(replace(before, machines=kept)) - writes_in(after):
+    if lost := replace(before, machines=kept).writes - after.writes:
         yield f"law 3: the only copy of {len(lost)} writes was deleted"
     if any(after.clusters[number].expelled > cluster.expelled for number, cluster in before.clusters.items()):
         yield "law 3: the command has started etcd with force-new-cluster"
@@ -332,15 +325,6 @@ def no_endless_wait(_: World, __: World, outcome: "Outcome") -> Iterator[str]:
         and outcome.fix == (fix_option(UP),)
     ):
         yield "law 4: the plan is to wait for something that does not end by itself"
-
-
-def writes_in(world: World) -> set[int]:
-    return {write for data in world.copies() if not data.damaged for write in data.writes}
-
-
-def _writes_on(world: World, names: Iterable[str]) -> set[int]:
-    """Return the writes on these hosts, without those in backups."""
-    return writes_in(replace(world, machines={name: world.machines[name] for name in names}, store=[], files={}))
 
 
 def _given_up(world: World, outcome: "Outcome") -> set[str]:

@@ -38,6 +38,8 @@ def observed(world: World, name: str, stores: list[str]) -> str:
         "installed": "" if machine.installed else "no",
         "missing": "\n".join([*missing, *([MISSING_USER] if stores and not machine.has_user else [])]),
         "current": _links(machine.current),
+        "settings": machine.current.settings if machine.current else "",
+        "file_sets": "\n".join(f"0 {one.release} {one.settings}" for one in machine.file_sets if machine.restarts),
         "last_good": _links(machine.last_good),
         "running": machine.running.id if machine.running else "",
         "restart": machine.running.restart if machine.running else "",

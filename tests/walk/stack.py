@@ -8,12 +8,16 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Any, NamedTuple
 
+from etcd_cluster.config.parse import parse
+from etcd_cluster.config.values import configured_values
+from etcd_cluster.environments.edits import configuration_record
 from etcd_cluster.state.adoption.former_etcd import Adopted
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.client_hosts.texts import authority_digests
 from etcd_cluster.state.desired import WITH_FORMER, FileSet
-from etcd_cluster.state.recorded import COMMAND, LAST_BACKUP, LOCAL_COMMAND, REMOVAL, VACATE
+from etcd_cluster.state.recorded import COMMAND, HYPERVISOR, LAST_BACKUP, LOCAL_COMMAND, REMOVAL, VACATE
 from etcd_cluster.version import VERSION
+from tests.walk.staging import Staging
 from tests.walk.users import CLIENT, CLIENT_PREFIX
 from tests.walk.vm_state import Hardware, RecordedVm, exported_vms, written_vms
 
@@ -42,12 +46,14 @@ class Configuration(NamedTuple):
     members: tuple[Declared, ...]
     version: str = "3.6.16"
     downgrade: str = ""
-    settings: str = "plain"  # etcd does not start with "refused"
+    settings: str = "plain"  # etcd does not start with "refused", and with "fragile" only on some hosts
     quota: int = 2  # GiB
     pause_after: int = 0
     generation: int = 1
     revoke: bool = False
     backup: bool = True
+    keep: int = 10  # `backup.keep.last`
+    protect_data: bool = False
     before_destroy: str = "optional"
     on_leave: str = "keep_data"
     adopt: str = ""
@@ -70,6 +76,11 @@ class Configuration(NamedTuple):
     @property
     def names(self) -> list[str]:
         return [member.name for member in self.members]
+
+    @property
+    def setup(self) -> str:
+        """The digest of the backups, timers and time servers."""
+        return f"backups-{self.keep}" if self.backup else "no-backups"
 
     @property
     def domains(self) -> list[str]:
@@ -127,6 +138,9 @@ class Stack:
     adoption_check: str | None = None  # the input of `check-logins`
     last_cluster_id: str = ""  # in the outputs of the last finished run, which outlive the resources
     applied_rebuilds: dict[str, int] = field(default_factory=dict)  # in the same outputs
+    applied: Configuration | None = None  # also in these outputs
+    staging: Staging = field(default_factory=Staging)
+    has_protected_marker: bool = False  # the resource that a destroy deletes first
     has_authorities: bool = True
     lost_authorities: int = 0  # how often a destroy has deleted them
 
@@ -164,6 +178,10 @@ class Stack:
     @property
     def last_run(self) -> dict[str, Any]:
         outputs = {"etcd_cluster_version": VERSION, "has_last_backup": self.has_last_backup}
+        if self.applied:
+            outputs["setup_digest"] = self.applied.setup
+        if self.applied and self.applied.protect_data:
+            outputs["applied_configuration"] = _record_of(self.applied)
         return {"cluster_id": self.last_cluster_id, **outputs} if self.last_cluster_id else {}
 
     def _other_resources(self) -> Iterator[dict[str, Any]]:
@@ -173,6 +191,8 @@ class Stack:
         yield _resource("etcd:pki:Authority", "c-peer-ca")
         if self.has_authorities:
             yield _resource("tls:index/privateKey:PrivateKey", "c-peer-ca-key")
+        if self.vms:
+            yield _resource(HYPERVISOR, "c-h")
         if self.last_backup:
             yield _resource(LOCAL_COMMAND, f"c{LAST_BACKUP}")
         if self.client_files:
@@ -181,6 +201,11 @@ class Stack:
             yield _resource("etcd:hosts:Existing", f"c-{name}")
             inputs = {"stdin": self.members[name].own}
             yield _resource(LOCAL_COMMAND, f"c-{name}{VACATE}", "etcd:hosts:Existing$", inputs=inputs)
+
+
+@cache
+def _record_of(configuration: Configuration) -> str:
+    return configuration_record(configured_values(parse(written(configuration))))
 
 
 def _resource(kind: str, name: str, parent: str = "", **fields: object) -> dict[str, Any]:
@@ -206,7 +231,7 @@ def file_set(configuration: Configuration, stack: Stack, renewal: Rotation) -> F
     trust = renewal.trust("peer")
     adopted = stack.adopted.authorities["peer"] if stack.adopted and renewal.trusts_adopted("peer") else ()
     trusted = "+".join([*adopted, *(f"{stack.authority}g{generation}" for generation in trust.trusted)])
-    trusted += "-revoked" * bool(renewal.revoked and renewal.phase != "done" and configuration.clients)
+    trusted += "-revoked" * bool(renewal.revoked and renewal.phase != "done")
     settings = f"{configuration.settings}-{configuration.quota}"
     leaves = "-root" * stack.root_tools + f"-leaf{configuration.renewals}" * bool(configuration.renewals)
     leaves += "".join(f"-in.{domain}" for domain in configuration.domains)
@@ -248,6 +273,7 @@ def wanted(configuration: Configuration, stack: Stack, renewal: Rotation) -> dic
         **({"adopt": configuration.adopt or stack.adopted.cluster_id} if renewal.serves_adopted else {}),
         **_accounts(configuration, stack),
         **_client_hosts(configuration, stack, renewal),
+        **({"revokes_clients": True} if renewal.revoked else {}),
         "client_networks": list(configuration.networks),
         "downgrade": configuration.downgrade,
         "pause_after": configuration.pause_after,
@@ -329,5 +355,6 @@ def written(configuration: Configuration) -> dict[str, object]:
         for member in configuration.members
     }
     keys = {"name": "c", "release": {"version": configuration.version, **download}, "members": members}
-    keys |= written_vms(configuration.names) if configuration.vms else {}
+    if configuration.vms:
+        keys |= written_vms(configuration.names) | {"machine": {"protect_data": configuration.protect_data}}
     return keys | {"allow": ["even_size"], "on_leave": configuration.on_leave, "clients": _clients(configuration)}

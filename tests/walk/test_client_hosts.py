@@ -210,6 +210,10 @@ def test_an_api_server_of_another_etcd_is_switched_only_to_the_cluster_that_is_n
     configure(world, switch_to=re.search(r"switch_to (\w+)", command(world, "status").words.replace("\n", " "))[1])
     up(world)
     assert working(world) == ["cp1"]
+    assert "clients.apiserver.switch_to is still set" in command(world, "status").words
+    configure(world, switch_to="")
+    up(world)
+    assert "switch_to" not in command(world, "status").words
 
 
 def test_the_clients_of_a_lost_stack_do_not_get_its_new_empty_cluster() -> None:

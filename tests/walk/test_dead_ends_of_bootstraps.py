@@ -5,6 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from tests.walk.commands import UP, command
+from tests.walk.etcd import write
 from tests.walk.histories import (
     add_m4,
     assert_leads_out,
@@ -19,7 +20,9 @@ from tests.walk.histories import (
     remove_m1,
 )
 from tests.walk.stack import NAMES, Configuration, Declared
-from tests.walk.world import World
+from tests.walk.vm_engine import new_world
+from tests.walk.vm_state import Hardware
+from tests.walk.world import Machine, World
 
 
 def new_stack() -> World:
@@ -110,4 +113,12 @@ def test_the_disk_of_a_member_that_is_not_recorded_is_mounted_before_a_restore()
     world = half_recorded_cluster()
     lose_host(world, "m3")
     boot_with_disk(world, "m2", "detached")
+    assert_leads_out(world)
+
+
+def test_a_vm_that_is_deleted_during_the_bootstrap_is_not_taken_for_a_change_of_the_members() -> None:
+    world = new_world(Configuration(tuple(map(Declared, ("m1", "m2", "m3"))), vms=Hardware()))
+    world = killed_when(lambda later: len(later.serving) == 3, world)
+    write(world)
+    world.machines["m1"] = Machine(power="lost")
     assert_leads_out(world)

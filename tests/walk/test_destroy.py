@@ -11,7 +11,7 @@ from tests.walk.commands import KILLED, STATUS, UP, command
 from tests.walk.etcd import settle
 from tests.walk.histories import assert_leads_out, cluster, configure, damage_data, delete_data, killed_when
 from tests.walk.hosts import Connections
-from tests.walk.laws import DESTROY, writes_in
+from tests.walk.laws import DESTROY
 from tests.walk.stack import Declared
 from tests.walk.vm_state import Hardware
 from tests.walk.world import Machine, World
@@ -35,7 +35,7 @@ def test_a_destroy_that_is_interrupted_anywhere_can_be_finished_and_keeps_the_da
         assert_leads_out(world)
         lead_out(world, DESTROY)
         assert world.is_destroyed
-        assert writes_in(whole) <= writes_in(world)
+        assert whole.writes <= world.writes
     assert changes > 15
 
 

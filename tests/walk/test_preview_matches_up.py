@@ -57,6 +57,11 @@ def lose_client(world: World) -> None:
     world.nodes["db1"].power = "silent"
 
 
+def pause_a_change(world: World) -> None:
+    configure(world, pause_after=1, settings="faster")
+    assert command(world, *UP).code == 0
+
+
 def resize(world: World) -> None:
     configure(world, vms=world.configuration.vms._replace(memory=2))
 
@@ -79,6 +84,8 @@ CASES: dict[str, tuple[dict, History | None, History]] = {
     "removing_from_a_weak_cluster": ({}, histories.damage_data, histories.remove_m1),
     "joining_a_weak_cluster": ({}, histories.damage_data, histories.add_m4),
     "joining_with_another_minor": (VMS, histories.add_m4, edit(version="3.7.3")),
+    "refuse_joins_in_pause": ({}, pause_a_change, histories.add_m4),
+    "refuse_machines_in_pause": (VMS, edit(pause_after=1), resize),
     "_refuse_loss": ({}, None, edit(members=(Declared("m4"),))),
     "stopping_needed_member": (VMS, stop("m3"), resize),
     "leaving_a_weak_cluster": (VMS, histories.damage_data, histories.rebuild_m1),
@@ -91,14 +98,15 @@ WITHOUT_CASE = {
         "mixed_up_hosts moved_members renamed_members"
     ),
     "the program raises it while it declares the CAs, in the preview and in `up`": (
-        "_refuse_generation _refuse_return_to_revoked"
+        "_refuse_generation _refuse_return_to_revoked refuse_idle_revocation"
     ),
     "it needs a fact that the model lacks or that takes a long history; `preview` returns it like those above": (
         "refuse_taken_port unless_disk_blocks _refusal refuse_small_quota refuse_gateway refuse_unread other_cluster "
         "two_clusters other_bootstrap data_from_before_restore refuse_replacing_only_voter refuse_lock_out "
         "refuse_running_copies refuse_missing_password refuse_password_change bootstrap_interrupted "
         "data_lost_during_bootstrap members_changed_during_bootstrap release_changed_during_bootstrap foreign_etcd "
-        "foreign_data _refuse_blind_bootstrap refuse_expelled refuse_forced_cluster refuse_previous_user"
+        "foreign_data _refuse_blind_bootstrap refuse_expelled refuse_forced_cluster refuse_previous_user "
+        "refuse_full_disks"
     ),
     "the preview only warns, because a host is unreachable or lacks files, or it is an error of another command": (
         "nothing_to_plan_from unreachable_before_bootstrap unreachable_host unreachable_newcomer refuse_missing_files "
@@ -170,6 +178,7 @@ def test_up_without_a_preview_refuses_in_time_and_the_edit_can_be_undone(kind: s
     applied = world.configuration
     if fault:
         fault(world)
+    applied = world.previous or applied
     change(world)
     settle(world)
     previewed, before = command(world, *UP), world.copy()
@@ -188,7 +197,7 @@ def test_up_without_a_preview_refuses_in_time_and_the_edit_can_be_undone(kind: s
 def test_the_law_fails_if_up_does_not_ask(monkeypatch: pytest.MonkeyPatch) -> None:
     world = cluster(version="3.5.35")
     configure(world, version="3.7.3")
-    monkeypatch.setattr(probe, "early_refusal", lambda *_: None)
+    monkeypatch.setattr(probe, "early_refusal", lambda *_, **__: None)
     with pytest.raises(BrokenLawError, match="law 5: 'up --skip-preview' changes resources"):
         command(world, *UP)
 

@@ -9,6 +9,7 @@ import pytest
 from tests.walk import events
 from tests.walk.events import Event
 from tests.walk.stack import CLIENT_HOSTS
+from tests.walk.vm_state import Hardware
 from tests.walk.walk import walk
 from tests.walk.world import World
 
@@ -21,6 +22,7 @@ class Case(NamedTuple):
     taken_out: dict[str, object]
     finding: str
     clients: tuple[str, ...] = ()
+    vms: Hardware | None = None
 
 
 def typed_after(first: Event, name: str, world: World, random: Random) -> None:
@@ -195,13 +197,50 @@ CASES = {
         "law 3: the client on db1",
         CLIENT_HOSTS,
     ),
+    "a member that joins ends a pause": Case(
+        events.a_paused_change_meets_another_event,
+        5,
+        {f"plan.{module}.refuse_joins_in_pause": lambda *_: None for module in ("rollout.pausing", "preview.blocked")},
+        "promise: pause_after",
+    ),
+    "all VMs are replaced despite pause_after": Case(
+        events.a_paused_change_meets_another_event,
+        0,
+        {"plan.preview.blocked.refuse_machines_in_pause": lambda *_: None},
+        "promise: pause_after",
+        vms=Hardware(),
+    ),
+    "revoke_former is accepted without a new generation": Case(
+        events.revoke_former_is_added_alone,
+        0,
+        {"plan.rotation.phases.Refusal": lambda **_: None},
+        "promise: revoke_former",
+    ),
+    "hosts are compared only with each other": Case(
+        events.an_edit_is_interrupted_and_reverted,
+        0,
+        {"plan.findings.missed_changes._is_unfinished": lambda *_: False},
+        "promise: status has succeeded",
+    ),
+    "only a finished run takes a value back": Case(
+        events.a_setting_is_tried_and_taken_back,
+        0,
+        {"environments.gate.with_returns": lambda history, _: history},
+        "promise: production would get",
+    ),
+    "an exception for the release's URL lets every version pass": Case(
+        events.the_release_changes,
+        0,
+        {"environments.gate.is_gated": lambda key, _: key != "release"},
+        "promise: production would get release",
+    ),
 }
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_the_walk_passes_with_the_repair_and_fails_without_it(case: Case, monkeypatch: pytest.MonkeyPatch) -> None:
-    walk(case.seed, set(), {case.event: 1}, clients=case.clients)
+    walk(case.seed, set(), {case.event: 1}, clients=case.clients, vms=case.vms)
     for name, stand_in in case.taken_out.items():
         monkeypatch.setattr(f"etcd_cluster.{name}", stand_in)
     with pytest.raises(AssertionError, match=f"^seed {case.seed}: {case.finding}.*\\n(.*\\n)*history:"):
-        walk(case.seed, set(), {case.event: 1}, clients=case.clients)
+        walk(case.seed, set(), {case.event: 1}, clients=case.clients, vms=case.vms)

@@ -3,8 +3,8 @@
 A VM waits for the `guard` of the VM before it, and for nothing else. So the preflight, `install` and `join` on a VM
 that boots come after the replacement of the next VM, unless the guard waits for them.
 
-The host of a VM that does not exist is "lost". It keeps what its volumes have. No volume is protected, and a new root
-volume has the data volume mounted before `install`.
+The host of a VM that does not exist is "lost". It keeps what its volumes have. A new root volume has the
+data volume mounted before `install`.
 """
 
 import asyncio
@@ -19,6 +19,7 @@ from etcd_cluster.advice.errors import NotHealthyError, OperationError, RefusalE
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.components.bridge import probe
+from etcd_cluster.components.hosts.libvirt.protected_volumes import refuse_deletion
 from etcd_cluster.observe.wait import wait_until
 from etcd_cluster.review.review import Review
 from etcd_cluster.state.desired import Desired
@@ -48,6 +49,13 @@ def refresh(world: World) -> None:
             vm.root = None
 
 
+def unprotect(world: World, name: str) -> None:
+    """`pulumi state unprotect`, for the data volume of a member or with --all."""
+    world.stack.has_protected_marker &= name != "--all"
+    for vm in world.stack.vms.values() if name == "--all" else [world.stack.vms[name]]:
+        vm.is_protected, vm.is_unprotected_by_hand = False, True
+
+
 class UpOnVms(Up):
     """One run for a cluster whose members are all on VMs."""
 
@@ -68,6 +76,14 @@ class UpOnVms(Up):
     @property
     def changes_resources(self) -> bool:
         return super().changes_resources or any(map(self._gets_domain, self.configuration.members))
+
+    def _check_departures(self) -> None:
+        deleted = {name: name for name in self.stack.vms if name not in self.configuration.names}
+        protected = [name for name in deleted if self.stack.vms[name].is_protected]
+        was_off = self.stack.applied is not None and not self.stack.applied.protect_data
+        if refusal := refuse_deletion(deleted, protected, is_newly_set=self.configuration.protect_data and was_off):
+            raise refusal.error()
+        super()._check_departures()
 
     def _root(self, member: Declared) -> tuple[int, int]:
         return self.configuration.vms.image, member.rebuild
@@ -106,6 +122,7 @@ class UpOnVms(Up):
         """Before a replacement, Pulumi deletes the resources whose triggers have an output of the replaced one."""
         name = member.name
         vm = self.stack.vms.setdefault(name, RecordedVm())
+        vm.is_protected, vm.is_unprotected_by_hand = self.configuration.protect_data, False
         gets_root = vm.root and vm.root != self._root(member)
         if gets_root and name in self.stack.members:
             yield partial(self._leave, name)

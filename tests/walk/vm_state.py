@@ -22,13 +22,15 @@ class RecordedVm:
     prepared: str = ""  # the domain in the triggers of `shutdown`, the preflight and `install`
     guarded: str = ""  # the domain in the output of `guard`
     joined: str = ""  # the domain in the output of the membership
+    is_protected: bool = False  # its data volume
+    is_unprotected_by_hand: bool = False
     joined_root: tuple[int, int] | None = None  # the trigger of the membership
 
     @property
     def state(self) -> tuple[object, ...]:
         """The same without IDs, which only count up."""
         current = (one == self.domain for one in ("", self.prepared, self.guarded, self.joined))
-        return self.root, self.memory, self.joined_root, *current
+        return self.root, self.memory, self.joined_root, self.is_protected, *current
 
 
 def exported_vms(vms: dict[str, RecordedVm]) -> list[dict[str, str]]:

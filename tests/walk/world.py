@@ -15,6 +15,7 @@ from tests.walk.users import CLIENT, CLIENT_PREFIX, Users
 
 WIDTH = 220  # of a line of the history
 LOGIN_FAULTS = ("rejects the key", "rejects sudo", "closes connections", "is slow")
+FRAGILE_RELEASES = ("3.5.34", "3.6.15", "3.7.2")
 READ_ONLY = "has a read-only disk"  # etcd crashes
 READ_ONLY_ROOT = "has a read-only root disk"  # the data is on another one, so only scripts fail
 
@@ -74,6 +75,8 @@ class Machine:
     wrong_owner: bool = False
     installed: frozenset[str] = frozenset()  # releases, settings and credentials
     backups: bool = False  # it has the programs for backups
+    setup: str = ""  # the digest of its last `install`
+    installed_at: int = field(default=0, compare=False)
     data: Data | None = None
     is_unlinked: bool = False  # the data were deleted on disk, and only the process still has them
     archived: tuple[Data, ...] = ()
@@ -84,6 +87,8 @@ class Machine:
     closed: bool = False  # the firewall keeps clients out
     current: FileSet | None = None
     last_good: FileSet | None = None
+    file_sets: tuple[FileSet, ...] = field(default=(), compare=False)  # the last three, the newest first
+    breaks_fragile: bool = False  # etcd crashes here with the "fragile" settings and with FRAGILE_RELEASES
     enabled: bool = False  # etcd starts at boot
     started: bool = False  # systemd keeps etcd running
     running: FileSet | None = None
@@ -251,12 +256,14 @@ class World:
     is_project_read_only: bool = False  # a destroy cannot write .recovery/
     is_last_backup_waived: bool = False
     is_loss_confirmed: bool = False  # a destroy skips the hosts that deny SSH access
+    is_deletion_confirmed: bool = False  # a destroy deletes the data volumes without reading the configuration
     is_destroy_wanted: bool = False  # the administrator has started one, and no `pulumi up` has succeeded since
     is_destroyed: bool = False  # `pulumi destroy` has succeeded, which ends a walk
     restore_source: str = ""  # the --from of the last restore that has begun
     before_edit: dict[str, object] = field(default_factory=dict)  # the previous values of the last edit's keys
     previous: Configuration | None = None  # of the last run that succeeded, or else of the bootstrap or the takeover
     in_use: int = 0  # the cluster to which a client has written last
+    hours: int = 0  # each command takes one
     counted: int = 0
     history: list[str] = field(default_factory=list)
 
@@ -315,6 +322,11 @@ class World:
     @property
     def is_restoring(self) -> bool:
         return any(machine.restore.begun for machine in self.machines.values())
+
+    @property
+    def writes(self) -> set[int]:
+        """All writes that exist anywhere in data that is not damaged."""
+        return {write for data in self.copies() if not data.damaged for write in data.writes}
 
     def copies(self) -> Iterator[Data]:
         """All data that exist anywhere."""

@@ -8,12 +8,16 @@ import pulumi_tls as tls
 
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.hosts.libvirt import keys, seed, volumes
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.machine import Machine
 from etcd_cluster.components.hosts.permanent_keys import permanent_key
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.hosts import LibvirtMember
+from etcd_cluster.stack.run_notes import write_run_note
+from etcd_cluster.stack.vms import same_users_topic
+from etcd_cluster.state.recorded import SHUTDOWN
 
 
 class VirtualMachines:
@@ -44,6 +48,7 @@ class VirtualMachines:
         }
         self._hypervisors = {name: self._create_hypervisor(name) for name in spec.used_hypervisors}
         self._machines: dict[str, list[Machine]] = {name: [] for name in self._hypervisors}
+        self._note_same_users()
 
     @property
     def common_key(self) -> tls.PrivateKey:
@@ -82,6 +87,15 @@ class VirtualMachines:
         machines = chain.from_iterable(self._machines.values())
         previous_seeds = pulumi.Output.all(*(machine.previous_seed for machine in machines))
         return previous_seeds.apply(seed.warn_of_refresh)
+
+    def _note_same_users(self) -> None:
+        """Tell the commands of this run if no VM has another SSH user than the configured one."""
+        inputs = [
+            self._memory.recorded_input(f"-{name}{SHUTDOWN}") for name in self._spec.vm_members
+        ]
+        users = {member.host["user"] for one in inputs for member in one.members}
+        if users <= {self._spec.machine.user}:
+            write_run_note(same_users_topic(own_name(), self._spec.name))
 
     def _create_hypervisor(self, name: str) -> Hypervisor:
         return Hypervisor(

@@ -5,16 +5,17 @@ its VM is deleted by then.
 """
 
 import asyncio
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 
-from etcd_cluster.advice.actions import UP, Pulumi, RevertKeys
+from etcd_cluster.advice.actions import UNPROTECT, UP, Pulumi, RevertKeys
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.advice.fixes import fix_option
-from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.engine import messages, stack_state
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm, recorded_prefix
+from etcd_cluster.components.stack.applied import plain_changes
 from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.stack import export
 from etcd_cluster.stack.vms import data_volumes
 
@@ -28,21 +29,39 @@ async def refuse_protected_volumes(spec: ClusterSpec, memory: Memory) -> None:
         # Volumes of other clusters in this stack can have a similar resource name.
         if volume.outputs.get("name") == f"{prefix}-{name}-data" and _is_deleted(name, spec, memory)
     }
-    if urns := await _protected_urns(deleted):
-        names = ", ".join(sorted(deleted[urn] for urn in urns))
-        unprotect = (Pulumi(arguments=("state", "unprotect", urn)) for urn in urns)
-        fix = (
+    if not deleted:
+        return
+    was_off = plain_changes(spec, memory).previous_text(*UNPROTECT.key) == UNPROTECT.value
+    is_new = spec.machine.protect_data and was_off
+    if refusal := refuse_deletion(deleted, await _protected_urns(deleted), is_newly_set=is_new):
+        raise messages.RefusedRunError(refusal)
+
+
+def refuse_deletion(
+    deleted: Mapping[str, str], protected: Collection[str], *, is_newly_set: bool
+) -> Refusal | None:
+    """Return a refusal if one of the `deleted` volumes (members, by URN) is or will be protected.
+
+    `is_newly_set` means that `machine.protect_data` is true again, which Pulumi has not recorded.
+    Otherwise, a volume that is not in `protected` has lost that by the user's own command.
+    """
+    kept = deleted.keys() if is_newly_set else protected
+    if not kept:
+        return None
+    unprotect = [Pulumi(arguments=("state", "unprotect", urn)) for urn in protected]
+    consent = [*unprotect, UNPROTECT] if is_newly_set else unprotect
+    names = ", ".join(sorted(deleted[urn] for urn in kept))
+    return Refusal(
+        problem=f"this run would delete the protected data volume of {names}",
+        fix=(
             fix_option(RevertKeys(), UP),
-            fix_option(*unprotect, UP, when="you want to delete that data"),
-        )
-        problem = f"this run would delete the protected data volume of {names}"
-        raise messages.RefusedRunError(problem_with_fix(problem, fix))
+            fix_option(*consent, UP, when="you want to delete that data"),
+        ),
+    )
 
 
 async def _protected_urns(urns: Collection[str]) -> list[str]:
     """Return those of `urns` that are protected. The engine does not tell, but an export does."""
-    if not urns:
-        return []
     stack = stack_state.own_name()
     try:
         exported = await asyncio.to_thread(export.read_resources, stack, secrets=False)

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # variables of release.sh
 # RESTIC UPLOAD SHA256 FILES: where restic goes, its upload or nothing, the checksum of its file,
 # and the bundle of the files that are not secret. SCRIPTS is the bundle of the scripts and units.
+# KNOWN_STORE is set if an earlier run has finished with this store.
 # On standard input the URL of restic, then the bundle of the secret files in base64, each on one
 # line. Runs after release.sh, with its functions. Safe to run again.
 source "$LIBRARY/labels.sh"
@@ -60,11 +61,12 @@ same_store() {
   done
 }
 
-# Whether a member gets a new host, on which no former store can be known. In a new cluster, the
-# first host tries the store.
+# Whether a member gets a new host, on which no former store can be known. The first host must be
+# able to use a new store.
 is_new_host() {
-  [ ! -e /opt/etcd/current ] &&
-    { [ -d /opt/etcd/data/member ] || ! grep -q '^TURN=0$' "$STAGING/settings"; }
+  [ ! -e /opt/etcd/current ] && {
+    [ -n "${KNOWN_STORE:-}" ] || [ -d /opt/etcd/data/member ] || ! grep -q '^TURN=0$' "$STAGING/settings"
+  }
 }
 
 can_list() { ETCD_ROOT=$STAGING "$STAGING/bin/list" </dev/null >/dev/null 2>&1; }
@@ -100,7 +102,8 @@ Write that path into backup.store"
 check_store() {
   local is_new=""
   [ -e /opt/etcd/current ] || is_new=yes
-  IS_NEW_HOST=$is_new ETCD_ROOT=$STAGING "$STAGING/bin/check" </dev/null >/dev/null && return
+  IS_NEW_HOST=$is_new KNOWN_STORE=${KNOWN_STORE:-} ETCD_ROOT=$STAGING \
+    "$STAGING/bin/check" </dev/null >/dev/null && return
   same_store || is_new_host ||
     fail "the backup store of the configuration cannot be used, so the backups of this host were \
 not changed. Correct 'backup' in the configuration, or remove it until the store works, \

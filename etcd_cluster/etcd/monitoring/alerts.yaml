@@ -140,8 +140,11 @@ groups:
             client.
           runbook: etcd-cluster help alerts#etcdrequestsfail
       - alert: EtcdBackupLate
+        # A host that knows no backup reports since when it should. A new host must not hide the others.
         expr: >-
-          time() - max by (cluster) (etcdcluster_backup_timestamp_seconds) > 2 * max by (cluster)
+          time() - (max by (cluster) (etcdcluster_backup_timestamp_seconds unless
+          etcdcluster_backup_timestamp_seconds == etcdcluster_backup_configured_timestamp_seconds)
+          or min by (cluster) (etcdcluster_backup_timestamp_seconds)) > 2 * max by (cluster)
           (etcdcluster_backup_interval_seconds)
         for: 10m
         labels:

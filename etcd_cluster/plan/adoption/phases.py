@@ -44,7 +44,7 @@ def next_adoption_phase(
     if goes_back:
         return phase("trust")
     if last.phase == "sign":
-        return Rotation(generation=last.generation)
+        return Rotation(generation=last.generation, revoked=revoked and not last.revoked)
     if revoked or (last.has_passed_check and not new_clients):
         return phase("sign", revoked=revoked)
     return phase("check", attempt=last.attempt + 1)

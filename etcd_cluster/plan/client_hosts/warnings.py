@@ -2,9 +2,11 @@
 
 from collections.abc import Container, Iterator
 
-from etcd_cluster.advice.actions import UP
+from etcd_cluster.advice.actions import UP, RemoveKey
 from etcd_cluster.advice.fixes import fix_option
+from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.copies import copy_with
+from etcd_cluster.config.namespace import key_path
 from etcd_cluster.plan.client_hosts.kubeadm_config import config_problems
 from etcd_cluster.plan.client_hosts.problems import ClientProblem, manifest_copies, not_working
 from etcd_cluster.plan.client_hosts.updates import (
@@ -15,6 +17,7 @@ from etcd_cluster.plan.client_hosts.updates import (
     why_not_working,
 )
 from etcd_cluster.plan.questions import restoring_members
+from etcd_cluster.state.client_hosts.hosts import client_host_name, uses_this_cluster
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation
 
@@ -55,3 +58,19 @@ def _failing_clients(
         problem = not_working(target, reason, desired)
         renew = fix_option(UP, note="It renews the certificate.")
         yield copy_with(problem, fix=(renew,)) if host.has_expired else problem
+
+
+def switch_reminders(observation: Observation, desired: Desired) -> Iterator[str]:
+    """Yield a warning for each client that still has `switch_to` after all its hosts switched."""
+    switched = {
+        host.name for host in observation.known_client_hosts if uses_this_cluster(host, desired)
+    }
+    for client in desired.declared:
+        names = {client_host_name(client.name, host.name) for host in client.hosts}
+        if client.switch_to and names <= switched:
+            key = ("clients", client.name, "switch_to")
+            problem = (
+                f"{key_path(key)} is still set, so the next run would move a host back "
+                "that you point at another etcd"
+            )
+            yield problem_with_fix(problem, [fix_option(RemoveKey(key=key), UP)])

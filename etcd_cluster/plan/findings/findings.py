@@ -11,7 +11,7 @@ from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.plan.accounts.gateway import gateway_findings
 from etcd_cluster.plan.adoption.accounts import password_warnings
 from etcd_cluster.plan.adoption.kubeadm import reset_warnings
-from etcd_cluster.plan.client_hosts.warnings import client_warnings
+from etcd_cluster.plan.client_hosts.warnings import client_warnings, switch_reminders
 from etcd_cluster.plan.findings.access import access_findings
 from etcd_cluster.plan.findings.certificates import due_certificates
 from etcd_cluster.plan.findings.missed_changes import missed_changes
@@ -40,7 +40,7 @@ def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding
         *client_port_findings(observation),
         *unchecked_findings(own),
         *changed_files(own),
-        *missed_changes(own),
+        *missed_changes(own, desired),
         *boot_findings(own),
         *past_findings(own),
         *access_findings(own, desired),
@@ -50,6 +50,7 @@ def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding
         *_backup_findings(observation, desired),
         *_notices("space", space_warnings(observation, desired)),
         *_client_findings(observation, desired),
+        *_notices("risk", switch_reminders(observation, desired)),
         *due_certificates(own, desired),
         *_notices("risk", desired.last_run.risks if desired.last_run else ()),
     )

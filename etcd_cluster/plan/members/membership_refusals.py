@@ -205,7 +205,7 @@ def uninstalling_member(member: DesiredMember) -> Refusal:
 
 
 def stopping_needed_member(
-    name: str, size: int, healthy: int, issues: Iterable[HealthIssue]
+    name: str, size: int, healthy: int, issues: Iterable[HealthIssue], *, has_learner: bool
 ) -> Refusal:
     """Refuse to stop a member that the cluster needs for quorum."""
     problem = (
@@ -215,6 +215,8 @@ def stopping_needed_member(
     if issues := tuple(dict.fromkeys(issues)):
         repair = fix_option(repair_action(issues), AGAIN, when="no repair needs 'pulumi up'")
         return refusal(problem, REPAIR_FIRST, repair, issues=issues)
+    if has_learner:  # only a run promotes it
+        return refusal(problem, REPAIR_FIRST)
     wait = fix_option(Wait(until="the other members are healthy voters"), AGAIN)
     return refusal(problem, wait, REPAIR_FIRST)
 

@@ -52,7 +52,10 @@ def refuse_stop(
     if is_dead or healthy_others >= quorum_of(size):
         return refuse_interruption(name, observation) if own_url in healthy_urls else None
     issues = _issues_of_others(name, observation, desired)
-    refusal = membership_refusals.stopping_needed_member(name, size, healthy_others, issues)
+    has_learner = size < len(observation.member_list)
+    refusal = membership_refusals.stopping_needed_member(
+        name, size, healthy_others, issues, has_learner=has_learner
+    )
     return copy_with(refusal, retryable=_is_join_expected(desired, voter_urls))
 
 

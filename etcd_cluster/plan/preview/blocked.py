@@ -10,10 +10,12 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.etcd.members import Member
 from etcd_cluster.plan import refusals
 from etcd_cluster.plan.members.join import refuse_renamed, refuse_weak_join
+from etcd_cluster.plan.members.room import refuse_full_disks
 from etcd_cluster.plan.members.stop import healthy_client_urls, refuse_stop
 from etcd_cluster.plan.planner import plan_early_joins, plan_early_leave, refuse_foreign
 from etcd_cluster.plan.questions import is_checked, restoring_members, unlisted_members
 from etcd_cluster.plan.rollout.down_members import plan_starts
+from etcd_cluster.plan.rollout.pausing import refuse_joins_in_pause, refuse_machines_in_pause
 from etcd_cluster.plan.rollout.upgrade import refuse_other_minor
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.desired import Desired
@@ -29,6 +31,9 @@ def refuse_replacements(
         refuse_renamed(observation, desired)
         or _refuse_new_address(observation, desired, {*recreated} - {*joining})
         or _refuse_other_minors(observation, desired, joining)
+        or refuse_machines_in_pause(observation, desired, recreated)
+        or refuse_joins_in_pause(observation, desired, joining)
+        or refuse_full_disks(observation, joining)
         or _refuse_stops(observation, desired, recreated, joining)
         or _refuse_first_leave(observation, desired, joining)
         or _refuse_first_join(observation, desired, recreated, joining)

@@ -34,6 +34,7 @@ from etcd_cluster.plan.unreachable import (
     can_skip_unreachable,
     issues_blocking_quorum,
     options_while_unreachable,
+    refuse_unreachable,
 )
 from etcd_cluster.state.adoption.stages import former_etcds, members_to_take_over
 from etcd_cluster.state.causes import known_cause
@@ -209,13 +210,17 @@ def _plan_after_replacements(
     """Plan for the reachable members, assuming that Pulumi has already replaced any machines."""
     if not observation.has_quorum and can_vms_bring_quorum(observation, desired):
         return ()  # the rollout plans when the new VMs have started with their data
+    if observation.unreachable and not observation.identities:
+        return ()  # an unfinished bootstrap cannot be judged without all its members
     reached = with_only(desired, observation.reached)
     # A member that joins again gets new data first, so its previous errors do not count.
     rejoining = [copy_with(host, journal="") for host in observation.hosts if host.name in joining]
     expected = copy_with(observation.with_hosts(*rejoining), unreachable=())
     planned = plan(expected, reached)
-    if not isinstance(planned, Refusal) or not observation.has_quorum:
+    if not isinstance(planned, Refusal):
         return planned
+    if not observation.has_quorum:  # it may need the members that are left out here
+        return refuse_unreachable(observation, desired) or planned
     # A rejoining member that is down causes no refusal, because Pulumi replaces it first.
     down = [host for host in rejoining if host.data and host.status is None]
     if not down:

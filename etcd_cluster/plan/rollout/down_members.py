@@ -10,8 +10,10 @@ from etcd_cluster.plan.questions import (
     outdated_members,
     reached_members,
 )
+from etcd_cluster.plan.rollout.upgrade import has_desired_minor
 from etcd_cluster.plan.steps import (
     Plan,
+    RegainQuorum,
     RenewCertificates,
     RepairOwner,
     RestartFrozen,
@@ -19,7 +21,7 @@ from etcd_cluster.plan.steps import (
     SwitchFileSet,
 )
 from etcd_cluster.state.desired import Desired, DesiredMember
-from etcd_cluster.state.health import is_outdated, is_restart_needed
+from etcd_cluster.state.health import is_down, is_outdated, is_restart_needed
 from etcd_cluster.state.member_list import listed_entry, matches_entry
 from etcd_cluster.state.observed import Observation, ObservedHost
 from etcd_cluster.state.rebuilds import is_repaired_by_rebuild
@@ -54,20 +56,45 @@ def down_and_outdated(observation: Observation, desired: Desired) -> list[str]:
     ]
 
 
-def plan_start_outdated(observation: Observation, down: Collection[str]) -> Plan:
+def plan_start_outdated(observation: Observation, desired: Desired, down: Collection[str]) -> Plan:
     """Plan to bring back the outdated members in `down`, without waiting for a health check.
 
     A health check could pass only after all of them are back. If an interrupted run left members on
     a file set (release, settings and certificates) that was never healthy, that may be why they are
-    down, so they switch to the desired one. Otherwise, stopped members start with the file set that
-    they have, but only if the cluster has quorum.
+    down, so they switch to the desired one. So do all that are down without quorum, which is how a
+    revert reaches them. Otherwise, stopped members start with the file set that they have.
     """
+    if needed := _members_for_quorum(observation, desired, down):
+        return (RegainQuorum(members=needed, reason="down on previous files"),)
     if untested := tuple(name for name in down if _has_untested_file_set(observation[name])):
         return (SwitchFileSet(members=untested, reason="down since an interrupted change"),)
     stopped = tuple(name for name in down if not observation[name].unit.is_started)
     if stopped and observation.has_quorum:
         return (Start(members=stopped, reason="not running"),)
     return ()
+
+
+def _members_for_quorum(
+    observation: Observation, desired: Desired, down: Collection[str]
+) -> tuple[str, ...]:
+    """Return the members in `down` that get the desired files because there is no quorum.
+
+    A member that runs keeps its files, because it may still serve clients. So does one with another
+    minor version, whose change needs a healthy cluster. The only member gets a Roll step instead,
+    which can roll it back.
+    """
+    has_quorum = observation.has_quorum or observation.unread_voters
+    if (
+        has_quorum
+        or len(desired.members) == 1
+        or not can_repairs_bring_quorum(observation, desired)
+    ):
+        return ()
+    return tuple(
+        name
+        for name in down
+        if is_down(observation[name]) and has_desired_minor(observation[name], desired.target(name))
+    )
 
 
 def plan_frozen_restart(observation: Observation, desired: Desired) -> Plan:

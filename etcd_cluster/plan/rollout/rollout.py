@@ -14,6 +14,7 @@ from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.members.join import JoinRule, refuse_moved, refuse_renamed
 from etcd_cluster.plan.members.membership import plan_membership, refuse_minority
 from etcd_cluster.plan.members.rebuild import plan_rebuilds, refuse_rebuild_of_only_member
+from etcd_cluster.plan.members.room import refuse_full_disks
 from etcd_cluster.plan.ownership import refuse_wrong_identity
 from etcd_cluster.plan.questions import (
     has_healthy_majority,
@@ -32,7 +33,7 @@ from etcd_cluster.plan.rollout.down_members import (
     plan_renewal,
     plan_start_outdated,
 )
-from etcd_cluster.plan.rollout.pausing import paused_members
+from etcd_cluster.plan.rollout.pausing import paused_members, within_pause
 from etcd_cluster.plan.rollout.upgrade import first_of_minor, refuse_release
 from etcd_cluster.plan.steps import (
     MoveLeader,
@@ -67,10 +68,12 @@ def plan_rollout(observation: Observation, desired: Desired, rule: JoinRule) -> 
 
     `rule` is an additional check that can refuse the join of a member.
     """
-    planned = _plan_changes(observation, desired, rule)
+    planned = within_pause(_plan_changes(observation, desired, rule), observation, desired)
     if isinstance(planned, Refusal) or observation.unreachable:
         return planned
-    return (*planned, *plan_rebuilds(observation, desired))
+    rebuilds = plan_rebuilds(observation, desired)
+    rebuilt = {step.members[0] for step in rebuilds}
+    return refuse_full_disks(observation, rebuilt) or (*planned, *rebuilds)
 
 
 def _plan_changes(observation: Observation, desired: Desired, rule: JoinRule) -> Plan | Refusal:
@@ -97,7 +100,7 @@ def _plan_changes(observation: Observation, desired: Desired, rule: JoinRule) ->
         return repair
 
     down = down_and_outdated(observation, desired)
-    start_down = plan_start_outdated(observation, down)
+    start_down = plan_start_outdated(observation, desired, down)
     if not start_down and (renewal := plan_renewal(observation, desired)):
         return renewal
 

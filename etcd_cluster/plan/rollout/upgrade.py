@@ -155,6 +155,12 @@ def is_minor_upgrade(previous: str | None, wanted: str) -> bool:
     return _is_later_minor(_parse_version(wanted), _release_version(previous))
 
 
+def has_desired_minor(host: ObservedHost, target: DesiredMember) -> bool:
+    """Return whether the member's release and its desired one have the same minor version."""
+    active, wanted = _running_version(host), _desired_version(target)
+    return active is not None and wanted is not None and active.minor == wanted.minor
+
+
 def _is_later_minor(version: Version | None, other: Version | None) -> bool:
     """Return whether `version` has a later minor than `other`; False if either is unknown."""
     if version is None or other is None:

@@ -4,12 +4,21 @@ Every input has a result. Each `pulumi up` does one phase. A phase is complete o
 in which every member was healthy, in a process started with the trust bundles of that phase.
 """
 
-from etcd_cluster.advice.actions import GENERATION_KEY, UP, generation_action
-from etcd_cluster.advice.fixes import fix_option
+from etcd_cluster.advice.actions import (
+    COMPANY_FOLDER_KEY,
+    GENERATION_KEY,
+    REPLACE_ADOPTED,
+    REVOKE_FORMER,
+    UP,
+    RemoveKey,
+    generation_action,
+)
+from etcd_cluster.advice.fixes import Action, fix_option
+from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.plan.steps import Refusal
-from etcd_cluster.state.authorities import Rotation
+from etcd_cluster.state.authorities import Rotation, RotationPhases
 
 
 def next_phase(
@@ -61,6 +70,39 @@ def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
     if begun == last or begun.phase == "sign":
         return last
     return Rotation(generation=last.generation - 1, attempt=last.attempt + 1)
+
+
+def refuse_idle_revocation(phases: RotationPhases, generation: int) -> Refusal | None:
+    """Return a refusal if previous keys would work after this run, despite `revoke_former`.
+
+    `generation` is the configured CA generation.
+    """
+    last, now = phases.completed, phases.now
+    is_revoked = now.revoked or (last.revoked and last.phase != "done")
+    if is_revoked:
+        return None
+    unwanted = fix_option(
+        RemoveKey(key=REVOKE_FORMER.key),
+        UP,
+        when="you want no revocation now",
+        note="Otherwise, the next rotation refuses all clients until they have their new files.",
+    )
+    edit: Action
+    if now.adopted:
+        cause, edit = "`adopted_certificates` keeps the former CAs", REPLACE_ADOPTED
+    elif generation > now.generation:
+        cause = f"your company has not signed the CAs of generation {generation} yet"
+        edit = RemoveKey(key=COMPANY_FOLDER_KEY)
+        note = "That run writes the requests. Add the key again when they are signed."
+        unwanted = copy_with(unwanted, when="the revocation can wait for that", note=note)
+    else:
+        cause, edit = f"generation {generation} stays in use", generation_action(generation + 1)
+    problem = (
+        f"{key_path(REVOKE_FORMER.key)} revokes nothing, because {cause}. "
+        "All private keys keep working."
+    )
+    revoke = fix_option(edit, UP, when="a private key was stolen")
+    return Refusal(problem=problem, fix=(revoke, unwanted))
 
 
 def _refuse_return_to_revoked(current: int, wanted: int) -> Refusal:

@@ -8,22 +8,29 @@ from dataclasses import replace
 from functools import partial
 
 from etcd_cluster.common.command import Answer
-from etcd_cluster.common.invocation import SUBJECT
+from etcd_cluster.common.invocation import SUBJECT, manual_page
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.project.init import backend, installation, report
 from etcd_cluster.project.init.backend import NewStack
+from etcd_cluster.project.init.existing_stack import is_unrelated_project
 from etcd_cluster.project.init.folder import ENVIRONMENT, plan_folder, write_folder
 from etcd_cluster.project.init.loopback import is_loopback_proxied
 from etcd_cluster.project.init.private_releases import with_copied_releases
 from etcd_cluster.project.init.proposal import propose_stack, requested_hosts
 from etcd_cluster.project.init.request import DEFAULT_STACK, InitRequest
 from etcd_cluster.project.init.stack_file import stack_text
+from etcd_cluster.project.init.terminal import tell
 from etcd_cluster.project.init.vms.proposal import propose_vm_stack, requested_hypervisors
 from etcd_cluster.stack.selected_stack import VARIABLE
 from etcd_cluster.stack.stack_files import stack_subject
 
 HAS_ERRORS = 4  # exit code: the stack is written, but `pulumi up` would refuse its hosts
+UNRELATED = (
+    "warning: the program of this Pulumi project does not seem to use etcd-cluster, so 'pulumi up' "
+    "would create its other resources in the new stack, and no cluster. Run this command in an "
+    f"empty folder instead, or add the cluster to the program ({manual_page('component')})."
+)
 
 
 def create_stack(request: InitRequest) -> Answer:
@@ -35,6 +42,8 @@ def create_stack(request: InitRequest) -> Answer:
     else:
         propose = partial(propose_stack, request, stack, requested_hosts(request))
     folder = plan_folder(stack)
+    if is_unrelated_project():
+        tell(UNRELATED)
     backend.require_pulumi()
     asks_passphrase = backend.needs_passphrase(folder.backend_url, request.secrets_provider)
     proposal = propose()

@@ -1,6 +1,8 @@
 """Reads this project's existing stacks. It skips invalid values, which `pulumi up` reports."""
 
 import json
+import os
+import re
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -80,12 +82,26 @@ def read_stack(name: str) -> ExistingStack:
     )
 
 
-def project_addresses() -> set[Address]:
-    """Return the member IP addresses in all stack files of the project, including unbuilt VMs."""
+def project_addresses() -> dict[Address, str]:
+    """Return the member at each IP address in the project's stack files, including unbuilt VMs."""
+    return {
+        address: f"{member} in {file.name}"
+        for file in _stack_files()
+        for address, member in _addresses(file).items()
+    }
+
+
+def is_unrelated_project() -> bool:
+    """Return whether this is a Pulumi project in which nothing refers to this tool."""
+    files = [*Path().glob("*.py"), *Path().glob("Pulumi*.y*ml"), *_stack_files()]
+    texts = (file.read_bytes() for file in files if os.access(file, os.R_OK) and file.is_file())
+    return has_project() and not any(re.search(b"etcd[-_]cluster", text) for text in texts)
+
+
+def _stack_files() -> list[Path]:
     if not has_project():
-        return set()
-    folder = project.configuration_file("any").parent
-    return {address for file in folder.glob("Pulumi.*.y*ml") for address in _addresses(file)}
+        return []
+    return sorted(project.configuration_file("any").parent.glob("Pulumi.*.y*ml"))
 
 
 def _addresses(file: Path) -> dict[Address, str]:

@@ -6,6 +6,7 @@ from etcd_cluster.advice.actions import AGAIN, UP, ByHand, Command
 from etcd_cluster.advice.errors import RefusalError, UnreachableError
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.local.progress import print_progress
+from etcd_cluster.plan.findings.missed_changes import outdated_hosts
 from etcd_cluster.plan.lost_quorum import restore_options
 from etcd_cluster.plan.refusals import after_repair
 from etcd_cluster.ssh.interface import Hosts
@@ -14,6 +15,7 @@ from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.observed import Observation
 from etcd_cluster.workflows.backups.program import program_error, run_program
 from etcd_cluster.workflows.backups.store import (
+    backup_setups,
     is_healthy_voter,
     is_store_read_only,
     observe_with_backups,
@@ -51,11 +53,17 @@ def _choose_member(
         raise after_repair(problem, issues, *restore_options(observation, desired)).error()
     if typed in observation.why_unreachable:
         raise UnreachableError(typed, observation.why_unreachable[typed])
-    if typed not in names:
-        other = Command(arguments=("backup", names[0]), stack=desired.stack)
-        raise RefusalError(
-            f"the host of {typed} makes no backups yet",
-            fix_option(UP, AGAIN),
-            fix_option(other),
-        )
-    return typed
+    missed = outdated_hosts(backup_setups(observation))
+    if typed in names and typed not in missed:
+        return typed
+    problem = (
+        "has missed a change, and may use a previous store"
+        if typed in missed
+        else "makes no backups yet"
+    )
+    others = [name for name in names if name not in missed][:1]
+    raise RefusalError(
+        f"the host of {typed} {problem}",
+        fix_option(UP, AGAIN),
+        *(fix_option(Command(arguments=("backup", name), stack=desired.stack)) for name in others),
+    )

@@ -15,6 +15,7 @@ from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.state.backups.reports import BACKUP_LIST, Backup, lines_by_cause
 from etcd_cluster.state.backups.store_causes import split_advice
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.inspection import HostSetup
 from etcd_cluster.state.observed import Observation, ObservedHost
 from etcd_cluster.state.unreachable import bring_back_option
 from etcd_cluster.workflows.backups.program import run_program
@@ -25,11 +26,7 @@ def members_with_backups(observation: Observation) -> list[str]:
 
     A host that has missed a `pulumi up` follows the others, because it may have a previous store.
     """
-    setups = {
-        host.name: host.backups.setup
-        for host in observation.hosts
-        if host.backups and host.backups.setup
-    }
+    setups = backup_setups(observation)
     current = setups.keys() - outdated_hosts(setups)
 
     def rank(host: ObservedHost) -> tuple[bool, bool, bool, bool, str]:
@@ -37,6 +34,12 @@ def members_with_backups(observation: Observation) -> list[str]:
         return not is_healthy_voter(host), is_corrupt(host), has_missed, host.is_leader, host.name
 
     return [host.name for host in sorted(observation.hosts, key=rank) if host.backups]
+
+
+def backup_setups(observation: Observation) -> dict[str, HostSetup]:
+    """Return what the last `install` has set up on each host that makes backups and reports it."""
+    reports = {host.name: host.backups for host in observation.hosts}
+    return {name: one.setup for name, one in reports.items() if one and one.setup}
 
 
 async def observe_with_backups(desired: Desired, hosts: Hosts) -> tuple[Observation, list[str]]:

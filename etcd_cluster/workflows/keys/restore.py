@@ -4,6 +4,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from etcd_cluster.advice.actions import Again, Command
+from etcd_cluster.advice.errors import OperationError
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.invocation import command_line
 from etcd_cluster.common.text_layout import count_text, wrap_text
 from etcd_cluster.common.units import size_text
@@ -15,6 +18,7 @@ from etcd_cluster.keys.outcome import KeyOutcome
 from etcd_cluster.keys.races import find_races
 from etcd_cluster.local.progress import print_progress, shown_step
 from etcd_cluster.ssh.interface import Hosts
+from etcd_cluster.ssh.key_store import NoRevisionError
 from etcd_cluster.stack.folders import Folders
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.keys import SAMPLE_LINES, key_lines
@@ -26,6 +30,7 @@ from etcd_cluster.workflows.keys.source import Confirm, OpenSource, observe_serv
 from etcd_cluster.workflows.keys.transfer import find_losses, write_keys
 from etcd_cluster.workflows.keys.undo_file import UndoFile
 from etcd_cluster.workflows.keys.writer import KeyWriter
+from etcd_cluster.workflows.restore.request import LATEST
 
 REACTION = 5  # seconds for controllers and operators to react before the final comparison
 
@@ -88,16 +93,34 @@ async def _put_back(
     keys = count_text(len(writes), "key")
     text = f"writing {keys}. To undo this, run:\n  {undo_line(undo, desired)}"
     writer = KeyWriter(live=source.live, undo=undo)
-    with shown_step(text, "write keys"):
-        await write_keys(transactions, source.keys, writer, overwrites=request.overwrite)
-    if objects_of(writes):
-        print_progress(f"comparing again in {REACTION} s")
-        await hosts.sleep(REACTION)
-    losses = await find_losses(transactions, source.keys, writer)
+    try:
+        with shown_step(text, "write keys"):
+            await write_keys(transactions, source.keys, writer, overwrites=request.overwrite)
+        if objects_of(writes):
+            print_progress(f"comparing again in {REACTION} s")
+            await hosts.sleep(REACTION)
+        losses = await find_losses(transactions, source.keys, writer)
+    except NoRevisionError:
+        if not writer.written:
+            raise  # it becomes a refusal
+        raise _compacted_error(source, writer, undo, desired) from None
     for key in doomed:
         losses[key] = "doomed"
     return KeyOutcome(
         written=len(writer.written), losses=losses, are_controllers_stopped=bool(controllers.leases)
+    )
+
+
+def _compacted_error(
+    source: OpenSource, writer: KeyWriter, undo: UndoFile, desired: Desired
+) -> OperationError:
+    take_back = Command(arguments=("restore-keys", "--undo", str(undo.path)), stack=desired.stack)
+    return OperationError(
+        f"{desired.cluster} has compacted {source.words} after "
+        f"{count_text(len(writer.written), 'key')} had been written. "
+        "Other keys can still be missing.",
+        fix_option(Again(add=("--from", LATEST)), when="a backup has them"),
+        fix_option(take_back, when="you want to undo these writes"),
     )
 
 

@@ -32,6 +32,11 @@ async def undo_keys(
             raise RefusalError(f"{path} has no key that starts with '{printable_key(prefix)}'.")
     entries = [entry for entry in entries if entry.key.startswith(prefixes or b"")]
     observation = await observe_serving(desired, hosts)
+    if any(cluster_id in origin.former for origin in observation.origins):
+        raise RefusalError(
+            f"{path} cannot be undone any more, because a restore has replaced all data of "
+            f"{desired.cluster} since. Delete unwanted keys with etcdctl or kubectl."
+        )
     if cluster_id not in observation.cluster_ids:
         raise RefusalError(
             f"{path} belongs to the cluster {cluster_id}, "

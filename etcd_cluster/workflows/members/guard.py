@@ -110,6 +110,8 @@ def awaited_issues(
         return _member_list_issues(name, own_url, host.entries, accepted_urls)
     if _is_running(host) and not before.quorum:
         return ()  # quorum needs the members on the machines that follow
+    if host.unit.has_failed and (not before.quorum or (host.data and len(desired.members) == 1)):
+        return ()  # only the rollout can give it other files, or advise a restore
     return (_stage_issue(host, desired),)
 
 

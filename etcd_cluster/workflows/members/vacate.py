@@ -169,6 +169,11 @@ def _report_what_stays(name: str, desired: Desired, printed: str) -> None:
     lines = values_by_word(printed)
     for warning in uninstall.failed_parts_warnings(name, lines["failed"], desired):
         warn(warning)
+    for path in lines["unmounted"]:
+        warn(
+            f"{name}: its data was neither archived nor deleted, because {path} is not mounted. "
+            "If that disk still exists, it has all etcd keys of the cluster"
+        )
     if archives := ", ".join(lines["kept"]):
         address = desired.target(name).address
         is_destroyed = current_run().is_destroy

@@ -25,6 +25,7 @@ from etcd_cluster.workflows.report.configuration import (
     harmless_configuration,
 )
 from etcd_cluster.workflows.report.journal import harmless_journal
+from etcd_cluster.workflows.report.store_errors import with_harmless_store_errors
 from etcd_cluster.workflows.status.model import ClusterStatus, build_status, observe_for_status
 
 NO_CONFIGURATION = "'pulumi config' failed. Its error is omitted, because it can quote a value."
@@ -43,7 +44,7 @@ async def read_sections(
         asyncio.to_thread(_read_configuration, stack),
         asyncio.to_thread(_pulumi_output, "version"),
     )
-    status = build_status(_with_harmless_journals(observation), desired)
+    status = build_status(with_harmless_store_errors(_with_harmless_journals(observation)), desired)
     accounts = (observation.authentication and observation.authentication.accounts) or Accounts()
     journals = await asyncio.gather(*(_journal_text(name, lines, hosts) for name in desired.names))
     versions = (

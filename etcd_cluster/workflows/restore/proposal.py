@@ -97,7 +97,9 @@ class Proposal:
                 "so all data that this cluster has now is lost too."
             )
         if self.rescued:
-            return "The last changes can be missing, even if clients were told that they are saved."
+            text = "The last changes can be missing, even if clients were told that they are saved."
+            is_behind = max(self.member_revisions.values(), default=0) > self.revision
+            return f"{text} {self._distance_to_members()}" if is_behind else text
         if not self.member_revisions:
             return "No member answers, so it is not known how many there are."
         return self._distance_to_members()

@@ -91,8 +91,8 @@ async def choose_source(
     member = known_spelling(typed, names)
     if member in names:
         return await _from_member(member, desired, observation, hosts)
-    if ID.fullmatch(typed.lower()):  # an ID wins over a file name: use ./NAME for the file
-        return await _from_store(typed.lower(), desired, observation, hosts)
+    if ID.fullmatch(typed.lower()):  # a whole ID wins over a file name: use ./NAME for the file
+        return await _from_store(typed, desired, observation, hosts)
     return _from_file(_find_file(typed, desired), _size_limit(observation), no_checksum=no_checksum)
 
 
@@ -158,7 +158,7 @@ async def _from_store(
             f"{error.problem}\n", *record_login, *error.fix, *other_options
         ) from None
     histories = split_backups(backups, observation, desired)
-    if typed == LATEST:
+    if typed.lower() == LATEST:
         backup = _latest_backup(histories, desired, observation)
     else:
         backup = _backup_by_id(typed, backups, desired)
@@ -233,15 +233,21 @@ def _choose_cluster_option(newest: Backup) -> FixOption:
 
 
 def _backup_by_id(typed: str, backups: list[Backup], desired: Desired) -> Backup:
-    matches = [backup for backup in backups if backup.id.startswith(typed[:SHORT_ID_LENGTH])]
+    matches = [
+        backup for backup in backups if backup.id.startswith(typed[:SHORT_ID_LENGTH].lower())
+    ]
+    as_file = fix_option(Again(add=("--from", f"./{typed}")), when="you mean the file of this name")
+    fix_options = [as_file] if Path(typed).is_file() else []
+    if len(matches) == 1 and fix_options and len(typed) < SHORT_ID_LENGTH:
+        as_backup = fix_option(
+            Again(add=("--from", matches[0].short_id)), when="you mean the backup"
+        )
+        raise InvalidInputError(
+            f"'{typed}' is a file, and the start of a backup's ID.", as_file, as_backup
+        )
     if len(matches) == 1:
         return matches[0]
     problem = "several backups whose IDs start with" if matches else "no backup"
-    fix_options = []
-    if Path(typed).is_file():
-        fix_options.append(
-            fix_option(Again(add=("--from", f"./{typed}")), when="you mean the file of this name")
-        )
     fix_options.append(_list_backups_option(desired))
     raise RefusalError(f"the store of {desired.cluster} has {problem} '{typed}'.", *fix_options)
 

@@ -15,6 +15,7 @@ from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.backups.reports import HostBackups
 from etcd_cluster.state.backups.store_causes import CAUSES
+from etcd_cluster.state.inspection import HostSetup
 from etcd_cluster.state.observed import Identity, Observation
 from etcd_cluster.workflows.backups import store
 from tests.cli.backup_hosts import DRILL, ENDLESS, NEW, OLD, appears, connections, observed
@@ -184,6 +185,16 @@ def test_a_host_that_missed_a_run_is_the_last_to_use_its_store(tmp_path: Path) -
     seen = Observation(hosts=tuple(hosts))
     assert store.members_with_backups(seen) == ["m3", "m1", "m2"]
     assert "0123456789abcdef" not in seen.model_dump_json()
+
+
+@pytest.mark.usefixtures("programs")
+def test_a_host_that_missed_a_run_makes_no_backup_on_request(monkeypatch: pytest.MonkeyPatch) -> None:
+    seen = confirmed()[0]
+    setups = {"m1": HostSetup(time=2, digest="new"), "m2": HostSetup(time=1, digest="old")}
+    hosts = [copy_with(seen[name], backups=HostBackups(every=1, setup=setups[name])) for name in setups]
+    observed(monkeypatch, seen.with_hosts(*hosts))
+    with pytest.raises(RefusalError, match=r"(?s)m2 has missed a change, and may use a previous store.*backup m1"):
+        answered("backup", "m2")
 
 
 def of_another_stack(*names: str) -> Observation:

@@ -22,7 +22,8 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.ssh.key_store import KeyStore
 from etcd_cluster.state.desired import DesiredPreflight
 from etcd_cluster.state.keys import KeyRange, KeyWrite
-from etcd_cluster.workflows.keys import restore, undo
+from etcd_cluster.state.restores import Origin
+from etcd_cluster.workflows.keys import restore, transfer, undo
 from etcd_cluster.workflows.keys import source as sources
 from tests.etcd.cases import EACH_RELEASE, RELEASES
 from tests.etcd.releases import clean, release
@@ -184,6 +185,28 @@ def test_the_next_run_finishes_one_that_has_ended_between_two_writes(cluster: Cl
     assert 0 < len(cluster.read()) < len(ODD)
     cluster.restore(source, "/a/")
     assert cluster.read() == ODD
+
+
+def test_a_compaction_between_two_writes_is_a_failure_with_an_undo(cluster: Cluster, monkeypatch) -> None:
+    monkeypatch.setattr(transfer, "READ_BYTES", 1000)  # the source is read again after the first write
+    source = cluster.put(ODD)
+    cluster.delete("/a/")
+    newest = int(source.removeprefix("rev:")) + 1
+    cluster.before_write.append(lambda: cluster.member.etcdctl("compact", newest))
+    with pytest.raises(OperationError, match=r"(?s)has compacted .* had been written.*restore-keys --undo") as error:
+        cluster.restore(source, "/a/")
+    assert not isinstance(error.value, RefusalError)
+
+
+def test_an_undo_after_a_restore_of_the_cluster_names_that_restore(cluster: Cluster, monkeypatch) -> None:
+    source = cluster.put({b"/a/1": b"old"})
+    cluster.delete("/a/")
+    done, seen = cluster.restore(source, "/a/"), confirmed()[0]
+    origin = Origin(former=tuple(seen.cluster_ids), sha256="aa")
+    restored = copy_with(seen["m1"], identity=copy_with(seen["m1"].identity, origin=origin))
+    monkeypatch.setattr(undo, "observe_serving", lambda *_: asyncio.sleep(0, seen.with_hosts(restored)))
+    with pytest.raises(RefusalError, match="because a restore has replaced all data"):
+        cluster.run("restore-keys", "--yes", "--undo", done["undo"])
 
 
 def test_bad_input_and_a_full_quota_are_refused_before_the_first_write(cluster: Cluster) -> None:

@@ -16,6 +16,7 @@ from etcd_cluster.state.uninstall import failed_parts_warnings
 from etcd_cluster.workflows.members.vacate import uninstall_etcd
 from tests.helpers.desired_states import desired
 from tests.helpers.directory import CLUSTER_FILES, Place
+from tests.helpers.wrapping import one_line
 
 WRITE = Path(__file__).parents[3] / "etcd_cluster/etcd/textfile/write"
 DIGEST = "0123456789abcdef"
@@ -202,6 +203,30 @@ def test_a_link_of_an_etcd_that_was_given_back_stays(place: Place, link: str) ->
     (place.root / link).symlink_to(place.bin)
     assert place.run("uninstall", DATA="delete", TOKEN_PREFIX="").stderr == ""
     assert [path.name for path in place.root.iterdir()] == [link]
+
+
+def test_an_administrators_link_to_another_etcdctl_stays(place: Place) -> None:
+    link = Path(place.values["WRAPPER"])
+    link.unlink()
+    link.symlink_to(place.root / "bin/etcdctl")
+    assert place.run("uninstall", DATA="keep", TOKEN_PREFIX="").stderr == ""
+    assert link.is_symlink()
+
+
+def test_a_data_volume_that_is_not_mounted_is_reported(place: Place, capsys: pytest.CaptureFixture[str]) -> None:
+    for name, text in {"findmnt": "true", "mountpoint": "false"}.items():
+        (place.bin / name).write_text(f"#!/bin/sh\n{text}\n")
+        (place.bin / name).chmod(0o755)
+    printed = place.run("uninstall", DATA="delete", TOKEN_PREFIX="").stdout
+
+    class Uninstalled(Answer):
+        async def run(self, *_: object, **__: object) -> str:
+            return printed
+
+    asyncio.run(uninstall_etcd("m1", desired(1), Uninstalled(None)))
+    assert f"neither archived nor deleted, because {place.root}/data is not mounted" in one_line(
+        capsys.readouterr().err
+    )
 
 
 def warnings_after(place: Place, program: str, argument: str) -> str:

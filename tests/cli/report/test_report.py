@@ -13,6 +13,7 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.ssh.script import Script
 from etcd_cluster.stack.lock import run_signature
 from etcd_cluster.state.accounts import READ, Accounts, ObservedAccounts, Permission
+from etcd_cluster.state.backups.reports import HostBackups
 from etcd_cluster.state.desired import DesiredUser
 from etcd_cluster.state.inspection import Inspection, ProcessEnd, RecentPast
 from etcd_cluster.workflows.report.anonymous import anonymize_text
@@ -183,3 +184,15 @@ def test_the_status_does_not_name_a_member_that_was_added_by_hand(report, monkey
     seen = seen.with_hosts(*(copy_with(host, entries=(*seen.member_list, added)) for host in seen.hosts))
     monkeypatch.setattr("etcd_cluster.workflows.report.sections.observe_for_status", lambda *_: asyncio.sleep(0, seen))
     assert "payroll" not in report({})
+
+
+def test_the_status_has_only_the_known_cause_of_a_failed_backup(report, monkeypatch) -> None:
+    reason = "Fatal: unable to open s3:https://vault.acme.example/payroll"
+    failed = {"time": "1970-01-01T00:00:00Z", "ended": "failed", "reason": reason}
+    backups = HostBackups.model_validate({"every": 1, "since": failed["time"], "backup": failed, "drill": failed})
+    seen = confirmed()[0]
+    seen = seen.with_hosts(*(copy_with(host, backups=backups) for host in seen.hosts))
+    monkeypatch.setattr("etcd_cluster.workflows.report.sections.observe_for_status", lambda *_: asyncio.sleep(0, seen))
+    text = report({})
+    assert "failed" in text
+    assert not [word for word in ("acme", "payroll") if word in text]

@@ -6,6 +6,7 @@ import os
 import signal
 import threading
 from collections.abc import Callable
+from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -31,6 +32,7 @@ from tests.cli.backup_hosts import ENDLESS, NEW, appears, connections
 from tests.cli.calls import options_of
 from tests.helpers.desired_states import with_last_run
 from tests.helpers.generated_observations import confirmed
+from tests.helpers.wrapping import one_line
 
 FETCH = 'mkdir -p "${2%/*}"; echo data >"$2"'
 FILE = "ROOT/restore/etcd.db"
@@ -224,6 +226,10 @@ def test_the_question_names_what_is_lost(known: dict[str, int], lost: str) -> No
     )
     assert f"\nWhat is lost: all changes after revision 50. {lost}" in str(proposal)
     assert [one.expected for one in proposal.questions] == [("m3",), ("prod",)]
+    is_behind = max(known.values(), default=0) > 50
+    assert (lost in one_line(str(replace(proposal, rescued=True)))) == is_behind, (
+        "the source is a member that has stopped"
+    )
 
 
 CLIENTS = dict.fromkeys(("admin", "monitor"), datetime(2030, 1, 1, tzinfo=UTC))

@@ -7,6 +7,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import patch
 
 import pulumi
 import pytest
@@ -168,9 +169,8 @@ def test_a_value_stops_counting_as_soon_as_a_rollout_takes_it_back(rollout: dict
     releases = {"2026-11-01T08:00:00Z": previous, "2026-12-01T08:00:00Z": "3.6.99-ab"}
     history = recorded({"healthy_since": {"release": releases}}, rollout)["healthy_since"]
     change = gate.Change("release", previous, "3.6.99-ab")
-    assert "returned from this value" in gate.reason_to_wait(
-        change, "staging", history, timedelta(0), datetime.now(UTC)
-    )
+    now = datetime.now(UTC)
+    assert "has begun to return from this value" in gate.reason_to_wait(change, "staging", history, timedelta(0), now)
     assert list(history) == ["release"], "a new value waits for the end of the rollout"
 
 
@@ -198,7 +198,8 @@ def recorded(last: dict[str, Any], rollout: dict[str, Any] | None = None, **chan
     async def run() -> dict[str, Any]:
         known = {"cluster_id": "c1", "waiting": [], "left_out": [], "applied": True} | (rollout or {})
         cluster = SimpleNamespace(**{name: pulumi.Output.from_input(value) for name, value in known.items()})
-        promotion.record_history(parse(base() | change, files=FakeFiles()), own, cluster)
+        with patch.object(promotion, "Component"):
+            promotion.record_history(parse(base() | change, files=FakeFiles()), own, cluster, None)
         return {name: await output.future() for name, output in own.outputs.items()}
 
     return asyncio.run(run())

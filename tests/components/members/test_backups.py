@@ -8,11 +8,15 @@ import pytest
 
 from etcd_cluster.components.bridge.operation_input import preflight_input
 from etcd_cluster.components.common import output_formats as outputs
-from etcd_cluster.components.members.backup import plain_files, secret_files
-from etcd_cluster.components.remote.shell_input import readable_input
+from etcd_cluster.components.members.backup import is_store_known, plain_files, secret_files
+from etcd_cluster.components.remote.shell_input import readable_input, shell_input
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.spec import ClusterSpec
+from etcd_cluster.config.values import configured_values
+from etcd_cluster.environments.edits import find_edits
+from etcd_cluster.review.changes import Changes
 from tests.components.stacks import RELEASE, RESTIC, S3, existing, host_key, own_program
+from tests.config.edits import PLAIN
 from tests.helpers.program import OUTPUTS, Program, run
 
 KEY = "-----BEGIN OPENSSH PRIVATE KEY-----\nabc\n-----END OPENSSH PRIVATE KEY-----\n"
@@ -122,3 +126,22 @@ def test_the_preflight_gets_the_programs_that_only_backups_need() -> None:
     sftp = {"store": "sftp:user@192.0.2.9:/backups", "host_key": host_key(9), "credentials": KEY}
     assert preflight_input(spec(restic=pulled, **sftp)).programs == ["curl", "bzip2", "ssh"]
     assert preflight_input(spec(store="/srv/backups", restic=pulled | {"delivery": "push"})).programs is None
+
+
+def test_a_store_is_known_only_if_the_last_finished_run_had_it() -> None:
+    def is_known(previous: str, **keys: object) -> bool:
+        before, after = (
+            configured_values(parse(PLAIN | {"backup": S3 | {"store": one}}, secrets={"backup"}))
+            for one in (previous, S3["store"])
+        )
+        return is_store_known(Changes(values=after, edits=find_edits(before, after), **keys))
+
+    assert is_known(S3["store"])
+    assert not is_known(f"{S3['store']}/other")
+    assert not is_known(S3["store"], is_first_run=True)
+    assert not is_known(S3["store"], is_whole=False)
+
+
+def test_a_store_that_has_become_known_installs_nothing_again() -> None:
+    first = shell_input("KNOWN_STORE=''\ntrue\n", "")
+    assert shell_input("KNOWN_STORE=yes\ntrue\n", "", first) == first

@@ -12,7 +12,11 @@ from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import bundle
 from etcd_cluster.components.pki.pki import expiry_warning
 from etcd_cluster.components.stack.recorded_keys import KEY
-from etcd_cluster.state.authorities import Rotation
+from etcd_cluster.config.parse import parse
+from etcd_cluster.config.values import configured_values
+from etcd_cluster.environments.edits import configuration_record
+from etcd_cluster.plan.rotation.phases import refuse_idle_revocation
+from etcd_cluster.state.authorities import Rotation, RotationPhases
 from tests.components.stacks import RELEASE, existing
 from tests.helpers.forged import forged, stranger
 from tests.helpers.program import Program, run
@@ -182,3 +186,32 @@ def test_the_warning_before_an_authority_expires_names_the_next_generation() -> 
     assert "certificates.authority.generation 2 &&\n  pulumi up" in soon
     assert "also stop working on this date" in soon
     assert "also stop working" not in expiry_warning("peer", "2036-01-01T00:00:00Z", 2, outlived=False)
+
+
+@pytest.mark.slow
+def test_a_run_that_adds_revoke_former_without_a_new_generation_is_refused() -> None:
+    revoking = {"certificates": {"authority": {"generation": 2, "revoke_former": "now"}}}
+    assert rollout(program(keys=revoking))["revokes_clients"]
+    applied = configuration_record(
+        configured_values(parse({"name": "c", "release": RELEASE, "members": existing("m1")}))
+    )
+    last = {"cluster_id": "c1", "authorities": {"generation": 2}, "applied_configuration": applied}
+    with pytest.raises(AssertionError, match=r"(?s)revokes nothing, because generation 2\s+stays in use.*generation 3"):
+        program(keys=revoking, **{"pulumi:pulumi:readStackOutputs": {"outputs": last}})
+
+
+@pytest.mark.parametrize(
+    ("now", "generation", "cause"),
+    [
+        (Rotation(), 2, "your company has not signed the CAs of generation 2 yet"),
+        (Rotation(phase="trust", adopted=True), 1, "`adopted_certificates` keeps the former CAs"),
+    ],
+)
+def test_a_revocation_that_would_wait_says_for_what(now: Rotation, generation: int, cause: str) -> None:
+    assert cause in refuse_idle_revocation(RotationPhases(completed=now, now=now), generation).problem
+
+
+def test_a_revocation_that_has_skipped_a_member_fails() -> None:
+    revoking = Rotation(generation=2, phase="trust", revoked=True)
+    with pytest.raises(pulumi.RunError, match="the revocation cannot finish without m2"):
+        phase_after_run(Rotation(), revoking, RolloutResult(left_out=["m2"]))

@@ -10,11 +10,13 @@ from etcd_cluster.components.pki import copies
 from etcd_cluster.components.pki.removed_clients import record_removed_clients
 from etcd_cluster.components.remote.shell_input import readable_input
 from etcd_cluster.config.parse import parse
+from etcd_cluster.observe.certificates import parse_certificates
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.client_copies import COPIES_OUTPUT, expiry_warnings
 from etcd_cluster.state.recorded import LastRun
 from tests.components.stacks import RELEASE, existing, memory
 from tests.helpers.desired_states import desired, with_last_run
+from tests.helpers.forged import stranger
 from tests.helpers.program import run
 
 FIRST, SECOND, THIRD = (f"{year}-01-01T00:00:00+00:00" for year in (2026, 2027, 2028))
@@ -105,3 +107,21 @@ def test_status_warns_before_the_renewal_and_after_it() -> None:
     assert [one.fix[0].actions for one in expiry_warnings(before, due)] == [(UP,)]
     [previous] = expiry_warnings(with_last_run(before, clients={"a": second}), due)
     assert "copies of the previous one are valid only until 2026-01-01" in previous.words
+
+
+def test_copies_count_again_if_the_hosts_of_their_client_are_added_and_reverted() -> None:
+    spec = parse(CONFIG | {"clients": {"apiserver": {"directory": "/etc/x", "hosts": {"m1": {}}}}})
+    recorded = memory(up({}, FIRST))
+    record_removed_clients(spec, recorded, Rotation())
+    with_hosts = {COPIES_OUTPUT: {"admin": {"1": SECOND}, "apiserver": {"1": SECOND}}, **recorded.outputs}
+    assert up(with_hosts, SECOND)[COPIES_OUTPUT]["apiserver"] == {"1": FIRST}
+
+
+def test_copies_expire_with_their_ca_certificate_if_a_company_signs_that_ca_again() -> None:
+    previous, signed_again = stranger().certificate, stranger().certificate
+    [parsed] = parse_certificates(previous.encode())
+    last = LastRun(ca_certificate=previous, client_copies={"apiserver": {"1": "2099-01-01T00:00:00+00:00"}})
+    assert copies.with_replaced_ca(last, Rotation(), signer=previous) == last
+    assert copies.with_replaced_ca(last, Rotation(generation=2, phase="sign"), signer=signed_again) == last
+    ends = copies.with_replaced_ca(last, Rotation(), signer=signed_again).client_copies
+    assert ends == {"apiserver": {"1": parsed.expires.isoformat()}}

@@ -73,6 +73,13 @@ def test_of_new_hosts_only_the_first_creates_the_repository(host: Host, turn: in
     assert (host.store / "config").exists() != bool(turn)
 
 
+def test_a_store_that_has_had_a_repository_gets_no_new_one(host: Host) -> None:
+    (host.store / "config").unlink()
+    host.settings(TURN="0", IS_NEW_HOST="yes", KNOWN_STORE="yes")
+    assert host.run("check").stderr.startswith("the backup store has no repository: ")
+    assert not host.calls("init")
+
+
 def test_a_member_uses_the_repository_that_appears_while_it_waits(host: Host) -> None:
     (host.store / "config").rename(host.root / "config")
     host.program(host.root / "path/sleep", f"#!/bin/bash\nmv {host.root}/config {host.store}\n")

@@ -44,6 +44,18 @@ def buckets(metric: str, slow: int, *bounds: str) -> Series:
     return {faster: f"0+{100 - slow}x60", all_of_them: "0+100x60", metric.format("+Inf"): "0+100x60"}
 
 
+def backups(**times: int) -> Series:
+    """The time of the newest backup that each member knows."""
+    newest = 'etcdcluster_backup_timestamp_seconds{{cluster="c",member="{}"}}'
+    interval = one('etcdcluster_backup_interval_seconds{cluster="c"}', 1000)
+    return interval | {newest.format(name): f"{time}x60" for name, time in times.items()}
+
+
+def without_backup(**times: int) -> Series:
+    """Members that know no backup report since when they have had the timer."""
+    return backups(**times) | {CONFIGURED.format(name): f"{time}x60" for name, time in times.items()}
+
+
 def calls(kind: str, failed: int, done: int) -> Series:
     return {HANDLED.format(kind, "Unavailable"): f"0+{failed}x60", HANDLED.format(kind, "OK"): f"0+{done}x60"}
 
@@ -85,8 +97,16 @@ CASES: dict[str, tuple[list[Series], list[Series]]] = {  # alert -> it fires, it
         [calls("unary", 5, 95), calls("unary", 6, 50), calls("bidi_stream", 60, 40)],  # the second one: few calls
     ),
     "EtcdBackupLate": (
-        [BACKUP | one("etcdcluster_backup_timestamp_seconds", NOW - 2601)],
-        [BACKUP | one("etcdcluster_backup_timestamp_seconds", NOW - 2000)],
+        [
+            BACKUP | one("etcdcluster_backup_timestamp_seconds", NOW - 2601),
+            backups(m1=NOW - 2601) | without_backup(m2=NOW - 700),  # m2 is a new host
+            without_backup(m1=NOW - 2601, m2=NOW - 700),
+        ],
+        [
+            BACKUP | one("etcdcluster_backup_timestamp_seconds", NOW - 2000),
+            backups(m1=NOW - 2000) | without_backup(m2=-DAY),
+            without_backup(m1=NOW - 2000),
+        ],
     ),
     "EtcdBackupStoreProblem": ([one("etcdcluster_backup_problem", 1)], [one("etcdcluster_backup_problem", 0)]),
     "EtcdDrillNeverRan": (

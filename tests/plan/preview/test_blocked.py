@@ -7,6 +7,7 @@ from etcd_cluster.state.observed import Observation, Unreachable
 from tests.helpers.desired_states import desired, file_set
 from tests.helpers.generated_observations import UNITS, confirmed
 from tests.helpers.observations import DOWN, changed, unreachable
+from tests.helpers.wrapping import one_line
 
 
 def test_members_and_minor_version_do_not_change_together() -> None:
@@ -89,3 +90,13 @@ def test_deleted_machines_are_recreated_for_a_cluster_that_lost_its_quorum_with_
     )
     told = preview(lost, copy_with(wanted, known_cluster="c1"), recreated={"m2", "m3"})
     assert told.steps.startswith("m2 stops, and starts again when its machine is created, then m3 stops"), told
+
+
+def test_a_healthy_member_does_not_leave_if_its_disk_has_no_room_for_another_copy() -> None:
+    seen, wanted = confirmed()
+    full = changed(seen, "m2", disk_size=1 << 33, disk_free=1 << 20, archives=("/opt/etcd/data/left-1Z",))
+    refusal = one_line(preview(full, wanted, recreated={"m2"}, joining={"m2"}).refusal)
+    assert "m2 cannot leave and join again" in refusal
+    assert "rm -r /opt/etcd/data/left-1Z" in refusal
+    assert not preview(full, wanted, recreated={"m2"}).refusal
+    assert not preview(changed(full, "m2", disk_free=1 << 32), wanted, recreated={"m2"}, joining={"m2"}).refusal

@@ -167,3 +167,10 @@ def test_a_name_without_a_snapshot_is_refused_with_its_cause(asked: str, reason:
     with pytest.raises(OperationError, match=reason) as error:
         chosen(asked)
     assert error.value.exit_code == 2
+
+
+def test_a_file_whose_name_starts_the_id_of_one_backup_is_ambiguous() -> None:
+    saved("99")
+    with pytest.raises(InvalidInputError, match=r"(?s)is a file, and the start of.*--from \./99.*--from 99aa0011"):
+        chosen("99")
+    assert chosen("./99").backup == ""

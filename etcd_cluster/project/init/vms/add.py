@@ -31,7 +31,7 @@ def vm_lines(request: InitRequest) -> Answer:
     ]
     vms = addresses.declare_vms(places, request.addresses, project_addresses())
     for place, vm in zip(places, vms, strict=True):
-        _require_usable(vm, place, stack)
+        _require_subnet(vm, place)
     taken = {name.lower() for name in stack.names}
     names = (name for name in map("m{}".format, count(len(taken) + 1)) if name not in taken)
     members = dict(zip(names, vms, strict=False))
@@ -68,15 +68,11 @@ def _network_keys(spec: HypervisorSpec) -> Keys:
     return {"network": spec.network, "subnet": str(spec.subnet)}
 
 
-def _require_usable(vm: Keys, place: NamedHypervisor, stack: ExistingStack) -> None:
+def _require_subnet(vm: Keys, place: NamedHypervisor) -> None:
     address, subnet = ip_address(vm["address"]), ip_network(place.keys["subnet"])
-    if address in stack.addresses:
-        problem = f"is the address of {stack.addresses[address]}"
-    elif address not in subnet:
-        problem = f"is not in {subnet}, the subnet of {place.name}"
-    else:
-        return
-    raise InvalidInputError(f"{address} {problem}. Correct --addresses.")
+    if address not in subnet:
+        problem = f"{address} is not in {subnet}, the subnet of {place.name}"
+        raise InvalidInputError(f"{problem}. Correct --addresses.")
 
 
 def _advice(stack: ExistingStack, new: Keys, added: int) -> str:

@@ -1,6 +1,6 @@
 """Chooses the addresses of new VMs. It sends nothing to their network."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from ipaddress import ip_network
 from itertools import chain
@@ -70,13 +70,18 @@ def with_typed_keys(hypervisor: NamedHypervisor, request: InitRequest) -> NamedH
 
 
 def declare_vms(
-    places: Sequence[NamedHypervisor], typed: Sequence[Address], taken: set[Address]
+    places: Sequence[NamedHypervisor], typed: Sequence[Address], taken: Mapping[Address, str]
 ) -> list[Keys]:
     """Return a `members` entry for a VM on each of `places`, with a `typed` or free IP address."""
     if typed and len(typed) != len(places):
         raise InvalidInputError(
             f"--addresses needs one address for each VM: {len(places)}, not {len(typed)}."
         )
+    for address in typed:
+        if address in taken:
+            raise InvalidInputError(
+                f"{address} is the address of {taken[address]}. Correct --addresses."
+            )
     chosen = list(typed)
     for place in places[len(typed) :]:
         chosen.append(_free_address(place, {*taken, *chosen}))

@@ -5,7 +5,8 @@
 # they are deleted. Units and files that this program did not install stay: an etcd that was given
 # back after an adoption may use the same directories.
 # With KEEPS_MEMBER, it fails without a change if the host has a member that has not left.
-# Prints 'failed PART ERROR' for each part that has failed, and 'kept PATH' for data that stay.
+# Prints 'failed PART ERROR' for each part that has failed, 'kept PATH' for data that stay, and
+# 'unmounted PATH' if the file system with the data is not mounted.
 source "$LIBRARY/data.sh"
 source "$LIBRARY/frozen.sh"
 source "$LIBRARY/host_firewall.sh"
@@ -62,7 +63,8 @@ remove_firewall() {
   systemctl reset-failed etcd.service 2>/dev/null || true
 }
 
-remove_link() { [[ "$(readlink "$WRAPPER" || true)" != "$ROOT/"* ]] || rm "$WRAPPER"; }
+# An administrator's own link may lead to another place below ROOT.
+remove_link() { [[ "$(readlink "$WRAPPER" || true)" != "$ROOT/current/"* ]] || rm "$WRAPPER"; }
 
 had_member() { # `current` stays when a member leaves, and an uninstall removes it
   [[ -L "$ROOT/current" || -e "$ROOT/initial.yml" || -e "$ROOT/identity.json" ]]
@@ -143,6 +145,8 @@ attempt() { # PART COMMAND...
 lock
 if is_of_another_stack || is_of_another_member; then exit 0; fi
 [[ -z "${KEEPS_MEMBER:-}" ]] || ! has_member || fault 65 still_member
+unmounted=$(missing_mount) # this needs the unit
+[[ -z "$unmounted" ]] || echo "unmounted $unmounted"
 attempt timers remove_timers
 attempt service remove_service
 may_run=$FAILED

@@ -158,6 +158,15 @@ is_activated() {
   [[ -e "$ROOT/current/cfg/etcd.yml" && -e "$ROOT/current/restart" && -e "$UNIT" ]]
 }
 
+print_file_sets() { # when each was last activated, its release and its settings
+  local made release settings
+  for made in "$ROOT"/revisions/*; do
+    if release=$(readlink "$made/bin") && settings=$(readlink "$made/settings"); then
+      echo "$(stat -c %Y "$made") ${release##*/} ${settings##*/}"
+    fi
+  done
+}
+
 report_disabled_units() { # the firewall's unit is a part of `firewall_state`
   local folder=${UNIT%/*} file names=""
   [[ -L "$folder/multi-user.target.wants/etcd.service" ]] || names=etcd.service
@@ -246,6 +255,7 @@ if [[ "$unit" != *SubState=running* && "$unit" != *LoadState=not-found* ]]; then
   report journal "$latest"
   # etcd logs this every few seconds while it waits for quorum.
   if [[ "$process" != 0 && "$latest" == *"failed to publish local member"* ]]; then report_own_members; fi
+  [[ "$unit" == *NRestarts=0* && "$unit" == *Result=success* ]] || report file_sets "$(print_file_sets | sort -rn)"
   # For root, only a read-only file system is not writable.
   for place in "$ROOT/data" "$ROOT"; do
     if [[ -d "$place" && ! -w "$place" ]]; then report read_only "$place"; fi
@@ -299,6 +309,9 @@ place="$ROOT/snapshots" disk="" room=""
 for file in "$ROOT"/snapshots/*.new*; do
   if [[ -f "$file" ]]; then room=$((room + $(stat -c %s "$file"))); fi
 done
+archives=""
+for file in "$ROOT"/data/left-*Z; do [[ ! -d "$file" ]] || archives+=$file$'\n'; done
+report archives "$archives"
 report disk "$disk"
 report snapshot_room "$room"
 if [[ -e "$ROOT/backup/bin/state" ]]; then # a host that does not answer in time would stop the plan

@@ -6,9 +6,11 @@ from collections.abc import Callable
 import pulumi
 import pytest
 
+from etcd_cluster.advice.actions import UNPROTECT
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.components.engine import stack_state
 from etcd_cluster.components.hosts.hosts import check_before_vms
+from etcd_cluster.components.hosts.libvirt.protected_volumes import refuse_deletion
 from etcd_cluster.config.parse import parse
 from etcd_cluster.stack import export
 from etcd_cluster.stack.vms import VOLUME
@@ -90,3 +92,11 @@ def test_an_edit_that_pulumi_allows_needs_no_export(check, edit: dict) -> None:
 def test_a_removal_is_refused_if_the_protection_cannot_be_read(check) -> None:
     with pytest.raises(pulumi.RunError, match="the backend is down"):
         check(REMOVED, protected=None)
+
+
+def test_a_run_that_sets_the_protection_again_deletes_no_volume() -> None:
+    deleted = {"urn::c-m3-data": "m3"}
+    assert refuse_deletion(deleted, (), is_newly_set=False) is None
+    refusal = refuse_deletion(deleted, (), is_newly_set=True)
+    assert "protected data volume of m3" in refusal.problem
+    assert UNPROTECT in refusal.fix[-1].actions

@@ -1,0 +1,44 @@
+"""Suspects the last change if several members crash with it, and advises its revert. Pure."""
+
+from etcd_cluster.advice.actions import UP, ChangeRelease, RevertKeys
+from etcd_cluster.advice.fixes import Fix, fix_option
+from etcd_cluster.etcd.versions import minor_version
+from etcd_cluster.state.causes import known_cause
+from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.observed import Observation, ObservedHost
+
+WITHOUT_QUORUM = "That run needs no quorum, and keeps the data."
+
+
+def crashes_without_cause(host: ObservedHost, observation: Observation) -> bool:
+    """Return whether etcd has crashed, and nothing on its host explains that."""
+    has_crashed = host.unit.has_failed or (host.unit.restarts > 0 and not host.unit.is_running)
+    return has_crashed and host.data and known_cause(host, observation) is None
+
+
+def revert_fix(name: str, observation: Observation, desired: Desired) -> Fix:
+    """Return the fix that takes back the last change, or () unless it is a likely cause.
+
+    It is if this member and another one, or the only member, crash with the configured files, and
+    their hosts had another release or other settings before.
+    """
+    suspects = {
+        host.name
+        for host in observation.hosts
+        if host.name in desired.names and host.current == desired.target(host.name).file_set.id
+        if host.earlier and not host.has_begun_restore and crashes_without_cause(host, observation)
+    }
+    host = observation[name]
+    if not host.earlier or name not in suspects or len(suspects) < min(2, len(desired.members)):
+        return ()
+    release, settings = host.earlier
+    minor = minor_version(desired.target(name).file_set.version)
+    if minor_version(release) != minor:
+        note = f"Any release of {minor} can read the data, but no earlier one. {WITHOUT_QUORUM}"
+        when = f"the change to etcd {minor} is the cause"
+        return (fix_option(ChangeRelease(minor=minor), UP, when=when, note=note),)
+    changed = {"release": release != host.release, "settings": settings != host.settings}
+    revert = RevertKeys(keys=tuple((key,) for key in changed if changed[key]))
+    previous = f"The hosts had etcd {release.partition('-')[0]}. " if changed["release"] else ""
+    when = "the last change is the cause"
+    return (fix_option(revert, UP, when=when, note=previous + WITHOUT_QUORUM),)

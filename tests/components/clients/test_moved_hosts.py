@@ -1,0 +1,45 @@
+"""A client on the host of a member does not follow that member to another host, unless the user says so."""
+
+import json
+
+import pulumi
+import pytest
+
+from etcd_cluster.components.clients.moved_hosts import refuse_moved_clients
+from etcd_cluster.config.parse import parse
+from etcd_cluster.state.client_hosts.hosts import client_host_name
+from etcd_cluster.state.recorded import LOCAL_COMMAND, ROLLOUT, VACATE
+from tests.components.stacks import RELEASE, existing, host_key, memory
+from tests.helpers.wrapping import one_line
+
+PREVIOUS = existing("m1")["m1"]
+MOVED = PREVIOUS | {"address": "192.0.2.99", "host_key": host_key(9)}
+
+
+def check(member: dict, client_host: dict) -> None:
+    login = {"address": PREVIOUS["address"], "host_key": PREVIOUS["host_key"], "user": "root", "port": 22}
+    stdin = json.dumps({"members": [{"name": "m1", "address": PREVIOUS["address"], "host": login}]})
+    delivered = {"machine": "", "endpoints": [], "certificate": "", "expires": None}
+    stdout = json.dumps({"cluster_id": "c1", "client_hosts": {client_host_name("app", "m1"): delivered}})
+    outputs = {f"-m1{VACATE}": {"stdin": stdin}, ROLLOUT: {"stdout": stdout}}
+    recorded = memory(resources={f"urn::c{end}": {"type": LOCAL_COMMAND, "outputs": outputs[end]} for end in outputs})
+    clients = {"app": {"directory": "/etc/app", "hosts": {"m1": client_host}}}
+    spec = parse({"name": "c", "release": RELEASE, "members": {"m1": member}, "clients": clients})
+    refuse_moved_clients(spec, recorded, ["m1"])
+
+
+def test_the_refusal_offers_both_hosts() -> None:
+    with pytest.raises(pulumi.RunError) as refusal:
+        check(MOVED, {})
+    stays, moves = one_line(str(refusal.value)).split("If the client moves too")
+    assert f"clients.app.hosts.m1.address {PREVIOUS['address']}" in stays
+    assert "clients.app.hosts.m1.address 192.0.2.99" in moves
+
+
+@pytest.mark.parametrize("host", [PREVIOUS, MOVED], ids=["stays", "moves"])
+def test_a_client_host_with_its_own_address_is_not_ambiguous(host: dict) -> None:
+    check(MOVED, {"address": host["address"], "host_key": host["host_key"]})
+
+
+def test_a_reinstalled_host_keeps_its_clients() -> None:
+    check(PREVIOUS | {"host_key": host_key(9)}, {})

@@ -1,0 +1,60 @@
+"""A change that passes its rollout and stops the members later is reverted without quorum."""
+
+import pytest
+
+from etcd_cluster.advice.actions import RevertKeys
+from tests.helpers.wrapping import one_line
+from tests.walk.commands import STATUS, UP, command
+from tests.walk.etcd import settle, write
+from tests.walk.histories import assert_leads_out, cluster, configure
+from tests.walk.vm_state import Hardware
+from tests.walk.world import World
+
+EDITS = {"settings": {"settings": "fragile"}, "release": {"version": "3.6.15"}}
+ALL = ("m1", "m2", "m3")
+
+
+def crashed_after(edit: dict, crashing: tuple[str, ...] = ALL, **keys: object) -> World:
+    world = cluster(**keys)
+    configure(world, **edit)
+    assert command(world, *UP).code == 0
+    write(world)
+    for name in crashing:
+        world.machines[name].breaks_fragile = True
+    settle(world)
+    return world
+
+
+@pytest.mark.parametrize("vms", [None, Hardware()], ids=["hosts", "VMs"])
+@pytest.mark.parametrize("crashing", [ALL[1:], ALL], ids=["two", "three"])
+@pytest.mark.parametrize("key", EDITS)
+def test_one_run_brings_the_same_cluster_back(key: str, crashing: tuple[str, ...], vms: Hardware | None) -> None:
+    world = crashed_after(EDITS[key], crashing, vms=vms)
+    cluster_id, writes = world.stack.cluster_id, world.machines["m1"].data.writes
+    assert not world.serving
+    assert command(world, *STATUS).repairs["m2"][0].actions[0] == RevertKeys(keys=((key,),))
+
+    configure(world, settings="plain", version="3.6.16")
+    assert command(world, *UP).code == 0
+    assert (world.serving, world.stack.cluster_id) == ([*ALL], cluster_id)
+    assert world.machines["m2"].data.writes >= writes
+
+
+def test_the_revert_ignores_pause_after_and_says_so() -> None:
+    world = crashed_after(EDITS["settings"])
+    configure(world, settings="plain", pause_after=1)
+    assert "pause_after does not apply, because these members are down" in one_line(command(world, *UP).progress)
+    assert world.serving == [*ALL]
+
+
+def test_the_last_change_is_not_suspected_if_only_one_member_crashes() -> None:
+    assert "last change" not in one_line(command(crashed_after(EDITS["settings"], ("m3",)), *STATUS).words)
+
+
+def test_a_finished_minor_upgrade_is_not_reverted_but_leads_to_another_patch_release() -> None:
+    world = crashed_after({"version": "3.7.2"})
+    assert "Any release of 3.7 can read the data, but no earlier one" in one_line(command(world, *STATUS).words)
+    assert_leads_out(world.copy())
+    configure(world, version="3.6.16")
+    assert command(world, *UP).code == 3
+    assert {world.machines[name].current.release for name in ALL} == {"3.7.2"}
