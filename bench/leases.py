@@ -23,7 +23,7 @@ from tests.engine.conftest import VERSION, Machines, made
 from tests.engine.helpers.stack import Stack
 from tests.ssh.real_member import running
 
-GOAL = "goal: leases without keys add at most 10 s to the median, and those with keys show progress"
+GOAL = "goal: leases without keys add at most 10 s to the median, and those with keys at most 30 s"
 BEGINS = "close the client port and stop etcd"
 FIRST_ID = 1 << 62  # as long as the IDs that etcd chooses
 TTL = 3600

@@ -22,10 +22,11 @@ from etcd_cluster.components.outputs.stack_outputs import StackOutputs
 from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.program import OUTPUTS_AS_ARGUMENTS, Cluster
 from etcd_cluster.components.stack.editor_schema import refresh_schema
+from etcd_cluster.components.stack.lost_file import refuse_lost_file
 from etcd_cluster.components.stack.memory import read_memory
 from etcd_cluster.components.stack.neighbours import advice_for_stack
 from etcd_cluster.config.certificates import ADMIN
-from etcd_cluster.config.load import READ_PLAIN, load_spec
+from etcd_cluster.config.load import READ_PLAIN, has_cluster_name, load_spec
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.state.recorded import LastRun
 
@@ -158,6 +159,8 @@ def _warn_inside_apply() -> None:
 
 
 def _read_configuration() -> LateSpec:
+    if not has_cluster_name():
+        refuse_lost_file()
     return LateSpec(spec=load_spec(messages.warn), title=f"Pulumi.{pulumi.get_stack()}.yaml")
 
 

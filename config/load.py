@@ -29,6 +29,11 @@ def load_spec(warn: Callable[[str], None] = pulumi.log.warn) -> ClusterSpec:
         raise pulumi.RunError(wrap_for_pulumi(str(error), "error: ")) from error
 
 
+def has_cluster_name() -> bool:
+    """Return whether the stack configuration has the first key that every cluster needs."""
+    return "name" in normalize_mapping(_read_stack_config()[0], Configuration)
+
+
 def hidden_keys(arguments: Mapping[str, object]) -> list[str]:
     """Return the top-level keys of the stack file that `arguments` omits or sets differently."""
     raw, _ = _read_stack_config()

@@ -71,7 +71,7 @@ def _normalize_value(value: object, annotation: object) -> object:
 
 def _entries(value: object) -> Collection[object]:
     if isinstance(value, str):
-        return [entry for entry in value.split(",") if entry.strip()]
+        return [entry for entry in value.split(",") if entry.strip() not in {"", "[]"}]
     if isinstance(value, list | tuple):
         return value
     return [value]

@@ -115,3 +115,21 @@ def _value_text(place: Place, value: object, field: FieldInfo | None) -> str:
 
 def _digest(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()
+
+
+def written_values(values: Values) -> tuple[dict[Place, object], list[Place]]:
+    """Return what a stack file needs to get these values, and the keys that it needs as secrets."""
+    plain: dict[Place, object] = {}
+    secrets = []
+    for place, value in values.items():
+        is_of_files = place == ("release", "sha256") and values["release", "directory"].text
+        if value.is_default or value.is_group or is_of_files:
+            continue
+        if value.is_secret or place == ("backup", "ca"):  # only its digest is known
+            secrets.append(place)
+        else:
+            plain[place] = value.text or "[]"
+    for place, value in values.items():
+        if value.is_group and not any(key[: len(place)] == place for key in (*plain, *secrets)):
+            plain[place] = ""  # a name without keys
+    return plain, secrets

@@ -33,7 +33,7 @@ jobs:
           python-version: "3.15"
       - name: Build the manual as a site
         run: make docs PYTHON=python3.15
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: manual
           path: build/site
@@ -56,12 +56,12 @@ jobs:
         with:
           go-version: "1.26"
           cache: false # the tests run as root, with another cache
-      - uses: mamba-org/setup-micromamba@v2 # for Kubernetes, and the old programs of a stand-in
+      - uses: mamba-org/setup-micromamba@v3 # for Kubernetes, and the old programs of a stand-in
       - name: Remove the Pulumi of the image, which can be older than the tests need
         run: sudo rm -f /usr/local/bin/pulumi*
       - name: Look for the builds of an earlier run
         id: builds
-        uses: actions/cache/restore@v4
+        uses: actions/cache/restore@v5
         with:
           path: ${{ runner.temp }}/builds.tar
           key: builds-${{ runner.os }}-${{ matrix.targets }}-${{ hashFiles('toolchain/**', 'lab/**', 'tests/writer/**', 'requirements.txt') }}
@@ -76,7 +76,7 @@ jobs:
         run: sudo .ci/builds pack "$RUNNER_TEMP/builds.tar"
       - name: Keep them for the next run
         if: steps.builds.outputs.cache-hit != 'true'
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v5
         with:
           path: ${{ runner.temp }}/builds.tar
           key: ${{ steps.builds.outputs.cache-primary-key }}

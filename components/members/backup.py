@@ -100,7 +100,7 @@ def _secrets_line(backup: BackupSpec, password: str) -> str:
 
 def script_files(backup: BackupSpec, drill_at: str) -> dict[str, File]:
     """Return the backup scripts, their table of error causes, and the systemd units."""
-    causes = store_causes.causes_table(is_bucket=backup.store.startswith("s3:"))
+    causes = store_causes.causes_table()
     files = {"bin/causes": File(content=causes)}
     for path in SCRIPTS.iterdir():
         text = library.program_text(path)

@@ -17,6 +17,7 @@ kubeEtcd:
   service: {{port: {port}, targetPort: {port}}}
   serviceMonitor:
     bearerTokenFile: ""
+    authorization: null  # from version 90 on
     relabelings:
       - {{targetLabel: cluster, replacement: {cluster}}}
 {instances}

@@ -2,6 +2,8 @@
 
 import difflib
 from collections.abc import Iterator
+from ipaddress import IPv4Address, IPv6Address
+from statistics import mode
 
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.namespace import key_path
@@ -79,7 +81,26 @@ def check_usable_addresses(draft: Draft) -> Iterator[Violation]:
         )
 
 
+def check_one_ip_version(draft: Draft) -> Iterator[Violation]:
+    """Check that all members have one IP version. Each accepts only the others' `address`."""
+    known = {name: one.address for name, one in draft.members.items()}
+    versions = {
+        name: one.version
+        for name, one in known.items()
+        if isinstance(one, IPv4Address | IPv6Address)
+    }
+    usual = mode(versions.values()) if versions else 0
+    for name in (name for name in versions if versions[name] != usual):
+        yield Violation(
+            key=key_path(("members", name, "address")),
+            value=format_value(str(known[name])),
+            problem=f"is an IPv{versions[name]} address, but other members have IPv{usual}",
+            fix=f"write an IPv{usual} address of that host",
+        )
+
+
 RULES = (
+    check_one_ip_version,
     check_declared_hypervisors,
     check_network_or_bridge,
     check_gateway_in_subnet,

@@ -39,7 +39,8 @@ def _problem_text(parts: Parts) -> str:
         texts += group_by_text(
             (one.member, f"{one.detail}\n") for one in run if not isinstance(one, str)
         )
-    return "\n".join([*(text.rstrip() for text in texts[:-1]), *texts[-1:]])
+    joined = "\n".join([*(text.rstrip() for text in texts[:-1]), *texts[-1:]])
+    return joined.removesuffix(":")  # of a heading whose issues are all listed above it
 
 
 class OperationError(Exception):

@@ -176,20 +176,30 @@ def _with_repair_steps(option: FixOption) -> Iterator[FixOption]:
         return
     is_one_member = len(repair.members) == 1
     fixes = [
-        fix if is_one_member else [_naming_member(name, one) for one in fix]
-        for name, fix in repair.issue_fixes
+        fix if is_one_member else [_naming_members(one, repair) for one in fix]
+        for _, fix in repair.issue_fixes
     ]
     afterwards = copy_with(option, actions=option.actions[1:])
     yield _combined([fix[0] for fix in fixes], afterwards)
     yield from (_combined([other], afterwards) for fix in fixes for other in fix[1:])
 
 
-def _naming_member(name: str, option: FixOption) -> FixOption:
-    """Return the option with the member's name in the steps that only say "the host"."""
-    actions = [
-        copy_with(action, words=f"for {name}: {action}") if isinstance(action, ByHand) else action
-        for action in option.actions
-    ]
+def _naming_members(option: FixOption, repair: Repair) -> FixOption:
+    """Return the option with the members' names in the steps that only say "the host".
+
+    Members with the same step share it, so it is printed once.
+    """
+
+    def named(action: ByHand) -> ByHand:
+        names = dict.fromkeys(
+            name
+            for name, fix in repair.issue_fixes
+            for other in fix
+            if any(isinstance(one, ByHand) and one.words == action.words for one in other.actions)
+        )
+        return copy_with(action, words=f"for {', '.join(names)}: {action}", members=tuple(names))
+
+    actions = (named(one) if isinstance(one, ByHand) else one for one in option.actions)
     return copy_with(option, actions=tuple(actions))
 
 

@@ -51,4 +51,4 @@ def with_evidence(words: str, lines: Collection[str]) -> str:
     """Return why a member is unhealthy, followed by these lines of its journal, if any."""
     if not lines:
         return words
-    return f"{with_period(words)}\n{with_lines('Its latest warnings and errors', *lines)}".rstrip()
+    return f"{with_period(words)}\n{with_lines('Evidence from its host', *lines)}".rstrip()

@@ -23,6 +23,7 @@ from etcd_cluster.common.text_layout import escape_controls
 from etcd_cluster.local.detach import detach
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.local.terminal import is_terminal
+from etcd_cluster.project.links import BROKEN, is_link_broken
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.selected_stack import read_selected_stack
 from etcd_cluster.stack.stack_files import stack_subject
@@ -94,6 +95,8 @@ def _run_command(command: Subcommand[Any], options: CommandOptions, run: Command
 
 def _run_on_stack(command: Subcommand[Any], options: CommandOptions) -> Answer:
     SUBJECT.set(stack_subject(options.stack))
+    if is_link_broken():
+        print_progress(BROKEN)
     if not options.reads_stack_once:
         return command.action(options, "")
     # Slow to import, and the commands of `pulumi up` do not need it.

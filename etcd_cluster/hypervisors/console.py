@@ -6,12 +6,15 @@ import tempfile
 from pathlib import Path, PurePosixPath
 from urllib.parse import urlsplit
 
+from etcd_cluster.advice.fixes import Fix
+from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.hypervisors.virsh import HypervisorError, virsh_batch, virsh_line
 
 LOGS = PurePosixPath("/var/log/libvirt/qemu")  # where libvirt may write, also under SELinux
 LINES = 15
 LONGEST_LINE = 200
+HAS_BOOTED = re.compile("systemd|cloud-init|login:")
 ESCAPES = re.compile(r"\x1b(\[[0-9;?=]*[A-Za-z]|.)|[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
 
@@ -24,8 +27,11 @@ def _log_name(domain: str) -> str:
     return f"{domain}-console.log"
 
 
-async def describe_vm(uri: str, domain: str) -> str:
-    """Return a text with the VM's state and last console lines. Do not call it concurrently."""
+async def describe_vm(uri: str, domain: str, if_hanging: Fix) -> str:
+    """Return a text with the VM's state and last console lines. Do not call it concurrently.
+
+    It ends with `if_hanging` if the guest has not started its services.
+    """
     # The libvirt user may not be root, and can then read files only through a storage pool.
     pool = f"etcd-cluster-console-{os.getpid()}"
     state = ("domstate", "--reason", domain)
@@ -44,7 +50,8 @@ async def describe_vm(uri: str, domain: str) -> str:
         console = _read_copy(copy)
     watch = virsh_line(uri, ("console", domain))
     state_and_log = f"the VM {domain} is {state_text}. {console_text(console)}\n"
-    return state_and_log + with_commands("To watch it, run on this machine", watch)
+    text = state_and_log + with_commands("To watch it, run on this machine", watch)
+    return text if HAS_BOOTED.search(console or "") else problem_with_fix(text, if_hanging)
 
 
 def _read_copy(copy: Path) -> str | None:

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from etcd_cluster.common.decoding import MALFORMED
-from etcd_cluster.common.varint import parse_varint
+from etcd_cluster.common.protobuf import message_fields
 
 PROTOBUF = b"k8s\0"
 # Paths of field numbers, from the envelope around an object.
@@ -25,8 +25,6 @@ OWNER_REFERENCES = 13
 MANAGERS = (17, 1)
 REFERENCE = {"apiVersion": 5, "kind": 1, "name": 3, "uid": 4}
 # Protobuf wire types.
-NUMBER = 0
-WITH_LENGTH = 2
 
 
 class OwnerReference(NamedTuple):
@@ -69,7 +67,7 @@ def number_at(value: bytes, path: tuple[int, ...]) -> int | None:
     """Return the integer at a path of protobuf field numbers in a Kubernetes object, or None."""
     try:
         [message] = _messages(value.removeprefix(PROTOBUF), *path[:-1])
-        number = dict(_fields(message)).get(path[-1])
+        number = dict(message_fields(message)).get(path[-1])
     except ValueError:
         return None
     return number if isinstance(number, int) else None
@@ -114,22 +112,6 @@ def _messages(message: bytes, *path: int) -> Iterator[bytes]:
     if not path:
         yield message
         return
-    for number, content in _fields(message):
+    for number, content in message_fields(message):
         if number == path[0] and isinstance(content, bytes):
             yield from _messages(content, *path[1:])
-
-
-def _fields(message: bytes) -> Iterator[tuple[int, bytes | int]]:
-    """Yield the number and content of each field. Raise ValueError for invalid protobuf."""
-    offset = 0
-    while offset < len(message):
-        tag, offset = parse_varint(message, offset)
-        number, encoding = divmod(tag, 8)
-        amount, offset = parse_varint(message, offset)
-        if encoding == NUMBER:
-            yield number, amount
-        elif encoding == WITH_LENGTH and offset + amount <= len(message):
-            yield number, message[offset : offset + amount]
-            offset += amount
-        else:
-            raise ValueError("no field of protobuf")

@@ -65,6 +65,7 @@ def parse_inspection(printed: str) -> Inspection:
         store=tuple(values["store"]),
         setup=next(map(_parse_setup, values["setup"]), None),
         past=parse_past(values["past"], int("".join(values["restarts"]) or 0)),
+        resent={peer: int(percent) for peer, percent in map(str.split, values["resent"])},
         failed_probes=_parse_failures(values["unchecked"]),
     )
 

@@ -79,7 +79,7 @@ def _build_host(member: Member, values: Mapping[str, str]) -> ObservedHost:
         credentials=values["credentials"],
         last_good=last_good,
         last_good_release=last_good_release,
-        earlier=next((pair for pair in file_sets if pair != (release, values["settings"])), None),
+        earlier=tuple(pair for pair in file_sets if pair != (release, values["settings"])),
         running=values["running"] or None,
         restart=values["restart"] or None,
         identity=_parse_identity(values["identity"]),

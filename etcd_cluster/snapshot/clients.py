@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Mapping
 
 from etcd_cluster.advice.errors import ScriptError
-from etcd_cluster.common.varint import parse_varint
+from etcd_cluster.common.protobuf import parse_varint
 from etcd_cluster.snapshot.contents import file_reader, read_leases
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.ssh.script import Script

@@ -23,7 +23,7 @@ from typing import NamedTuple
 from etcd_cluster.advice.actions import ByHand
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.advice.fixes import fix_option
-from etcd_cluster.common.varint import parse_varint
+from etcd_cluster.common.protobuf import parse_varint
 from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.snapshot.bbolt import (
     BRANCH,

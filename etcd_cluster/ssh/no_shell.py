@@ -13,7 +13,9 @@ NO_SHELL = "gets no shell: check the login shell of this user"
 NOT_IN_SUDOERS = "cannot use sudo: allow all commands in sudoers, or log in as root"
 PROBLEMS = {  # by a pattern in the login's output
     "Please login as the user": "may not log in to this cloud image: use the user that it names",
-    "[Pp]assword (has expired|change required)": "has an expired password: change it on the host",
+    "[Pp]assword ((has|is) expired|change required)": (
+        "has an expired password: change it on the host"
+    ),
     "account is currently not available": NO_SHELL,
     "sudo: (command )?not found|not found: sudo": "has no sudo: install sudo, or log in as root",
     "bash: (command )?not found|not found: bash": "has no bash: install bash",

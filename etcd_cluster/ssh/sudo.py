@@ -21,6 +21,7 @@ from etcd_cluster.state.desired import SshAccess
 
 PROMPT = "etcd-cluster-password:"  # sudo-rs prints it within its own prompt
 READY = "etcd-cluster-root"
+EXPIRED = "password is expired"  # then sudo waits for a new one
 ROOT_SHELL = f"""bash -c 'echo {READY} >&2; exec bash -s -- "$@"' bash"""
 MINUTES = 15  # how long pam_faillock remembers a wrong password
 ENDING = 2.0  # seconds until a killed sudo has ended
@@ -61,6 +62,8 @@ async def start_root_shell(
                 await _kill(process)
         if printed.endswith(f"{READY}\n"):
             return process
+        if printed.endswith(EXPIRED):
+            raise SudoError(no_shell_reason(access.user, printed.strip()[-SHOWN:], ""))
         if process.returncode is None and not printed.endswith(PROMPT):
             raise ConnectionError("the connection was lost while sudo ran")
         if has_asked and not NOT_ALLOWED.search(printed):
@@ -87,7 +90,7 @@ def wrong_password_text(user: str, fix: str, file: str) -> str:
 async def _read_until_mark(process: "asyncssh.SSHClientProcess[str]") -> str:
     """Read stderr until sudo prompts, the shell starts, or sudo exits. Callers limit the time."""
     try:
-        return await process.stderr.readuntil((PROMPT, f"{READY}\n"))
+        return await process.stderr.readuntil((PROMPT, EXPIRED, f"{READY}\n"))
     except asyncio.IncompleteReadError as error:
         return str(error.partial or "")
 

@@ -1,16 +1,19 @@
-"""Finds the fix for an error with which Pulumi refuses to read a stack. Pure.
+"""Finds the fix for an error with which Pulumi refuses to read a stack.
 
 tests/toolchain/test_unreadable_stack.py gets these errors from the real Pulumi.
 """
 
+import json
 import re
+from contextlib import suppress
 
 from etcd_cluster.advice.actions import AGAIN, ByHand, Local, Pulumi
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.advice.fixes import Action, fix_option
+from etcd_cluster.common.urls import hide_url_secrets
 from etcd_cluster.stack.checkpoint import BEING_WRITTEN
 from etcd_cluster.stack.passphrase import EXPORT_PASSPHRASE, INCORRECT, MISSING
-from etcd_cluster.stack.pulumi_cli import TIMED_OUT
+from etcd_cluster.stack.pulumi_cli import TIMED_OUT, run_pulumi
 
 
 def _repair(words: str) -> ByHand:
@@ -48,8 +51,18 @@ def unreadable_error(subject: str, printed: str) -> OperationError:
     _, reason, action = next(known for known in KNOWN if re.search(known[0], printed))
     reason = reason or printed.strip().removeprefix("error: ")
     fix = [fix_option(action, AGAIN)]
+    if "no stack named" in printed and (backend := _current_backend()):
+        reason += f" in the backend {backend}"
+        login = _repair("run 'pulumi login URL' with that backend")
+        fix.append(fix_option(login, AGAIN, when="the stack is in another backend"))
     if "unexpected end of JSON input" in printed:  # a full disk also leaves an empty lock file
         fix.append(
             fix_option(Pulumi(arguments=("cancel",)), when="Pulumi still reports this error")
         )
     return OperationError(f"{subject} cannot be read: {reason}", *fix)
+
+
+def _current_backend() -> str:
+    with suppress(ValueError, KeyError):
+        return hide_url_secrets(json.loads(run_pulumi("whoami", "--json").stdout)["url"])
+    return ""

@@ -360,6 +360,9 @@ def _journal_fix(host: ObservedHost, observation: Observation) -> Fix:
     # Damaged data can crash etcd in more ways than DAMAGE lists.
     if observation.has_quorum and last_error(host).startswith(("panic:", "fatal error:")):
         return (read, _rebuild_option(host.name, when="the journal shows no fault of the host"))
+    if observation.has_quorum and host.runs_without_answer:
+        restart = OnHost(members=(host.name,), command=RESTART_FROZEN)
+        return (read, fix_option(restart, when="the cause is gone, and etcd still does not answer"))
     return (read,)
 
 

@@ -36,6 +36,7 @@ Notice = Literal[
     "process_ends",
     "slow_disk",
     "elections",
+    "lost_packets",
 ]
 
 

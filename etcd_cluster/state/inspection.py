@@ -75,5 +75,6 @@ class Inspection(Record):
     store: tuple[str, ...] = ()
     setup: HostSetup | None = Field(default=None, exclude=True)  # it depends on a password
     past: RecentPast = RecentPast()
+    resent: Mapping[str, int] = Field(default={})  # percent of the packets, by a peer's address
     problem: str = ""  # why the whole inspection failed
     failed_probes: Mapping[Probe, str] = Field(default={})  # why single probes failed

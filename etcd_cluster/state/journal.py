@@ -1,6 +1,7 @@
 """Selects the lines of a member's journal that explain why it is unhealthy. Pure."""
 
 import re
+from collections.abc import Sequence
 
 from etcd_cluster.state.observed import ObservedHost
 
@@ -9,6 +10,8 @@ START = re.compile("^Starting etcd.*$", re.MULTILINE)  # systemd prints it befor
 FAILED = "etcd.service: Failed with result"  # systemd prints it after a failed attempt
 STARTED = "Started etcd"
 WARNING = "warn: "
+PROCESS = "process: "  # from process_state.sh
+LAST_LINES = 3
 NUMBER = re.compile(r"\d+")
 # Lines that every start, stop or crash prints, regardless of the cause.
 ROUTINE = re.compile(
@@ -35,13 +38,27 @@ def last_attempt(host: ObservedHost) -> str:
 
 
 def evidence(host: ObservedHost) -> tuple[str, ...]:
-    """Return the member's latest distinct errors and warnings, in the order of the journal.
+    """Return the member's latest errors and warnings, and what its process lacks or waits for.
+
+    A process that does not answer, and has logged no warning, shows its last lines instead.
+    """
+    lines = last_attempt(host).splitlines()
+    logged = [line for line in lines if line and not line.startswith(PROCESS)]
+    problems = _latest_problems(logged)
+    is_silent = host.running and not host.status
+    has_own_problems = any("etcdctl: " not in line for line in problems)
+    last = () if has_own_problems or not is_silent else logged[-LAST_LINES - len(problems) :]
+    return (*(last or problems), *(line for line in lines if line.startswith(PROCESS)))
+
+
+def _latest_problems(lines: Sequence[str]) -> tuple[str, ...]:
+    """Return the latest distinct errors and warnings, in the order of the journal.
 
     Errors take precedence, so that the warnings of a new start never displace them. Lines that
     differ only in numbers, such as a client's port, count as one.
     """
     latest: dict[str, str] = {}
-    for line in reversed(last_attempt(host).splitlines()):
+    for line in reversed(lines):
         if not ROUTINE.search(line):
             latest.setdefault(NUMBER.sub("", line), line)
     errors_first = sorted(latest.values(), key=lambda line: line.startswith(WARNING))

@@ -1,7 +1,7 @@
 """Suspects the last change if several members crash with it, and advises its revert. Pure."""
 
 from etcd_cluster.advice.actions import UP, ChangeRelease, RevertKeys
-from etcd_cluster.advice.fixes import Fix, fix_option
+from etcd_cluster.advice.fixes import Fix, FixOption, fix_option
 from etcd_cluster.etcd.versions import minor_version
 from etcd_cluster.state.causes import known_cause
 from etcd_cluster.state.desired import Desired
@@ -28,17 +28,23 @@ def revert_fix(name: str, observation: Observation, desired: Desired) -> Fix:
         if host.name in desired.names and host.current == desired.target(host.name).file_set.id
         if host.earlier and not host.has_begun_restore and crashes_without_cause(host, observation)
     }
-    host = observation[name]
-    if not host.earlier or name not in suspects or len(suspects) < min(2, len(desired.members)):
+    if name not in suspects or len(suspects) < min(2, len(desired.members)):
         return ()
-    release, settings = host.earlier
-    minor = minor_version(desired.target(name).file_set.version)
-    if minor_version(release) != minor:
-        note = f"Any release of {minor} can read the data, but no earlier one. {WITHOUT_QUORUM}"
-        when = f"the change to etcd {minor} is the cause"
-        return (fix_option(ChangeRelease(minor=minor), UP, when=when, note=note),)
-    changed = {"release": release != host.release, "settings": settings != host.settings}
-    revert = RevertKeys(keys=tuple((key,) for key in changed if changed[key]))
-    previous = f"The hosts had etcd {release.partition('-')[0]}. " if changed["release"] else ""
-    when = "the last change is the cause"
-    return (fix_option(revert, UP, when=when, note=previous + WITHOUT_QUORUM),)
+    host = observation[name]
+    options = [_release_option(one, host) for one, _ in host.earlier if one != host.release][:1]
+    release, settings = host.earlier[0]
+    if settings != host.settings and minor_version(release) == minor_version(str(host.release)):
+        keys = [("settings",)] if release == host.release else [("release",), ("settings",)]
+        when = "the last change is the cause"
+        revert = fix_option(RevertKeys(keys=tuple(keys)), UP, when=when, note=WITHOUT_QUORUM)
+        return (revert, *options)
+    return tuple(options)
+
+
+def _release_option(previous: str, host: ObservedHost) -> FixOption:
+    minor = minor_version(str(host.release))
+    when = f"the change from etcd {previous.partition('-')[0]} is the cause"
+    if minor_version(previous) == minor:
+        return fix_option(RevertKeys(keys=(("release",),)), UP, when=when, note=WITHOUT_QUORUM)
+    note = f"Any release of {minor} can read the data, but no earlier one. {WITHOUT_QUORUM}"
+    return fix_option(ChangeRelease(minor=minor), UP, when=when, note=note)

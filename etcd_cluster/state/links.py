@@ -10,6 +10,7 @@ from etcd_cluster.advice.actions import ByHand
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.health_issue import Cause
 from etcd_cluster.etcd.firewall import TABLE
+from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.finding import ClusterFinding, member_finding
 from etcd_cluster.state.observed import BrokenLink, Observation, ObservedHost
 
@@ -66,12 +67,12 @@ def describe_links(links: Collection[BrokenLink]) -> str:
         elif source < target:
             texts.append(f"{source} and {target} cannot connect to each other")
     if strangers := _strangers(links):
-        texts.append(f"and connections arrive from {strangers}, which is no member's address")
+        texts.append(f"and connections arrive from addresses that no member has ({strangers})")
     return ", ".join(texts)
 
 
 def _strangers(links: Collection[BrokenLink]) -> str:
-    return " and ".join(sorted({address for link in links for address in link.strangers}))
+    return ", ".join(sorted({address for link in links for address in link.strangers}))
 
 
 def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
@@ -136,3 +137,20 @@ def _is_fault_of_route(closed: BrokenLink, observation: Observation) -> bool:
     failed = {link.source for link in observation.closed_ports if link.target == closed.target}
     is_reached = bool(observation.statuses.keys() - failed - {closed.target})
     return is_reached and closed.source in unlinked_members(observation, closed.target)
+
+
+def lost_packet_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
+    """Yield a finding if TCP has to send many packets between members again."""
+    names = {member.address: member.name for member in desired.members}
+    losses = {
+        (source, names[address]): percent
+        for source, inspection in sorted(observation.inspections.items())
+        for address, percent in sorted(inspection.resent.items())
+        if address in names
+    }
+    if losses:
+        routes = ", ".join(f"{losses[one]}% from {one[0]} to {one[1]}" for one in losses)
+        words = "check the network between these hosts for errors, overload and a wrong MTU"
+        fix = (fix_option(ByHand(task="check_network", words=words)),)
+        members = tuple(sorted({name for route in losses for name in route}))
+        yield member_finding("lost_packets", members, f"peer packets are lost: {routes}", fix)

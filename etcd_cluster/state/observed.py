@@ -160,8 +160,8 @@ class ObservedHost(Record):
     credentials: str = Field(default="", exclude=True)  # and its certificates
     last_good: str | None = None  # the last good file set: the member was healthy with it
     last_good_release: str | None = None  # the release of the last good file set
-    # The release and the settings before their last change. Read only after a crash.
-    earlier: tuple[str, str] | None = Field(default=None, exclude=True)
+    # The host's other pairs of release and settings, the latest first. Read only after a crash.
+    earlier: tuple[tuple[str, str], ...] = Field(default=(), exclude=True)
     running: str | None  # the file set of the running process
     restart: str | None  # the restart digest of the running file set
 

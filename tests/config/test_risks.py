@@ -65,3 +65,9 @@ def test_thinning_needs_the_age_up_to_which_all_backups_stay() -> None:
         parse(changed(CONFIG, {"backup": {"keep": {"daily": 14}}}), secrets=["backup"])
     thinned = parse(changed(CONFIG, {"backup": {"keep": {"daily": 14, "within": "30d"}}}), secrets=["backup"])
     assert thinned.backup.keep.thinning == {"daily": 14}
+
+
+@pytest.mark.parametrize(("keys", "warns"), [({}, False), ({"client_networks": []}, True)])
+def test_an_empty_list_of_client_networks_is_a_risk(keys: dict[str, Any], warns: bool) -> None:
+    warnings = risk_warnings(parse(CONFIG | keys, secrets=["backup"]))
+    assert any("client_networks is empty" in warning for warning in warnings) == warns

@@ -78,7 +78,7 @@ class Host:
         for file in SCRIPTS.iterdir():
             if not file.suffix:
                 self.program(self.programs / file.name, library.program_text(file))
-        (path / "backup/bin/causes").write_text(store_causes.causes_table(is_bucket=False))
+        (path / "backup/bin/causes").write_text(store_causes.causes_table())
         self.identity()
         (path / "endpoints").write_text("https://192.0.2.1:2379,https://192.0.2.2:2379,https://192.0.2.3:2379")
         self.program(self.bin / "etcdctl", ETCDCTL)

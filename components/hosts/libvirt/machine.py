@@ -18,7 +18,7 @@ from etcd_cluster.common.units import GIB
 from etcd_cluster.components.bridge.local_commands import local_command, subcommand_line
 from etcd_cluster.components.common.base_component import Component, in_turn
 from etcd_cluster.components.hosts.libvirt import cloud_init, conflicts, disks, seed
-from etcd_cluster.components.hosts.libvirt.boot_report import boot_hooks
+from etcd_cluster.components.hosts.libvirt.boot_report import boot_hooks, emulation_fix
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.keys import LoginKeys
 from etcd_cluster.components.hosts.libvirt.recorded_vm import ADDRESS, DATA_DEVICE, RecordedVm
@@ -106,7 +106,11 @@ class Machine(Component):
             patience=int(spec.limits.boot),
             resources=(domain,),
             boot_hooks=boot_hooks(
-                name, hypervisor.spec.uri, self._domain_name, hypervisor.console_turn
+                name,
+                hypervisor.spec.uri,
+                emulation_fix(spec.vm_members[self.member].hypervisor, hypervisor.spec.accelerator),
+                self._domain_name,
+                hypervisor.console_turn,
             ),
         )
         self.register_outputs({"identity": domain.id})

@@ -1,16 +1,22 @@
 """Checks hosts and reports warnings. The whole run waits for this, so it imports no planner."""
 
-from collections.abc import Collection, Iterable
+import asyncio
+from collections.abc import Collection, Iterable, Sequence
 
+from etcd_cluster.advice.actions import AGAIN
+from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.preflight.finding import Finding, finding_text, group_by_fix, problem_lines
 from etcd_cluster.preflight.run import findings_json, results_without_waiting, run_preflight
+from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.stack import local_notes
 from etcd_cluster.stack.cache import SharedResult
 from etcd_cluster.stack.diagnostics import warn
 from etcd_cluster.stack.lock import lock_name
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.observed import BrokenLink
 
 
 def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> str:
@@ -18,9 +24,31 @@ def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> st
 
     Raise RefusalError if a finding is fatal.
     """
-    findings = run_preflight(desired, member, again=again)
+    try:
+        findings = run_preflight(desired, member, again=again)
+    except RefusalError:
+        if desired.known_cluster and not current_run().engine:
+            _refuse_source_nat(desired)
+        raise
     _report_warnings(desired, findings, [member] if member else desired.names)
     return findings_json(findings)
+
+
+def _refuse_source_nat(desired: Desired) -> None:
+    """Raise the diagnosis of `status` for NAT. To the preflight, it looks like a firewall."""
+    # Slow to import.
+    from etcd_cluster.observe.cluster import observe  # noqa: PLC0415
+    from etcd_cluster.observe.links import with_links  # noqa: PLC0415
+    from etcd_cluster.state.links import describe_links, repair_links_action  # noqa: PLC0415
+
+    async def read_links() -> Sequence[BrokenLink]:
+        async with Connections(desired.members, desired.limits, patience=0) as hosts:
+            observation = await with_links(await observe(desired, hosts), desired, hosts)
+        return observation.known_broken_links
+
+    links = asyncio.run(read_links())
+    if any(link.strangers for link in links):
+        raise RefusalError(describe_links(links), fix_option(repair_links_action(links), AGAIN))
 
 
 def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict[str, SharedResult]:

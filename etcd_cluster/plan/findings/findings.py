@@ -21,7 +21,7 @@ from etcd_cluster.state.client_copies import expiry_warnings
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.destroy import destroy_problem, options_to_end_destroy
 from etcd_cluster.state.finding import ClusterFinding, Notice, Trouble
-from etcd_cluster.state.links import client_port_findings, link_findings
+from etcd_cluster.state.links import client_port_findings, link_findings, lost_packet_findings
 from etcd_cluster.state.observed import Observation
 from etcd_cluster.state.past import past_findings
 from etcd_cluster.state.space import space_warnings
@@ -43,6 +43,7 @@ def findings(observation: Observation, desired: Desired) -> tuple[ClusterFinding
         *missed_changes(own, desired),
         *boot_findings(own),
         *past_findings(own),
+        *lost_packet_findings(own, desired),
         *access_findings(own, desired),
         *gateway_findings(observation.authentication, desired),
         *_notices("authentication", password_warnings(observation.authentication, desired)),

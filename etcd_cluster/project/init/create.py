@@ -14,7 +14,7 @@ from etcd_cluster.local.progress import print_progress
 from etcd_cluster.project.init import backend, installation, report
 from etcd_cluster.project.init.backend import NewStack
 from etcd_cluster.project.init.existing_stack import is_unrelated_project
-from etcd_cluster.project.init.folder import ENVIRONMENT, plan_folder, write_folder
+from etcd_cluster.project.init.folder import plan_folder, write_folder
 from etcd_cluster.project.init.loopback import is_loopback_proxied
 from etcd_cluster.project.init.private_releases import with_copied_releases
 from etcd_cluster.project.init.proposal import propose_stack, requested_hosts
@@ -22,6 +22,7 @@ from etcd_cluster.project.init.request import DEFAULT_STACK, InitRequest
 from etcd_cluster.project.init.stack_file import stack_text
 from etcd_cluster.project.init.terminal import tell
 from etcd_cluster.project.init.vms.proposal import propose_vm_stack, requested_hypervisors
+from etcd_cluster.project.links import ENVIRONMENT
 from etcd_cluster.stack.selected_stack import VARIABLE
 from etcd_cluster.stack.stack_files import stack_subject
 

@@ -17,9 +17,9 @@ from etcd_cluster.config.json_schema import SCHEMA_FILE, schema_text
 from etcd_cluster.project import own_package
 from etcd_cluster.project.init import backend, installation
 from etcd_cluster.project.init.backend import NewStack
+from etcd_cluster.project.links import ENVIRONMENT
 from etcd_cluster.stack import project
 
-ENVIRONMENT = Path(".venv")
 STACK_NAME = r"([\w.-]+/){0,2}[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}"
 MAIN = '''\
 """The etcd cluster that Pulumi.<stack>.yaml describes."""

@@ -3,13 +3,14 @@
 import shlex
 import site
 import subprocess
+import sysconfig
 import venv
 import zipfile
 from pathlib import Path
 
 from etcd_cluster.common.invocation import PROGRAM
+from etcd_cluster.project.links import BROKEN, LINK
 
-LINK = "etcd-cluster-installation.pth"
 COMMANDS = {PROGRAM: "etcd_cluster.operations", "pip": "pip", "pip3": "pip"}  # and their modules
 
 
@@ -23,8 +24,10 @@ def create_environment(folder: Path, wheel: Path) -> None:
     directories = site.getsitepackages()
     if site.ENABLE_USER_SITE:
         directories.insert(0, site.getusersitepackages())
-    [packages] = folder.glob("lib/python*/site-packages")
+    packages = folder / f"lib/python{sysconfig.get_python_version()}/site-packages"
     lines = [f"import site; site.addsitedir({directory!a})\n" for directory in directories]
+    is_lost = "not importlib.util.find_spec('pulumi')"
+    lines.append(f"import importlib.util, sys; {is_lost} and print({BROKEN!a}, file=sys.stderr)\n")
     (packages / LINK).write_text("".join(lines))
     with zipfile.ZipFile(wheel) as archive:
         archive.extractall(packages)

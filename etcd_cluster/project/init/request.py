@@ -35,6 +35,7 @@ class InitRequest(CommandOptions):
     company_folder: str | None
     secrets_provider: str | None
     add: bool
+    repair: bool
     yes: bool
     members: int | None
     image: str | None
@@ -61,7 +62,7 @@ class InitRequest(CommandOptions):
             "a host for a member, named as for ssh; of a running cluster, one is enough. "
             "Or a hypervisor for VMs: qemu:///system or qemu+ssh://USER@HOST/system"
         )
-        parser.add_argument("hosts", nargs="+", metavar="[USER@]HOST[:PORT]|URI", help=hosts)
+        parser.add_argument("hosts", nargs="*", metavar="[USER@]HOST[:PORT]|URI", help=hosts)
         stack = f"the name of the stack and of its cluster (default: {DEFAULT_STACK})"
         parser.add_argument("--stack", type=str.strip, metavar="NAME", help=stack)
         identity = (
@@ -95,6 +96,8 @@ class InitRequest(CommandOptions):
         )
         more = "write nothing, and print the lines that add these hosts, or VMs, to a stack"
         parser.add_argument("--add", action="store_true", help=more)
+        repair = "only repair the project's .venv, after this tool or Python was installed again"
+        parser.add_argument("--repair", action="store_true", help=repair)
         yes = "ask nothing: trust the keys of hosts that are not in known_hosts"
         parser.add_argument("--yes", "-y", action="store_true", help=yes)
         parser.add_argument("--json", action="store_true", help="print JSON")
@@ -103,8 +106,8 @@ class InitRequest(CommandOptions):
     @property
     def conflict(self) -> str:
         """The reason why these options cannot be combined, or "" if they can."""
-        if not self.typed_hosts:
-            return "name at least one host"
+        if bool(self.typed_hosts) == self.repair:
+            return "--repair needs no host" if self.repair else "name at least one host"
         if self.add and (self.release or self.backup or self.restic):
             return "--add prints only members: omit --release, --backup and --restic"
         if self.add and self.open_firewall:

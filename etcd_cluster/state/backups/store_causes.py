@@ -8,7 +8,8 @@ CRITICAL: do not reword a problem or its advice. Hosts of every release report a
 these sentences, also in their records, and `split_advice` finds the typed fix by them.
 """
 
-from dataclasses import dataclass, replace
+import re
+from dataclasses import dataclass
 
 from etcd_cluster.advice.actions import UP, ByHand, Wait
 from etcd_cluster.advice.fixes import Action, Fix, FixOption, fix_option
@@ -32,10 +33,6 @@ class StoreCause:
     def advice(self) -> str:
         """The fix as hosts print it: on one line, without the final period."""
         return " ".join(map(_one_line, self.fix)).removesuffix(".")
-
-    def without_expiry(self) -> "StoreCause":
-        """Return this cause for a store that is not a bucket, and so has no lifecycle rules."""
-        return replace(self, fix=tuple(option for option in self.fix if option != EXPIRED))
 
 
 def _one_line(option: FixOption) -> str:
@@ -78,10 +75,10 @@ ON_ONE_LINE: dict[Action, str] = {
 }
 # `config` and keys/ are the oldest files, so such a rule deletes them first.
 EXPIRED = fix_option(
-    ByHand(task="remove_expiry_rule", words="remove that rule"),
+    ByHand(task="remove_expiry_rule", words="remove that rule or job"),
     *NO_COPY.actions,
-    when="a rule of the store deletes old files (lifecycle, expiry)",
-    note="Such a rule destroys all backups, also at a new path.",
+    when="a lifecycle rule or a cleanup job deletes old files in the store",
+    note="It destroys all backups, also at a new path.",
 )
 CAUSES = (
     StoreCause(
@@ -355,21 +352,16 @@ CAUSES = (
 )
 
 
-def causes_table(*, is_bucket: bool) -> str:
+def causes_table() -> str:
     """Return the known backup store failures as TSV lines: name, pattern, problem, advice."""
-    causes = CAUSES if is_bucket else map(StoreCause.without_expiry, CAUSES)
     return "".join(
-        f"{cause.name}\t{cause.pattern}\t{cause.problem}\t{cause.advice}\n" for cause in causes
+        f"{cause.name}\t{cause.pattern}\t{cause.problem}\t{cause.advice}\n" for cause in CAUSES
     )
 
 
 def cause_named_in(report: str) -> StoreCause | None:
-    """Return the known backup store failure that a host's error message names, or None.
-
-    Its fix mentions lifecycle rules only if the host's advice does.
-    """
-    cause = next((cause for cause in CAUSES if f"{cause.problem}: " in report), None)
-    return cause.without_expiry() if cause and EXPIRED.when not in report else cause
+    """Return the known backup store failure that a host's error message names, or None."""
+    return next((cause for cause in CAUSES if f"{cause.problem}: " in report), None)
 
 
 def split_advice(report: str) -> tuple[str, Fix]:
@@ -377,4 +369,6 @@ def split_advice(report: str) -> tuple[str, Fix]:
     cause = cause_named_in(report)
     if cause is None:
         return report, ()
-    return report.replace(f". {cause.advice}", ""), cause.fix
+    # A host with the files of an earlier release may continue its advice differently.
+    first = re.escape(_one_line(cause.fix[0]))
+    return re.sub(rf"\. ({re.escape(cause.advice)}|{first}.*)", "", report), cause.fix

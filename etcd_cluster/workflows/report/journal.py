@@ -27,7 +27,7 @@ HARMLESS_TEXT = re.compile(
 )
 # journald splits a long line, so a line with an unknown start can be the middle of a request.
 KNOWN_START = re.compile(
-    r"(debug|info|warn|error|fatal|panic|fatal error|etcd\.service): |-- |goroutine \d"
+    r"(debug|info|warn|error|fatal|panic|fatal error|etcd\.service|process): |-- |goroutine \d"
     r"|(Start(ing|ed)|Stopp(ing|ed)|Failed to start|Dependency failed for|If /opt/etcd\S* is) "
     r"|etcd does not start: "
 )

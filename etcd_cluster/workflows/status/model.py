@@ -54,7 +54,7 @@ class MemberStatus(Record):
     host: str
     unit: str = ""
     health: str  # HEALTHY, or the health issue
-    # Its latest warnings and errors, or the one that proves the cause of the health issue.
+    # Its latest log lines and the state of its process, or the line that proves the cause.
     evidence: tuple[str, ...] = Field(default=(), exclude_if=not_)
     fix: Fix = ()  # of the health issue, or of its first finding
     vote: Vote  # also known if its host was not read

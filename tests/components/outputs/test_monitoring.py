@@ -29,7 +29,7 @@ def test_the_values_for_helm_name_each_member_and_send_no_token() -> None:
     values = yaml.safe_load(prometheus_outputs(parse(CONFIG | OPEN | {"members": members}))["kube_prometheus_stack"])
     etcd = values["kubeEtcd"]
     assert etcd["endpoints"] == ["2001:db8::1", "192.0.2.22"]
-    assert etcd["serviceMonitor"]["bearerTokenFile"] == ""
+    assert (etcd["serviceMonitor"]["bearerTokenFile"], etcd["serviceMonitor"]["authorization"]) == ("", None)
     cluster, *instances = etcd["serviceMonitor"]["relabelings"]
     assert cluster == {"targetLabel": "cluster", "replacement": "prod"}
     addresses = ("[2001:db8::1]:2381", "192.0.2.22:2381")

@@ -35,19 +35,11 @@ def plain_files(stack: Stack, folder: Path) -> dict[str, Any]:
 
 
 def operator_files(stack: Stack, folder: Path) -> dict[str, Any]:
-    """What the chart and the Prometheus Operator make of the values and the ScrapeConfig."""
+    """What the Prometheus Operator makes of the applied resources."""
     follow_recipe(stack, "kube-prometheus-stack", folder)
-    values, rules, applied = (
-        yaml.safe_load((folder / f"{name}.yaml").read_text()) for name in ("etcd-values", "etcd-alerts", "applied")
-    )
-    etcd, hosts = values["kubeEtcd"], applied["spec"]
-    targets = [f"{address}:{etcd['service']['targetPort']}" for address in etcd["endpoints"]]
-    members = {"jobName": "kube-etcd", "staticConfigs": [{"targets": targets}]}
-    jobs = [_snake_case(members | {"relabelings": etcd["serviceMonitor"]["relabelings"]}), _snake_case(hosts)]
-    return {
-        "etcd-alerts.yaml": rules["additionalPrometheusRulesMap"]["etcd-cluster"],
-        "prometheus.yml": {"rule_files": ["etcd-alerts.yaml"], "scrape_configs": jobs},
-    }
+    *scraped, rules = (one["spec"] for one in yaml.safe_load_all((folder / "applied.yaml").read_text()))
+    jobs = list(map(_snake_case, scraped))
+    return {"etcd-alerts.yaml": rules, "prometheus.yml": {"rule_files": ["etcd-alerts.yaml"], "scrape_configs": jobs}}
 
 
 def _snake_case(job: dict[str, Any]) -> Any:

@@ -69,7 +69,7 @@ def test_one_run_reverts_a_change_without_quorum(
     cluster.up()
     for name in crashing:
         machines.run(name, CRASH.format(part="bin" if key == "release" else "settings"))
-    wait_until("status suspects the change", lambda: "If the last change" in status(cluster))
+    wait_until("status suspects the change", lambda: "needs no quorum" in one_line(status(cluster)))
     earlier, revert, _ = one_line(status(cluster)).partition(f"restore the previous `{key}` in the configuration")
     assert (bool(revert), "etcd-cluster restore" in earlier) == (True, False)
 

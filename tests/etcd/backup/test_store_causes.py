@@ -106,18 +106,18 @@ def test_a_known_cause_is_named_with_its_fix(host: Host, name: str, answer: str)
     done = host.run("list")
     assert cause_of(done) == name
     problem, fix = split_advice(done.stderr)
-    in_directory = KNOWN[name].without_expiry()
-    assert fix == in_directory.fix
-    assert in_directory.advice not in problem
+    assert fix == KNOWN[name].fix
+    assert KNOWN[name].advice not in problem
 
 
-@pytest.mark.parametrize("is_bucket", [True, False])
-def test_only_a_bucket_gets_advice_about_lifecycle_rules(host: Host, is_bucket: bool) -> None:
-    (host.root / "backup/bin/causes").write_text(causes_table(is_bucket=is_bucket))
+@pytest.mark.parametrize("earlier", [False, True])
+def test_the_advice_names_cleanup_jobs_once_even_if_the_host_has_an_earlier_release(host: Host, earlier: bool) -> None:
+    (host.root / "backup/bin/causes").write_text(
+        causes_table().replace("a cleanup job", "x") if earlier else causes_table()
+    )
     (host.store / "error").write_text("Fatal: wrong password or no key found\n")
-    printed = host.run("list").stderr
-    problem, fix = split_advice(printed)
-    assert ("lifecycle" in printed, "lifecycle" in fix_text(fix)) == (is_bucket, is_bucket)
+    problem, fix = split_advice(host.run("list").stderr)
+    assert "a cleanup job" in fix_text(fix)
     assert "recovery page" not in problem
 
 
@@ -249,7 +249,7 @@ def test_a_backup_works_again_after_the_advice_for_a_damaged_lock(tmp_path: Path
 @pytest.mark.slow
 def test_each_error_that_a_host_of_the_last_release_prints_gets_its_fix(tmp_path: Path) -> None:
     """The sentences are a stored format: hosts and their records have no other name for a cause."""
-    program = "from etcd_cluster.state.backups.store_causes import *; print(causes_table(is_bucket=True), end='')"
+    program = "from etcd_cluster.state.backups.store_causes import *; print(causes_table(), end='')"
     table = subprocess.check_output([sys.executable, "-c", program], cwd=checkout(tmp_path, EIGHTH), text=True)
     assert table
     for name, _, problem, advice in (line.split("\t") for line in table.splitlines()):

@@ -1,6 +1,7 @@
 """Runs the scripts for the leases of a restore in a directory, with a real etcd."""
 
 import asyncio
+import sys
 from dataclasses import dataclass, field
 
 from etcd_cluster.advice.errors import ScriptError
@@ -10,6 +11,16 @@ from etcd_cluster.state.restores import SnapshotClients
 from tests.etcd.releases import release
 from tests.helpers.directory import Place
 from tests.ssh.real_member import Running
+
+RELAY = """
+import select, socket, sys
+host, _, port = sys.argv[sys.argv.index("-connect") + 1].rpartition(":")
+connection, received = socket.create_connection((host, port)), b""
+connection.sendall(sys.stdin.buffer.read())
+while select.select([connection], [], [], 1 if received else 30)[0] and (more := connection.recv(1 << 20)):
+    received += more
+sys.stdout.buffer.write(received[:MOST])
+"""
 
 
 @dataclass
@@ -40,3 +51,9 @@ def delete_locks(place: Place, member: Running, clients: SnapshotClients, before
     log.write_text("")
     asyncio.run(delete_stale_locks("m1", member.endpoint, clients, PlaceAsHosts(place), 60))
     return log.read_text().splitlines()
+
+
+def relay_without_tls(place: Place, most_bytes: int = 1 << 30) -> None:
+    """Replace `openssl s_client`. Without TLS, etcd ignores the request to close, so this waits until it is silent."""
+    (place.bin / "openssl").write_text(f"#!{sys.executable}\nMOST = {most_bytes}\n{RELAY}")
+    (place.bin / "openssl").chmod(0o755)

@@ -14,7 +14,7 @@ from etcd_cluster.state.restores import SnapshotClients
 from tests.etcd.cases import RELEASES
 from tests.helpers.directory import Place
 from tests.ssh.real_member import Running, running
-from tests.ssh.restore.lease_setup import PlaceAsHosts, delete_locks
+from tests.ssh.restore.lease_setup import PlaceAsHosts, delete_locks, relay_without_tls
 
 pytestmark = pytest.mark.engine
 
@@ -87,11 +87,30 @@ def test_leases_with_keys_show_progress(
     place: Place, member: Running, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(stale_locks, "LEASES_PER_SCRIPT", 10)
+    monkeypatch.setattr(stale_locks, "LEASES_PER_CONNECTION", 10)
+    relay_without_tls(place)
     member.grant([*UNUSED, *range(1, 22)], 600)
     member.put({b"/locks/%d" % lease: lease for lease in range(1, 22)})
     delete_locks(place, member, KUBERNETES)
     assert re.findall(r"\d+ of \d+", capsys.readouterr().err) == ["0 of 21", "10 of 21", "20 of 21"]
     assert leases_of(member) == {*UNUSED}
+
+
+@pytest.mark.parametrize("member", RELEASES, indirect=True)
+@pytest.mark.parametrize("most_bytes", [0, 900, 1 << 30], ids=["no answer", "some answers", "all answers"])
+def test_many_locks_share_a_connection_and_etcdctl_repeats_what_has_failed(
+    place: Place, member: Running, monkeypatch: pytest.MonkeyPatch, most_bytes: int
+) -> None:
+    monkeypatch.setattr(stale_locks, "LEASES_PER_SCRIPT", 2)
+    relay_without_tls(place, most_bytes)
+    member.grant([*UNUSED, *LOCKS.values(), 20], 3600)
+    member.grant([21], 3601)
+    member.put(LOCKS | {b"/registry/events/a": 20, b"/shared": 20, b"/cache": 21})
+
+    repeated = checked_leases(delete_locks(place, member, KUBERNETES))
+
+    assert bool(repeated) == (most_bytes < 1 << 30)
+    assert leases_of(member) == {*UNUSED, 20, 21}
 
 
 def test_a_failed_request_is_an_error_and_the_next_run_finishes(place: Place, member: Running) -> None:

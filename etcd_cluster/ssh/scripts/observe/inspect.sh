@@ -136,6 +136,28 @@ print_setup() { # releases before 0.9.0 recorded no digest
   if [[ -s "$file" ]]; then stat -c "setup %Y $(<"$file")" "$file"; else echo "setup 0 none"; fi
 }
 
+count_resent() { # for each peer: its address, and the packets that were sent and sent again
+  ss -Htin state established "( sport = :${PORTS#* } or dport = :${PORTS#* } )" | awk '
+    function number(name) { return match($0, " " name "[0-9]+") ? substr($0, RSTART + 1, RLENGTH - 1) : "" }
+    /^[0-9]/ { peer = $4; sub(/:[0-9]+$/, "", peer); gsub(/[][]/, "", peer) }
+    {
+      split(number("data_segs_out:"), all, ":"); sent[peer] += all[2]
+      split(number("retrans:[0-9]+/"), again, "/"); resent[peer] += again[2]
+    }
+    END { for (peer in sent) print peer, sent[peer], resent[peer] }'
+}
+
+print_lost_packets() { # the counters start with the connection, so only a rise shows a loss now
+  local before
+  before=$(count_resent | awk '$3 >= 10 && 20 * $3 >= $2') || return 0
+  [[ -n "$before" ]] || return 0
+  sleep 2
+  { echo "$before" && echo && count_resent; } | awk '
+    !NF { is_later = 1 }
+    !is_later { resent[$1] = $3 }
+    is_later && $1 in resent && $3 > resent[$1] { printf "resent %s %d\n", $1, 100 * $3 / $2 }'
+}
+
 print_lock
 [[ -d "$ROOT/current" ]] || exit 0
 file_set=$(readlink -f "$ROOT/current")
@@ -154,4 +176,5 @@ print_metrics_holder
 print_backup_store
 print_setup
 print_past
+print_lost_packets 2>/dev/null
 if [[ "$unit" == *ActiveState=active* ]]; then print_authentication; fi

@@ -9,6 +9,7 @@ source "$LIBRARY/forced_cluster.sh"
 source "$LIBRARY/frozen.sh"
 source "$LIBRARY/host_firewall_state.sh"
 source "$LIBRARY/hosts_block.sh"
+source "$LIBRARY/process_state.sh"
 source "$LIBRARY/restores.sh"
 source "$LIBRARY/served_certificates.sh"
 source "$LIBRARY/service.sh"
@@ -121,6 +122,7 @@ end_of_journal() {
   else
     "${journal[@]}" -n 1000 | grep -vE "$noise" | tail -n 100
   fi
+  ((process == 0)) || print_process_state "$process" "${ENDPOINT##*:}" "${PEER##*:}" || true
   [[ "$unit" == *SubState=running* ]] || print_removal
 }
 

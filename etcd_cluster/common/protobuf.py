@@ -1,0 +1,38 @@
+"""Reads and writes the wire format of protobuf, without a schema. Pure."""
+
+from collections.abc import Iterator
+
+NUMBER = 0
+WITH_LENGTH = 2
+
+
+def parse_varint(message: bytes, offset: int) -> tuple[int, int]:
+    """Decode the varint at `offset`, and return it with the offset that follows it."""
+    number = 0
+    for index, byte in enumerate(message[offset : offset + 10]):
+        number |= (byte & 0x7F) << (7 * index)
+        if not byte & 0x80:
+            return number, offset + index + 1
+    raise ValueError("not a protobuf varint")
+
+
+def message_fields(message: bytes) -> Iterator[tuple[int, bytes | int]]:
+    """Yield the number and content of each field. Raise ValueError for invalid protobuf."""
+    offset = 0
+    while offset < len(message):
+        tag, offset = parse_varint(message, offset)
+        number, encoding = divmod(tag, 8)
+        amount, offset = parse_varint(message, offset)
+        if encoding == NUMBER:
+            yield number, amount
+        elif encoding == WITH_LENGTH and offset + amount <= len(message):
+            yield number, message[offset : offset + amount]
+            offset += amount
+        else:
+            raise ValueError("no field of protobuf")
+
+
+def number_field(field: int, number: int) -> bytes:
+    """Return a message with one int64 field. It always takes ten bytes, which parsers accept."""
+    groups = [(number % (1 << 64)) >> shift & 0x7F for shift in range(0, 64, 7)]
+    return bytes([field * 8 + NUMBER, *(group | 0x80 for group in groups[:-1]), groups[-1]])
