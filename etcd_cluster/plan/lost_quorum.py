@@ -77,6 +77,7 @@ def restore_options(observation: Observation, desired: Desired) -> Fix:
     return (
         *first,
         *_mount_before_restore(observation, desired),
+        *_restore_previous_cluster(observation, desired),
         _restore_option(observation, desired),
         *restore_from_damaged(observation, desired),
         *_restore_from_removed(observation, desired),
@@ -159,6 +160,16 @@ def _restore_option(observation: Observation, desired: Desired) -> FixOption:
         note=f"{outcome} The command shows what will be lost, and asks before it changes anything.",
         loses_data=True,
     )
+
+
+def _restore_previous_cluster(observation: Observation, desired: Desired) -> Fix:
+    """Return the option for a cluster that was still empty when its hosts last tried a backup."""
+    if not observation.awaits_restore:
+        return ()
+    arguments = ("restore", "--from", "latest", *_lost_option(observation))
+    restore = Command(arguments=arguments, stack=desired.stack)
+    when = "you need the data of the previous cluster"
+    return (fix_option(*_prepare_hosts(observation), restore, when=when, loses_data=True),)
 
 
 def _majority_text(desired: Desired) -> str:
@@ -299,7 +310,7 @@ def _prepare_hosts(observation: Observation) -> list[Action]:
     mounts = [
         Mount(member=host.name, path=host.unmounted, empty=True)
         for host in observation.hosts
-        if host.unmounted
+        if host.unmounted and host.name not in read_only_members(observation)  # those are lost
     ]
     return [*_switch_off(observation), *mounts]
 

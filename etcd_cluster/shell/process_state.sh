@@ -14,6 +14,7 @@ print_process_state() { # PID PORTS...: lines that start with 'process: '
     print_stalls "$group"
     print_blocked_threads "$1"
     print_connections "${@:2}"
+    print_idle "$1"
   } 2>/dev/null | sed 's/^/process: /'
 }
 
@@ -51,4 +52,17 @@ print_connections() { # PORTS...
       { sub(/:[0-9]+$/, "", $4); if (++count[$4] > count[most]) most = $4 }
       END { if (count[most] >= 100) print most " has " count[most] " connections to port " port }'
   done
+}
+
+print_idle() { # PID: a long start uses the CPU, or reads. A process that has just begun is not tested
+  local before
+  (($(date +%s) - $(stat -c %Y "/proc/$1") >= 10)) || return 0
+  before=$(work_done "$1")
+  sleep 0.5
+  [[ "$(work_done "$1")" != "$before" ]] || echo "it makes no progress"
+}
+
+work_done() { # PID: its CPU time in steps of 50 ms, and the bytes that it has read
+  awk '{ print int(($14 + $15) / 5) }' "/proc/$1/stat"
+  grep rchar "/proc/$1/io"
 }

@@ -26,7 +26,7 @@ from etcd_cluster.common.units import MIB, size_text
 from etcd_cluster.etcd import paths
 from etcd_cluster.state.inspection import Inspection
 from etcd_cluster.state.inventory import INSTALL_AGAIN, describe_missing
-from etcd_cluster.state.journal import evidence, last_attempt
+from etcd_cluster.state.journal import evidence, is_stalled, last_attempt
 from etcd_cluster.state.observed import Observation, ObservedHost
 
 # Errors of the write-ahead log, the raft log and the database (etcd: storage/wal, raft; bbolt:
@@ -340,6 +340,7 @@ def _unknown_cause_fix(host: ObservedHost, observation: Observation) -> Fix:
     if _is_unlisted(host, observation):
         return (fix_option(UP),)
     is_blocked = not host.unit.is_started and FAILED_DEPENDENCY in _last_attempt(host)
+    is_blocked = is_blocked or (observation.has_quorum and is_stalled(host))
     if is_blocked or (host.is_failing and host.current == host.last_good):
         return _journal_fix(host, observation)
     if host.identity and not host.unit.is_started:

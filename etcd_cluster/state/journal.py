@@ -24,6 +24,11 @@ ROUTINE = re.compile(
 )
 
 
+def is_stalled(host: ObservedHost) -> bool:
+    """Return whether etcd does not answer, and its process neither computes nor reads."""
+    return not host.status and f"{PROCESS}it makes no progress" in host.journal
+
+
 def last_attempt(host: ObservedHost) -> str:
     """Return the journal since etcd's last start. Earlier starts may have failed differently.
 

@@ -28,16 +28,18 @@ def revert_fix(name: str, observation: Observation, desired: Desired) -> Fix:
         if host.name in desired.names and host.current == desired.target(host.name).file_set.id
         if host.earlier and not host.has_begun_restore and crashes_without_cause(host, observation)
     }
+    host, wanted = observation[name], desired.target(name).file_set
+    is_reverted = (host.release, host.settings) != (wanted.release, wanted.settings)
+    if is_reverted and not observation.has_quorum and crashes_without_cause(host, observation):
+        return (fix_option(UP, note=WITHOUT_QUORUM),)
     if name not in suspects or len(suspects) < min(2, len(desired.members)):
         return ()
-    host = observation[name]
     options = [_release_option(one, host) for one, _ in host.earlier if one != host.release][:1]
-    release, settings = host.earlier[0]
-    if settings != host.settings and minor_version(release) == minor_version(str(host.release)):
-        keys = [("settings",)] if release == host.release else [("release",), ("settings",)]
-        when = "the last change is the cause"
-        revert = fix_option(RevertKeys(keys=tuple(keys)), UP, when=when, note=WITHOUT_QUORUM)
-        return (revert, *options)
+    if any(settings != host.settings for _, settings in host.earlier):
+        when = "a change of the settings is the cause"
+        revert = fix_option(RevertKeys(keys=(("settings",),)), UP, when=when, note=WITHOUT_QUORUM)
+        is_latest = host.earlier[0][0] == host.release
+        options.insert(0 if is_latest else 1, revert)
     return tuple(options)
 
 

@@ -13,7 +13,7 @@ from tests.walk.etcd import settle
 from tests.walk.laws import DESTROY, BrokenLawError
 from tests.walk.scripts import NOT_WRITABLE, token_of
 from tests.walk.states import state_of
-from tests.walk.world import World
+from tests.walk.world import FRAGILE_RELEASES, World
 
 LONGEST = 30  # commands
 
@@ -133,6 +133,10 @@ def _applies(world: World, fix_option: FixOption) -> bool:
         return 2 * max(one.expelled for one in world.clusters.values()) <= len(world.configuration.names)
     if fix_option.when.endswith("no client has used the cluster"):
         return not world.stack.last_cluster_id  # clients get their files from a finished run
+    if fix_option.when.startswith("the change from etcd"):
+        return world.configuration.version in FRAGILE_RELEASES
+    if fix_option.when == "a change of the settings is the cause":
+        return world.configuration.settings == "fragile"
     if fix_option.when == "the others have quorum":
         return any(map(world.has_quorum, world.configuration.names))
     if fix_option.when == "you want to keep the cluster":  # otherwise a more specific option follows

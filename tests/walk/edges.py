@@ -115,6 +115,7 @@ STAND_INS = {
     "etcd_cluster.apply.members.departures:run_preflight": lambda *arguments: run_preflight(runs[-1], *arguments),
     "etcd_cluster.workflows.members.vacate:Connections": _connections,
     "etcd_cluster.workflows.destroy.check_logins:Connections": _connections,
+    "etcd_cluster.cli.preflight.checks:Connections": _connections,
     "etcd_cluster.cli.shared.verdict:Connections": _connections,
     "etcd_cluster.components.bridge.probe:Connections": _connections,
     "etcd_cluster.cli.shared.on_hosts:Connections": _connections,

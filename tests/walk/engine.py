@@ -163,7 +163,8 @@ class Up:
         """The observation, the members that join, and those whose hosts have lost files."""
         seen = self.look()
         recorded = {name for name, resources in self.stack.members.items() if resources.membership}
-        kept = {name for name in recorded if not self.stack.members[name].has_left}
+        # For an existing host, the program compares only the recorded machine.
+        kept = {name for name in recorded if not (self.stack.members[name].has_left and self.configuration.vms)}
         created = [one.name for one in self.configuration.members if one.name not in kept or self._leaves_first(one)]
         joining = seen.joining({name: name in recorded for name in created})
         return seen, joining, list(filter(self._has_lost_files, self.configuration.names))

@@ -92,9 +92,9 @@ def has_lost_previous_data(machine: Machine) -> bool:
 
 
 def _backups(world: World, name: str) -> str:
-    """The timer has just run. The model has only the result that asks for a restore."""
+    """The timer last ran while there was a quorum. The model has only the result that asks for a restore."""
     report: dict[str, object] = {"every": 3600}
-    if world.has_quorum(name) and awaits_restore(world, name):
+    if world.machines[name].opened and awaits_restore(world, name):
         report["backup"] = {"time": CLOCK, "ended": "skipped", "reason": "restore one", "awaits_restore": True}
     return json.dumps(report)
 

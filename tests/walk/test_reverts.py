@@ -48,7 +48,7 @@ def test_the_revert_ignores_pause_after_and_says_so() -> None:
 
 
 def test_the_last_change_is_not_suspected_if_only_one_member_crashes() -> None:
-    assert "last change" not in one_line(command(crashed_after(EDITS["settings"], ("m3",)), *STATUS).words)
+    assert "is the cause" not in one_line(command(crashed_after(EDITS["settings"], ("m3",)), *STATUS).words)
 
 
 def test_a_finished_minor_upgrade_is_not_reverted_but_leads_to_another_patch_release() -> None:

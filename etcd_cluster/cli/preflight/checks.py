@@ -3,12 +3,20 @@
 import asyncio
 from collections.abc import Collection, Iterable, Sequence
 
-from etcd_cluster.advice.actions import AGAIN
-from etcd_cluster.advice.errors import RefusalError
-from etcd_cluster.advice.fixes import fix_option
-from etcd_cluster.common.text_layout import paragraphs
-from etcd_cluster.preflight.finding import Finding, finding_text, group_by_fix, problem_lines
-from etcd_cluster.preflight.run import findings_json, results_without_waiting, run_preflight
+from etcd_cluster.common.copies import copy_with
+from etcd_cluster.common.text_layout import paragraphs, sentence
+from etcd_cluster.preflight.finding import (
+    Finding,
+    finding_text,
+    group_by_fix,
+    problem_lines,
+)
+from etcd_cluster.preflight.run import (
+    Findings,
+    findings_json,
+    results_without_waiting,
+    run_preflight,
+)
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.stack import local_notes
 from etcd_cluster.stack.cache import SharedResult
@@ -24,18 +32,19 @@ def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> st
 
     Raise RefusalError if a finding is fatal.
     """
-    try:
-        findings = run_preflight(desired, member, again=again)
-    except RefusalError:
-        if desired.known_cluster and not current_run().engine:
-            _refuse_source_nat(desired)
-        raise
+    findings = run_preflight(desired, member, again=again)
+    if desired.known_cluster and any(map(_is_blocked, findings)):
+        findings = _with_source_nat(findings, desired)
     _report_warnings(desired, findings, [member] if member else desired.names)
     return findings_json(findings)
 
 
-def _refuse_source_nat(desired: Desired) -> None:
-    """Raise the diagnosis of `status` for NAT. To the preflight, it looks like a firewall."""
+def _is_blocked(finding: Finding) -> bool:
+    return finding.check == "reach" and "cannot connect" in finding.found
+
+
+def _with_source_nat(findings: Findings, desired: Desired) -> Findings:
+    """Return the findings with the fix that `status` has for NAT, which looks like a firewall."""
     # Slow to import.
     from etcd_cluster.observe.cluster import observe  # noqa: PLC0415
     from etcd_cluster.observe.links import with_links  # noqa: PLC0415
@@ -47,8 +56,10 @@ def _refuse_source_nat(desired: Desired) -> None:
         return observation.known_broken_links
 
     links = asyncio.run(read_links())
-    if any(link.strangers for link in links):
-        raise RefusalError(describe_links(links), fix_option(repair_links_action(links), AGAIN))
+    if not any(link.strangers for link in links):
+        return findings
+    fix = f"{sentence(describe_links(links))} {sentence(str(repair_links_action(links)))}"
+    return tuple(copy_with(one, fix=fix) if _is_blocked(one) else one for one in findings)
 
 
 def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict[str, SharedResult]:

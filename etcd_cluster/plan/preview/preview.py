@@ -41,6 +41,7 @@ from etcd_cluster.state.causes import known_cause
 from etcd_cluster.state.client_hosts.hosts import without_client_hosts
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import health_issues, repair_action
+from etcd_cluster.state.journal import is_stalled
 from etcd_cluster.state.links import repair_links_action
 from etcd_cluster.state.member_list import listed_entry, matches_entry
 from etcd_cluster.state.observed import Observation
@@ -283,7 +284,9 @@ def _issues_for_a_person(
 ) -> list[HealthIssue]:
     """Return the health issues that no step fixes: known host faults and repeated crashes."""
     faulty = {
-        host.name for host in observation.hosts if known_cause(host, observation) or host.is_failing
+        host.name
+        for host in observation.hosts
+        if known_cause(host, observation) or host.is_failing or is_stalled(host)
     }
     faulty.difference_update(replaced)
     return [

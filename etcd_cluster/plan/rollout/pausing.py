@@ -13,7 +13,7 @@ from etcd_cluster.plan.questions import names_of, quorum_of, reached_members
 from etcd_cluster.plan.refusals import comma_list, refusal
 from etcd_cluster.plan.steps import Plan, Refusal, Roll, StartLearner, Step, SwitchFileSet
 from etcd_cluster.state.desired import Desired, DesiredMember
-from etcd_cluster.state.health import is_restart_needed
+from etcd_cluster.state.health import is_outdated, is_restart_needed
 from etcd_cluster.state.observed import Observation, ObservedHost
 
 WITHOUT_PAUSE = fix_option(
@@ -64,6 +64,12 @@ def refuse_joins_in_pause(
     """
     unchanged = _unchanged_members(observation, desired)
     changed = {host.name for host in observation.hosts if host.current} - unchanged
+    # It is not known whether other certificates of a member that is down are a change.
+    changed -= {
+        name
+        for name in changed.intersection(joining)
+        if is_outdated(observation[name], desired.target(name))
+    }
     waiting = unchanged & observation.statuses.keys()
     if not (desired.pause_after and waiting) or _overriding_rule(desired, len(changed)):
         return None

@@ -17,6 +17,7 @@ from tests.helpers.wrapping import one_line
 pytestmark = pytest.mark.soak
 
 NAMES = ("m1", "m2", "m3")
+PLACE = "/opt/etcd/backup/repository"
 KEYS = "/home/keeper/.ssh/authorized_keys"
 
 
@@ -135,3 +136,30 @@ def test_a_client_does_not_follow_its_member_to_another_host_unasked(cluster: St
     assert host_of(machines, "m6")["address"] in machines.run("m3", "cat /etc/app/endpoints")
     assert machines.attempt("m6", "test -e /etc/app").returncode
     cluster.operation("status")
+
+
+@pytest.mark.parametrize("kind", ["sftp", "s3", "directory"])
+def test_a_report_names_no_part_of_a_failing_store(cluster: Stack, machines: Machines, kind: str) -> None:
+    """The hosts get such a store behind the stack's back, because `pulumi up` accepts only one that works."""
+    address = machines.machines[3]["address"]
+    stores = {
+        "sftp": "sftp:markeduser@markedhost:/markedpath",
+        "s3": "s3:https://markedhost:9/markedbucket/markedpath",
+        "directory": "/markedpath/etcd",
+    }
+    names = [
+        one["name"] for one in machines.machines if not machines.attempt(one["name"], f"test -e {PLACE}").returncode
+    ]
+    for name in names:
+        machines.run(
+            name, f"cp {PLACE} /root/place; echo {stores[kind]} >{PLACE}; echo {address} markedhost >>/etc/hosts"
+        )
+    try:
+        assert "marked" in cluster.attempt_operation("backup").stderr + cluster.attempt_operation("status").stdout
+        cluster.attempt_operation("drill")
+        report = cluster.operation("report").stdout
+    finally:
+        for name in names:
+            machines.run(name, f"cp /root/place {PLACE}")
+    assert "backup" in report
+    assert [line for line in report.splitlines() if "marked" in line or "keeper" in line] == []

@@ -94,7 +94,7 @@ def test_a_member_behind_source_nat_is_not_rebuilt(cluster: Stack, machines: Mac
             machines.run("m3", "systemctl stop etcd")
         cluster.set_key("members.m3.rebuild", "1" if is_running else "2")
         for screen in (shown(cluster.run("preview").text), shown(cluster.failed_up())):
-            assert re.search(rf"m3 is not removed or added.* arrive from {other}.*source NAT", one_line(screen))
+            assert re.search(rf"m3 is not removed or added.* arrive from .*{other}.*source NAT", one_line(screen))
         assert ids(machines) == before
         assert "etcd_sources" not in machines.run("m1", "nft list tables")
     finally:

@@ -1,5 +1,6 @@
 """Faults from public bug reports. The member keeps working, or the printed advice leads to a healthy cluster."""
 
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -22,6 +23,23 @@ VARIABLES = {
 DAMAGE = {
     "etcd-io/etcd#5518": (f"truncate --size 0 {MEMBER}/snap/*.snap", False),
     "etcd-io/etcd#12237": (f"cp /root/earlier.db {MEMBER}/snap/db", True),
+}
+HEALTHY = "3 of 3 members healthy"
+# The change, a pattern for what `status` says, and the repair of the cause that it names.
+CHANGES_ON_HOSTS = {
+    "etcd-io/etcd#3827": (
+        "install -d -o etcd /opt/etcd/data/proxy",
+        "(?i)both member and proxy directories exist",
+        "rmdir /opt/etcd/data/proxy",
+    ),
+    "etcd-io/etcd#15136": ("chmod -R go+rX /opt/etcd/data", HEALTHY, ""),
+    "etcd-io/etcd#3874": ('hosts=$(sed s/^127.0.0.1/27.0.0.1/ /etc/hosts) && echo "$hosts" >/etc/hosts', HEALTHY, ""),
+    "etcd-io/etcd#3065": (f"truncate --size 9001 {MEMBER}/wal/*.wal", "is damaged", ""),
+    "etcd-io/etcd#19601": (
+        f"rm -f {MEMBER}/snap/*.snap && mv {MEMBER}/wal/*.wal {MEMBER}/wal/0000000000000005-0000000000ffffff.wal",
+        "is damaged",
+        "",
+    ),
 }
 
 
@@ -67,4 +85,19 @@ def test_a_log_directory_that_was_moved_to_another_disk(cluster: Stack, machines
     assert "replace it with the directory that it leads to" in screen
     machines.run("m3", f"rm {MEMBER}/wal && mv /srv/wal {MEMBER}/wal")
     cluster.up()
+    cluster.operation("status")
+
+
+@pytest.mark.parametrize("report", CHANGES_ON_HOSTS)
+def test_a_change_on_the_host_is_harmless_or_named(report: str, cluster: Stack, machines: Machines) -> None:
+    change, printed, repair = CHANGES_ON_HOSTS[report]
+    machines.run("m1", WRITE)
+    machines.run("m2", f"systemctl stop etcd && {change}; {START}")
+    screen = shown(cluster.attempt_operation("status").stdout)
+    assert re.search(printed, one_line(screen))
+    if repair:
+        machines.run("m2", repair)
+        cluster.up()
+    elif "is damaged" in one_line(screen):
+        paste(cluster, screen)
     cluster.operation("status")

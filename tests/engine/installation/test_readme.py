@@ -19,6 +19,8 @@ from tests.engine.helpers.newcomer import prepare_logins
 from tests.engine.helpers.project import copy_checkout
 from tests.engine.helpers.stack import SECONDS
 from tests.helpers import mirror
+from tests.helpers.blocks import printed_blocks
+from tests.helpers.wrapping import one_line
 
 README = (PROJECT / "README.md").read_text()
 IN_CHECKOUT, INSTALL, CREATE, USE, REMOVE = re.findall(r"```sh\n(.*?)```", README, re.DOTALL)
@@ -122,3 +124,30 @@ def test_each_installation_creates_a_bundle_and_a_cluster_without_a_passphrase(r
     assert printed.endswith("OK\nkey\npiped\n")
     assert "PASSPHRASE" not in printed
     assert f"secretsprovider: {vault.PROVIDER}" in (reader.home / "etcd/Pulumi.production.yaml").read_text()
+
+
+@pytest.mark.soak
+def test_a_project_survives_the_loss_of_its_stack_file_its_backend_and_its_installation(reader: Reader) -> None:
+    reader.run("uv tool install .", in_lab=False)
+    reader.run(f"{IN_PROJECT}etcd-cluster init root@db1 && {UP}")
+    unchanged = f"{IN_PROJECT}pulumi preview --expect-no-changes"
+
+    reader.run(f"{IN_PROJECT}rm Pulumi.production.yaml; pulumi preview", code=1)
+    reader.run(f"{IN_PROJECT}pulumi config refresh --force; {unchanged}")
+    refusal = reader.run(f"{IN_PROJECT}rm Pulumi.production.yaml; {UP} | cat; true")
+    assert "etcd-cluster:KEY': ssh.private_key" in one_line(refusal), refusal
+    [commands] = printed_blocks(refusal, "pulumi config set --")
+    secret = "pulumi config set --secret --path etcd-cluster:ssh.private_key <~/.ssh/id_ed25519"
+    reader.run(f"{IN_PROJECT}{commands}\n{secret}\n{unchanged}")
+
+    elsewhere = (
+        f"{IN_PROJECT}mkdir ~/other; PULUMI_BACKEND_URL=file://$HOME/other etcd-cluster status --stack production"
+    )
+    assert f"in the backend file://{reader.home}/other" in one_line(reader.run(elsewhere, code=1))
+
+    reader.run("uv tool uninstall etcd-cluster; rm ~/tools/uv; pipx install .", in_lab=False)
+    for command in ("pulumi preview", "etcd-cluster status", "pulumi destroy --preview-only --run-program"):
+        assert "etcd-cluster init --repair" in reader.run(f"{IN_PROJECT}{command} || true")
+    reader.run(f"{IN_PROJECT}ln -sf /gone/python3 .venv/bin/python; etcd-cluster init --repair; {unchanged}")
+    assert "--repair" not in reader.run(f"{IN_PROJECT}etcd-cluster status")
+    reader.run(f"{IN_PROJECT}pulumi destroy --yes")

@@ -1,0 +1,52 @@
+"""A project notices that the installation behind its .venv is gone, and `init --repair` links it to this one."""
+
+import subprocess
+import zipfile
+from pathlib import Path
+
+import pytest
+
+from etcd_cluster.advice.errors import RefusalError
+from etcd_cluster.project.init.installation import create_environment
+from etcd_cluster.project.init.repair import repair_environment
+from etcd_cluster.project.links import ENVIRONMENT, is_link_broken, link_files
+
+WHEEL = Path("wheels/etcd_cluster-0.9.0-py3-none-any.whl")
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    WHEEL.parent.mkdir()
+    with zipfile.ZipFile(WHEEL, "w") as wheel:
+        wheel.writestr("own_version.py", "")
+    Path("requirements.txt").write_text(f"./{WHEEL}\n")
+    create_environment(ENVIRONMENT, WHEEL)
+
+
+def remove_installation() -> None:
+    """Leave the link of a released project."""
+    link_files()[0].write_text("import site; site.addsitedir('/gone')\n")
+
+
+def remove_python() -> None:
+    for python in ENVIRONMENT.glob("bin/python*"):
+        python.unlink()
+        python.symlink_to("/gone/python3")
+
+
+@pytest.mark.parametrize("loss", [remove_installation, remove_python])
+def test_the_repair_keeps_the_version_of_the_project(loss) -> None:
+    assert not is_link_broken()
+    loss()
+    assert is_link_broken()
+    repair_environment()
+    assert not is_link_broken()
+    subprocess.run([ENVIRONMENT / "bin/python", "-c", "import own_version, pulumi"], check=True)
+
+
+def test_an_environment_that_pip_has_filled_is_not_touched() -> None:
+    link_files()[0].unlink()
+    assert not is_link_broken()
+    with pytest.raises(RefusalError, match="pulumi install"):
+        repair_environment()
