@@ -12,6 +12,7 @@ from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.hosts import LibvirtMember, SshMember
 from etcd_cluster.config.namespace import Place
 from etcd_cluster.config.parse import ALWAYS_HIDDEN, parse
+from etcd_cluster.config.rules.network import PLACEHOLDERS
 from etcd_cluster.config.spec import ClusterSpec
 
 # These keys may be Outputs, because none of them determines which resources exist.
@@ -114,7 +115,7 @@ def _stand_in(place: Place, number: int, arguments: Mapping[str, Any]) -> str:
     """Return a valid, unique dummy value for an argument that is not known yet."""
     match place[-1]:
         case "address" | "ssh_address":
-            return f"100::{number:x}"  # RFC 6666: no host has such an address
+            return str(PLACEHOLDERS[number])
         case "host_key":
             key = ED25519_HEADER + number.to_bytes(32, "big")
             return f"ssh-ed25519 {base64.b64encode(key).decode()}"

@@ -2,12 +2,15 @@
 
 import difflib
 from collections.abc import Iterator
-from ipaddress import IPv4Address, IPv6Address
+from ipaddress import ip_network
 from statistics import mode
 
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.partial import Draft
+
+# For addresses that are not known yet. No host has one (RFC 6666).
+PLACEHOLDERS = ip_network("100::/64")
 
 
 def check_declared_hypervisors(draft: Draft) -> Iterator[Violation]:
@@ -84,11 +87,7 @@ def check_usable_addresses(draft: Draft) -> Iterator[Violation]:
 def check_one_ip_version(draft: Draft) -> Iterator[Violation]:
     """Check that all members have one IP version. Each accepts only the others' `address`."""
     known = {name: one.address for name, one in draft.members.items()}
-    versions = {
-        name: one.version
-        for name, one in known.items()
-        if isinstance(one, IPv4Address | IPv6Address)
-    }
+    versions = {name: one.version for name, one in known.items() if one not in PLACEHOLDERS}
     usual = mode(versions.values()) if versions else 0
     for name in (name for name in versions if versions[name] != usual):
         yield Violation(

@@ -53,8 +53,8 @@ def unreadable_error(subject: str, printed: str) -> OperationError:
     fix = [fix_option(action, AGAIN)]
     if "no stack named" in printed and (backend := _current_backend()):
         reason += f" in the backend {backend}"
-        login = _repair("run 'pulumi login URL' with that backend")
-        fix.append(fix_option(login, AGAIN, when="the stack is in another backend"))
+        login = Pulumi(arguments=("login", "URL"))
+        fix.append(fix_option(login, AGAIN, when="the stack is in the backend at another URL"))
     if "unexpected end of JSON input" in printed:  # a full disk also leaves an empty lock file
         fix.append(
             fix_option(Pulumi(arguments=("cancel",)), when="Pulumi still reports this error")

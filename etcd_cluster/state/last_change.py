@@ -28,12 +28,9 @@ def revert_fix(name: str, observation: Observation, desired: Desired) -> Fix:
         if host.name in desired.names and host.current == desired.target(host.name).file_set.id
         if host.earlier and not host.has_begun_restore and crashes_without_cause(host, observation)
     }
-    host, wanted = observation[name], desired.target(name).file_set
-    is_reverted = (host.release, host.settings) != (wanted.release, wanted.settings)
-    if is_reverted and not observation.has_quorum and crashes_without_cause(host, observation):
-        return (fix_option(UP, note=WITHOUT_QUORUM),)
     if name not in suspects or len(suspects) < min(2, len(desired.members)):
         return ()
+    host = observation[name]
     options = [_release_option(one, host) for one, _ in host.earlier if one != host.release][:1]
     if any(settings != host.settings for _, settings in host.earlier):
         when = "a change of the settings is the cause"

@@ -71,3 +71,8 @@ def test_thinning_needs_the_age_up_to_which_all_backups_stay() -> None:
 def test_an_empty_list_of_client_networks_is_a_risk(keys: dict[str, Any], warns: bool) -> None:
     warnings = risk_warnings(parse(CONFIG | keys, secrets=["backup"]))
     assert any("client_networks is empty" in warning for warning in warnings) == warns
+
+
+def test_members_with_different_ip_versions_are_refused() -> None:
+    with pytest.raises(InvalidConfigError, match="is an IPv6 address, but other members have IPv4"):
+        parse(changed(CONFIG, {"members": {"m3": {"address": "2001:db8::3"}}}), secrets=["backup"])

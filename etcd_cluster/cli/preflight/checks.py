@@ -33,7 +33,7 @@ def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> st
     Raise RefusalError if a finding is fatal.
     """
     findings = run_preflight(desired, member, again=again)
-    if desired.known_cluster and any(map(_is_blocked, findings)):
+    if any(map(_is_blocked, findings)) and desired.known_cluster:
         findings = _with_source_nat(findings, desired)
     _report_warnings(desired, findings, [member] if member else desired.names)
     return findings_json(findings)

@@ -29,7 +29,16 @@ from etcd_cluster.plan.preview.summary import (
 from etcd_cluster.plan.questions import with_only
 from etcd_cluster.plan.refusals import IssueRefusal, comma_list, mixed_up_hosts
 from etcd_cluster.plan.restore.unfinished import refuse_during_restore, restore_command
-from etcd_cluster.plan.steps import Pause, Plan, Refusal, RemoveMember, ReplaceMember, Roll, Step
+from etcd_cluster.plan.steps import (
+    Pause,
+    Plan,
+    Refusal,
+    RegainQuorum,
+    RemoveMember,
+    ReplaceMember,
+    Roll,
+    Step,
+)
 from etcd_cluster.plan.unreachable import (
     can_skip_unreachable,
     issues_blocking_quorum,
@@ -115,7 +124,8 @@ def preview(
         describe_leaving(observation, desired, joining)
     )
     result = Preview(state=state, plan=described, stops_service=stops_service(steps, size))
-    if issues := _issues_for_a_person(observation, desired, {*recreated, *joining}):
+    reverted = (name for step in steps if isinstance(step, RegainQuorum) for name in step.members)
+    if issues := _issues_for_a_person(observation, desired, {*recreated, *joining, *reverted}):
         repair = (
             fix_option(repair_action(issues)),
             *options_for_failed_disks(observation, desired),

@@ -25,13 +25,13 @@ def test_prometheus_gets_each_member_by_name() -> None:
 
 
 def test_the_values_for_helm_name_each_member_and_send_no_token() -> None:
-    members = {"m1": MEMBERS["m1"] | {"address": "2001:db8::1"}, "on": MEMBERS["on"]}
+    members = {"m1": MEMBERS["m1"] | {"address": "2001:db8::1"}, "on": MEMBERS["on"] | {"address": "2001:db8::2"}}
     values = yaml.safe_load(prometheus_outputs(parse(CONFIG | OPEN | {"members": members}))["kube_prometheus_stack"])
     etcd = values["kubeEtcd"]
-    assert etcd["endpoints"] == ["2001:db8::1", "192.0.2.22"]
+    assert etcd["endpoints"] == ["2001:db8::1", "2001:db8::2"]
     assert (etcd["serviceMonitor"]["bearerTokenFile"], etcd["serviceMonitor"]["authorization"]) == ("", None)
     cluster, *instances = etcd["serviceMonitor"]["relabelings"]
     assert cluster == {"targetLabel": "cluster", "replacement": "prod"}
-    addresses = ("[2001:db8::1]:2381", "192.0.2.22:2381")
+    addresses = ("[2001:db8::1]:2381", "[2001:db8::2]:2381")
     found = [[one["replacement"] for one in instances if re.fullmatch(one["regex"], at)] for at in addresses]
     assert found == [["m1"], ["on"]]

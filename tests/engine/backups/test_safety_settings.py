@@ -143,7 +143,7 @@ def test_a_report_names_no_part_of_a_failing_store(cluster: Stack, machines: Mac
     """The hosts get such a store behind the stack's back, because `pulumi up` accepts only one that works."""
     address = machines.machines[3]["address"]
     stores = {
-        "sftp": "sftp:markeduser@markedhost:/markedpath",
+        "sftp": f"sftp:markeduser@{address}:/markedpath",
         "s3": "s3:https://markedhost:9/markedbucket/markedpath",
         "directory": "/markedpath/etcd",
     }

@@ -146,7 +146,7 @@ def test_a_project_survives_the_loss_of_its_stack_file_its_backend_and_its_insta
     assert f"in the backend file://{reader.home}/other" in one_line(reader.run(elsewhere, code=1))
 
     reader.run("uv tool uninstall etcd-cluster; rm ~/tools/uv; pipx install .", in_lab=False)
-    for command in ("pulumi preview", "etcd-cluster status", "pulumi destroy --preview-only --run-program"):
+    for command in ("pulumi preview", "etcd-cluster status", "pulumi destroy"):
         assert "etcd-cluster init --repair" in reader.run(f"{IN_PROJECT}{command} || true")
     reader.run(f"{IN_PROJECT}ln -sf /gone/python3 .venv/bin/python; etcd-cluster init --repair; {unchanged}")
     assert "--repair" not in reader.run(f"{IN_PROJECT}etcd-cluster status")
