@@ -55,14 +55,12 @@ print_connections() { # PORTS...
 }
 
 print_idle() { # PID: a long start uses the CPU, or reads. A process that has just begun is not tested
-  local before
   (($(date +%s) - $(stat -c %Y "/proc/$1") >= 10)) || return 0
-  before=$(work_done "$1")
-  sleep 0.5
-  [[ "$(work_done "$1")" != "$before" ]] || echo "it makes no progress"
+  { work_done "$1" && sleep 0.5 && work_done "$1"; } | awk '
+    NR == 2 && $1 - ticks <= 2 && $2 - bytes < 4096 { print "it makes no progress" }
+    { ticks = $1; bytes = $2 }'
 }
 
-work_done() { # PID: its CPU time in steps of 50 ms, and the bytes that it has read
-  awk '{ print int(($14 + $15) / 5) }' "/proc/$1/stat"
-  grep rchar "/proc/$1/io"
+work_done() { # PID: its CPU time in ticks, and the bytes that it has read
+  awk 'NR == 1 { ticks = $14 + $15 } /^rchar/ { print ticks, $2 }' "/proc/$1"/{stat,io}
 }

@@ -22,6 +22,7 @@ Probe = Literal[
     "firewalld",
     "journal",
     "metrics_port",
+    "lost_packets",
 ]
 
 

@@ -188,7 +188,7 @@ class World(Minors):
             "data": "there" if machine.data else "",
             "files": machine.files,
             "peers": machine.files,
-            "disk": "100 50",
+            "disk": f"{100 << 30} {50 << 30}",
             "status": self._status(name) if self.answers(name) else "",
             "members": self._members() if self.answers(name) else "",
         }

@@ -10,6 +10,7 @@ from etcd_cluster.state.inspection import Probe
 from etcd_cluster.state.observed import Observation
 
 SUBJECTS: dict[Probe, str] = {
+    "lost_packets": "lost peer packets",
     "metrics_port": "other processes on the new ports.metrics",
     "links": "the links to other members",
     "client_ports": "the client ports of other members",

@@ -7,6 +7,7 @@ from etcd_cluster.advice.actions import Pulumi
 from etcd_cluster.advice.errors import OperationError, RefusalError
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.command import Answer
+from etcd_cluster.common.decoding import read_user_text
 from etcd_cluster.project.init.installation import create_environment
 from etcd_cluster.project.links import ENVIRONMENT, link_files
 
@@ -16,7 +17,7 @@ OWN_WHEEL = re.compile(r"\S*wheels/etcd_cluster-\S+\.whl")
 def repair_environment() -> Answer:
     """Make the project use the packages of this installation. It keeps its version of the tool."""
     requirements = Path("requirements.txt")
-    wheel = OWN_WHEEL.search(requirements.read_text("latin-1")) if requirements.is_file() else None
+    wheel = OWN_WHEEL.search(read_user_text(requirements)) if requirements.is_file() else None
     if not (wheel and Path(wheel[0]).is_file()) or (ENVIRONMENT.exists() and not link_files()):
         raise RefusalError(
             f"'init' has not created the project in this folder, or its {ENVIRONMENT}.",

@@ -249,7 +249,7 @@ def test_a_backup_works_again_after_the_advice_for_a_damaged_lock(tmp_path: Path
 @pytest.mark.slow
 def test_each_error_that_a_host_of_the_last_release_prints_gets_its_fix(tmp_path: Path) -> None:
     """The sentences are a stored format: hosts and their records have no other name for a cause."""
-    program = "from etcd_cluster.state.backups.store_causes import *; print(causes_table(), end='')"
+    program = "from etcd_cluster.state.backups.store_causes import *; print(causes_table(is_bucket=True), end='')"
     table = subprocess.check_output([sys.executable, "-c", program], cwd=checkout(tmp_path, EIGHTH), text=True)
     assert table
     for name, _, problem, advice in (line.split("\t") for line in table.splitlines()):

@@ -149,7 +149,7 @@ count_resent() { # for each peer: its address, and the packets that were sent an
 
 print_lost_packets() { # the counters start with the connection, so only a rise shows a loss now
   local before
-  before=$(count_resent | awk '$3 >= 10 && 20 * $3 >= $2') || return 0
+  before=$(count_resent | awk '$3 >= 10 && 20 * $3 >= $2') || echo "unchecked lost_packets 'ss' fails"
   [[ -n "$before" ]] || return 0
   sleep 2
   { echo "$before" && echo && count_resent; } | awk '
