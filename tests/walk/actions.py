@@ -416,6 +416,10 @@ def _edit(world: World, action: fixes.Action) -> Work | None:
         good = _before_fragile(now, action.keys)
         if good != now:
             return partial(_apply, world, now, good)
+    if isinstance(action, RevertKeys) and action.keys in {(("settings",),), (("release",),)} and not action.values:
+        is_crashing = any(machine.error == BUG for machine in world.machines.values())
+        if is_crashing and not _is_fragile(world):  # a later edit has replaced that value already
+            return partial(_apply, world, now, now)
     is_of_adoption = key_path(getattr(action, "key", ())) in ADOPTION_KEYS
     edited = (
         _with_adoption_key(now, action)
