@@ -1,13 +1,16 @@
-"""The Pulumi program: `Cluster._create` lists its stages, and README.md shows their resources."""
+"""The Pulumi program: `Cluster._create` connects its stages, and README.md has their resources."""
 
+from functools import partial
 from typing import Any, Unpack
 
 import pulumi
 
 import etcd_cluster
 from etcd_cluster.common.invocation import manual_page
+from etcd_cluster.components import stages
 from etcd_cluster.components.arguments import ClusterArgs
 from etcd_cluster.components.common.base_component import Component
+from etcd_cluster.components.common.private_files import WriteGate
 from etcd_cluster.components.common.spec_with_outputs import LateSpec, read_arguments
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.sdk import is_inside_apply
@@ -16,7 +19,6 @@ from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs, Clus
 from etcd_cluster.components.prechecks import options_after_checks, prepare_run
 from etcd_cluster.components.stack.memory import Memory, read_memory
 from etcd_cluster.components.stack.neighbours import advice_for_configuration, advice_for_stack
-from etcd_cluster.components.stages import ClusterStages
 from etcd_cluster.state.recorded import COMPONENT
 
 OUTPUTS_AS_ARGUMENTS = (
@@ -26,7 +28,7 @@ OUTPUTS_AS_ARGUMENTS = (
 
 
 class Cluster(Component, ClusterOutputs):
-    """A TLS-secured etcd cluster on VMs or existing hosts.
+    """The Pulumi component for a TLS-secured etcd cluster on VMs or existing hosts.
 
     The arguments are the keys of the configuration, and `name` is the name of the resource unless
     it is set. Addresses, host keys and SSH credentials can be Outputs:
@@ -64,36 +66,46 @@ class Cluster(Component, ClusterOutputs):
         --etcd-servers-overrides. The result is a secret, and resolves when both clusters are
         healthy. The client's files in .clients also work for both.
         """
-        clients = self._stages.pki.clients
+        clients = self._pki.clients
         if client not in clients:
             raise messages.run_error(
                 f"client_for_both: {client!r} is not a client of {self.pulumi_resource_name}. "
                 f"Add it to certificates.clients, or use one of these: {', '.join(clients)}"
             )
-        files = self._stages.pki.client_for_both(client, other._stages.pki)
+        files = self._pki.client_for_both(client, other._pki)
         when_healthy = pulumi.Output.all(files, self.cluster_id, other.cluster_id)
         # A program can call this after the files were written.
-        when_healthy.apply(lambda _: self._stages.write_client_files())
+        when_healthy.apply(lambda _: self._write_client_files())
         return when_healthy.apply(lambda values: values[0])
 
     @short_stack_traces()
     def _create(
         self, resource_name: str, late: LateSpec, memory: Memory, opts: pulumi.ResourceOptions
     ) -> ClusterParts:
-        """Register this component and all its resources, stage by stage."""
+        """Register this component and all its resources. A stage depends on its arguments."""
         with advice_for_configuration(late.spec):  # each `apply` inherits this context
             run = prepare_run(late, memory)
             super().__init__(COMPONENT, resource_name, options_after_checks(run, opts))
-            self._stages = stages = ClusterStages(self, run)
+            context = stages.StageContext(self, run)
 
-            stages.create_sentinel(resource_name)
-            stages.create_hosts_and_vms()
-            stages.create_cas_and_certificates()
-            stages.install_files_and_systemd_units()
-            stages.bootstrap_and_roll_out()
-            stages.create_destroy_safeguards()
-            parts = stages.write_local_files()
-            self._remembered = stages.register_outputs(parts)
+            sentinel = stages.create_sentinel(context, resource_name)
+            hosts = stages.create_hosts_and_vms(context, sentinel)
+            self._pki = pki = stages.create_cas_and_certificates(context)
+            members = stages.install_files_and_units(context, hosts, pki)
+            clients = stages.prepare_clients(context, hosts, pki)
+            rollout = stages.bootstrap_and_roll_out(context, sentinel, hosts, pki, members, clients)
+
+            gate = WriteGate(has_cluster=memory.is_bootstrapped, cluster_id=rollout.cluster_id)
+            self._write_client_files = partial(
+                stages.write_client_files, context, pki, clients, gate
+            )
+            folders = self._write_client_files()
+            stages.write_recovery_page(context, members, clients, gate)
+
+            password = members.backup_password
+            parts = ClusterParts(hosts.component, pki, members.files, rollout, password, folders)
+            safeguard = stages.create_destroy_safeguards(context, sentinel, parts, clients)
+            self._remembered = stages.register_outputs(context, parts, members, safeguard)
         return parts
 
 

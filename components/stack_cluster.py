@@ -54,7 +54,7 @@ class ComponentWithStackOutputs(Cluster):
 
 
 class EtcdCluster:
-    """Creates and operates the etcd cluster of the current stack.
+    """The whole program of a stack with one cluster. It is not a component, but creates a Cluster.
 
     Without arguments the cluster is the one that the stack's configuration describes
     (`etcd-cluster:name` and so on). Arguments replace this configuration. They have the same keys

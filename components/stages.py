@@ -1,10 +1,13 @@
-"""The stages of the Pulumi program, in the order in which `Cluster._create` calls them."""
+"""The stages of the Pulumi program. Each takes what it needs from the earlier ones."""
 
+from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import pulumi
 
+from etcd_cluster.components.bridge.operation_input import ClientHostsInput
 from etcd_cluster.components.clients import accounts
 from etcd_cluster.components.clients import files as client_files
 from etcd_cluster.components.clients import renamed_stack as previous_names
@@ -21,12 +24,12 @@ from etcd_cluster.components.destroy.login_check import (
 )
 from etcd_cluster.components.engine.sdk import is_protected
 from etcd_cluster.components.hosts.hosts import ClusterHosts
-from etcd_cluster.components.hosts.installed import installations
+from etcd_cluster.components.hosts.installed import HostInstallation, installations
 from etcd_cluster.components.hosts.ownership import Ownership
 from etcd_cluster.components.hosts.preflight import Preflight
 from etcd_cluster.components.members import recovery_sheet
 from etcd_cluster.components.members.backup import backup_password, is_store_known
-from etcd_cluster.components.members.member import SharedInputs, member_files
+from etcd_cluster.components.members.member import MemberFiles, SharedInputs, member_files
 from etcd_cluster.components.members.setup_digest import setup_digest
 from etcd_cluster.components.outputs import next_steps
 from etcd_cluster.components.outputs.cluster_outputs import ClusterParts
@@ -34,175 +37,222 @@ from etcd_cluster.components.pki.copies import record_copies
 from etcd_cluster.components.pki.pki import Pki, request_first_signatures
 from etcd_cluster.components.pki.removed_clients import record_removed_clients
 from etcd_cluster.components.prechecks import PreparedRun
+from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack import protection
 from etcd_cluster.components.stack.applied import plain_changes
+from etcd_cluster.stack.client_directories import ClientFiles
 from etcd_cluster.stack.deletions import note_deletion_allowed, note_protect_data
 from etcd_cluster.state.client_copies import ExpiryByClient
 
 
-class ClusterStages:
-    """Registers the resources of one cluster. Each stage uses the results of the earlier ones."""
+@dataclass(frozen=True)
+class StageContext:
+    """What every stage has: the component that owns the resources, and the checked run."""
 
-    def __init__(self, parent: Component, run: PreparedRun) -> None:
-        self._parent = parent
-        self._run = run
-        self._late = run.late
-        self._spec = run.late.spec
-        self._memory = run.memory
+    parent: Component
+    run: PreparedRun
 
-    def create_sentinel(self, resource_name: str) -> None:
-        """Store the cluster's name. Stop `pulumi up` if the company CA must sign its CAs first."""
-        self._sentinel = protection.create_sentinel(resource_name, self._memory, self._child())
-        if self._run.signatures.is_awaited:
-            request_first_signatures(self._spec, self._child())
-
-    def create_hosts_and_vms(self) -> None:
-        """Create the VMs, register the existing hosts, and run the preflight on all of them."""
-        spec, memory = self._spec, self._memory
-        self._hosts = hosts = ClusterHosts(
-            self._late, memory, self._run.departures, sentinel=self._sentinel, opts=self._child()
-        )
-        self._installed = installations(spec, hosts.hosts, memory)
-        checked = Preflight(spec, hosts.hosts, self._installed, opts=self._child()).hosts
-        if not self._run.adoption.is_takeover:  # an adoption has already checked their owner
-            checked = Ownership(spec, hosts.common_input, checked, self._installed).hosts
-        self._checked_hosts = checked
-
-    def create_cas_and_certificates(self) -> None:
-        """Create the peer and client CAs, and the certificates and passwords of clients."""
-        run = self._run
-        run.adoption.record(self._spec, run.phases.now, self._child())
-        passwords = accounts.client_passwords(self._late, self._child())
-        self.pki = Pki(
-            self._spec,
-            run.phases,
-            self._memory,
-            signatures=run.signatures,
-            adopted=run.adoption.authorities,
-            passwords=passwords,
-            opts=self._child(),
-        )
-        record_removed_clients(self._spec, self._memory, run.phases.now)
-
-    def install_files_and_systemd_units(self) -> None:
-        """Issue each member's certificates, and install them with its release, settings and units.
-
-        remote/commands.py creates the resources that write to the hosts.
-        """
-        self._backup_password = backup_password(
-            self._late, self._hosts.operator.private_key_pem, self._run.adoption.backup_password
-        )
-        copies = record_copies(self._spec, self._memory, self.pki)
-        expiry: pulumi.Input[ExpiryByClient] = (
-            copies if self._spec.configuration.metrics_textfile else {}
-        )
-        self._setup_digest = setup_digest(self._late, self._backup_password, expiry)
-        shared = SharedInputs(
-            issuers=self.pki.issuers,
-            password=self._backup_password,
-            client_expiry=expiry,
-            setup_digest=self._setup_digest,
-            is_store_known=is_store_known(plain_changes(self._spec, self._memory)),
-            uploads=self._run.uploads,
-        )
-        self._members = member_files(
-            self._late, self._checked_hosts, shared, self._installed, self._child()
-        )
-
-    def bootstrap_and_roll_out(self) -> None:
-        """Start a new cluster, or apply the changes to a running one, and update client hosts."""
-        spec, memory, pki = self._spec, self._memory, self.pki
-        self._client_files = client_files.files_of_all_runs(
-            cluster_folders(spec), pki.issuers.client.signs, memory, client_places(spec)
-        )
-        self._adopted_client_cas = self._run.adoption.authorities("client")
-        client_hosts = client_hosts_input(
-            self._late,
-            self._hosts.hosts,
-            pki.client_files,
-            own_digests=self._client_files.apply(lambda known: " ".join(known.authorities)),
-            adopted=self._adopted_client_cas,
-            shared=pki.shared_authorities,
-        )
-        self._rollout = BootstrapAndRollout(
-            self._late,
-            self._hosts,
-            self._members,
-            pki,
-            memory,
-            client_hosts=client_hosts,
-            sentinel=self._sentinel,
-            opts=self._child(),
-        )
-        self._rollout.print_preview()
-        promotion.record_history(spec, memory, self._rollout, self._child())
-        record_phase(memory, self._run.phases, self._rollout)
-
-    def create_destroy_safeguards(self) -> None:
-        """Create the resources that guard `pulumi destroy`, back up, and remove client files."""
-        spec, hosts = self._spec, self._hosts
-        everything: protection.Resources = [self._sentinel, hosts, hosts.complete, self.pki]
-        everything += self._members.values()
-        if spec.adopt:  # the other safeguards exist only after the rollout has adopted all members
-            after_memberships = self._child(*everything, *self._rollout.memberships)
-            check_adoption_on_destroy(spec.name, hosts, after_memberships)
-        if spec.configuration.on_leave == "delete_data":
-            note_deletion_allowed(pulumi.get_stack(), spec.name)
-        note_protect_data(pulumi.get_stack(), spec.name, is_protected=spec.machine.protect_data)
-        everything.append(self._rollout)
-        removal = client_files.remove_with_stack(
-            spec.name, self._client_files, self._child(*everything)
-        )
-        backup = back_up_on_destroy(self._late, hosts, self._backup_password, self._child(removal))
-        check = check_logins_on_destroy(spec.name, hosts, self._child(backup or removal))
-        self._last_safeguard = check or backup or removal
-        before_all = self._child(self._last_safeguard)
-        protection.protect_data(spec, before_all, is_wanted=is_protected(self._parent))
-
-    def write_local_files(self) -> ClusterParts:
-        """Write the client credentials and the recovery sheet, and return the cluster's parts."""
-        password = self._backup_password
-        self._gate = WriteGate(
-            has_cluster=self._memory.is_bootstrapped, cluster_id=self._rollout.cluster_id
-        )
-        directories = self.write_client_files()
-        installed = [files.has_installed for files in self._members.values()]
-        recovery_sheet.write_after_gate(self._late, password, self._gate, after=installed)
-        previous_names.clear_previous_folders(self._late, self._client_files, password, self._gate)
-        return ClusterParts(
-            self._hosts, self.pki, self._members, self._rollout, password, directories
-        )
-
-    def register_outputs(self, parts: ClusterParts) -> dict[str, pulumi.Input[Any]]:
-        """Register and return the component's outputs, which the next run reads from the state."""
-        # A record of a finished run without its safeguards would look like an unfinished destroy.
-        has_backup = self._last_safeguard.urn.apply(lambda _: self._spec.backup is not None)
-        digest: pulumi.Output[str] = pulumi.Output.secret(self._setup_digest)
-        outputs = parts.with_memory(
-            self._late, self._memory, has_last_backup=has_backup, setup_digest=digest
-        )
-        self._parent.register_outputs(outputs)
-        next_steps.print_after_first_run(self._spec, self._memory, self._rollout.known_cluster)
-        return outputs
-
-    def write_client_files(self) -> dict[str, Path]:
-        """Write the client credentials, and return their directories. This can be repeated."""
-        return client_files.write_after_gate(
-            cluster_folders(self._spec),
-            self.pki.copied_files,
-            self._gate,
-            previous_ca=self._memory.last.ca_certificate,
-            adopted=self._adopted_client_cas,
-            shared=self.pki.shared_authorities,
-        )
-
-    def _child(self, *after: pulumi.Input[pulumi.Resource]) -> pulumi.ResourceOptions:
+    def child(self, *after: pulumi.Input[pulumi.Resource]) -> pulumi.ResourceOptions:
         """Return the options for a direct child of the component that depends on `after`.
 
         Children must not inherit `protect`, or Pulumi would refuse every certificate renewal and
         every membership change.
         """
         aliases: list[Any] | None = None
-        if self._memory.is_stack_cluster:
+        if self.run.memory.is_stack_cluster:
             aliases = [pulumi.Alias(parent=pulumi.ROOT_STACK_RESOURCE)]
-        return self._parent.child(protect=False, aliases=aliases, depends_on=list(after))
+        return self.parent.child(protect=False, aliases=aliases, depends_on=list(after))
+
+
+class CheckedHosts(NamedTuple):
+    """The VMs and existing hosts. Writes go to `targets`, which wait for the preflight."""
+
+    component: ClusterHosts
+    targets: Mapping[str, SshTarget]
+    installations: Mapping[str, HostInstallation]
+
+
+class InstalledMembers(NamedTuple):
+    """The files on each member's host, and what all hosts have in common."""
+
+    files: Mapping[str, MemberFiles]
+    backup_password: pulumi.Output[str]
+    setup_digest: pulumi.Output[str]
+
+
+class Clients(NamedTuple):
+    """What identifies the clients' files, and the input that writes them to their hosts."""
+
+    files: pulumi.Output[ClientFiles]
+    adopted_cas: pulumi.Output[list[str]]
+    hosts: ClientHostsInput | None
+
+
+def create_sentinel(context: StageContext, resource_name: str) -> pulumi.Resource:
+    """Store the cluster's name. Stop `pulumi up` if the company CA must sign its CAs first."""
+    sentinel = protection.create_sentinel(resource_name, context.run.memory, context.child())
+    if context.run.signatures.is_awaited:
+        request_first_signatures(context.run.late.spec, context.child())
+    return sentinel
+
+
+def create_hosts_and_vms(context: StageContext, sentinel: pulumi.Resource) -> CheckedHosts:
+    """Create the VMs, register the existing hosts, and run the preflight on all of them."""
+    run, spec = context.run, context.run.late.spec
+    hosts = ClusterHosts(
+        run.late, run.memory, run.departures, sentinel=sentinel, opts=context.child()
+    )
+    installed = installations(spec, hosts.hosts, run.memory)
+    checked = Preflight(spec, hosts.hosts, installed, opts=context.child()).hosts
+    if not run.adoption.is_takeover:  # an adoption has already checked their owner
+        checked = Ownership(spec, hosts.common_input, checked, installed).hosts
+    return CheckedHosts(hosts, checked, installed)
+
+
+def create_cas_and_certificates(context: StageContext) -> Pki:
+    """Create the peer and client CAs, and the certificates and passwords of clients."""
+    run, spec = context.run, context.run.late.spec
+    run.adoption.record(spec, run.phases.now, context.child())
+    passwords = accounts.client_passwords(run.late, context.child())
+    pki = Pki(
+        spec,
+        run.phases,
+        run.memory,
+        signatures=run.signatures,
+        adopted=run.adoption.authorities,
+        passwords=passwords,
+        opts=context.child(),
+    )
+    record_removed_clients(spec, run.memory, run.phases.now)
+    return pki
+
+
+def install_files_and_units(
+    context: StageContext, hosts: CheckedHosts, pki: Pki
+) -> InstalledMembers:
+    """Issue each member's certificates, and install them with its release, settings and units.
+
+    remote/commands.py creates the resources that write to the hosts.
+    """
+    run, spec = context.run, context.run.late.spec
+    operator_key = hosts.component.operator.private_key_pem
+    password = backup_password(run.late, operator_key, run.adoption.backup_password)
+    copies = record_copies(spec, run.memory, pki)
+    expiry: pulumi.Input[ExpiryByClient] = copies if spec.configuration.metrics_textfile else {}
+    shared = SharedInputs(
+        issuers=pki.issuers,
+        password=password,
+        client_expiry=expiry,
+        setup_digest=setup_digest(run.late, password, expiry),
+        is_store_known=is_store_known(plain_changes(spec, run.memory)),
+        uploads=run.uploads,
+    )
+    files = member_files(run.late, hosts.targets, shared, hosts.installations, context.child())
+    return InstalledMembers(files, password, shared.setup_digest)
+
+
+def prepare_clients(context: StageContext, hosts: CheckedHosts, pki: Pki) -> Clients:
+    """Return what the clients get. The rollout and `write_client_files` deliver it."""
+    run, spec = context.run, context.run.late.spec
+    files = client_files.files_of_all_runs(
+        cluster_folders(spec), pki.issuers.client.signs, run.memory, client_places(spec)
+    )
+    adopted = run.adoption.authorities("client")
+    on_hosts = client_hosts_input(
+        run.late,
+        hosts.component.hosts,
+        pki.client_files,
+        own_digests=files.apply(lambda known: " ".join(known.authorities)),
+        adopted=adopted,
+        shared=pki.shared_authorities,
+    )
+    return Clients(files, adopted, on_hosts)
+
+
+def bootstrap_and_roll_out(
+    context: StageContext,
+    sentinel: pulumi.Resource,
+    hosts: CheckedHosts,
+    pki: Pki,
+    members: InstalledMembers,
+    clients: Clients,
+) -> BootstrapAndRollout:
+    """Start a new cluster, or apply the changes to a running one, and update client hosts."""
+    run = context.run
+    rollout = BootstrapAndRollout(
+        run.late,
+        hosts.component,
+        members.files,
+        pki,
+        run.memory,
+        client_hosts=clients.hosts,
+        sentinel=sentinel,
+        opts=context.child(),
+    )
+    rollout.print_preview()
+    promotion.record_history(run.late.spec, run.memory, rollout, context.child())
+    record_phase(run.memory, run.phases, rollout)
+    return rollout
+
+
+def create_destroy_safeguards(
+    context: StageContext, sentinel: pulumi.Resource, parts: ClusterParts, clients: Clients
+) -> pulumi.Resource:
+    """Create the resources that guard `pulumi destroy`, and return the one that it runs first."""
+    late, spec, hosts = context.run.late, context.run.late.spec, parts.hosts
+    everything: protection.Resources = [sentinel, hosts, hosts.complete, parts.pki]
+    everything += parts.members.values()
+    if spec.adopt:  # the other safeguards exist only after the rollout has adopted all members
+        after_memberships = context.child(*everything, *parts.rollout.memberships)
+        check_adoption_on_destroy(spec.name, hosts, after_memberships)
+    if spec.configuration.on_leave == "delete_data":
+        note_deletion_allowed(pulumi.get_stack(), spec.name)
+    note_protect_data(pulumi.get_stack(), spec.name, is_protected=spec.machine.protect_data)
+    everything.append(parts.rollout)
+    removal = client_files.remove_with_stack(spec.name, clients.files, context.child(*everything))
+    backup = back_up_on_destroy(late, hosts, parts.password, context.child(removal))
+    check = check_logins_on_destroy(spec.name, hosts, context.child(backup or removal))
+    first = check or backup or removal
+    protection.protect_data(spec, context.child(first), is_wanted=is_protected(context.parent))
+    return first
+
+
+def write_client_files(
+    context: StageContext, pki: Pki, clients: Clients, gate: WriteGate
+) -> dict[str, Path]:
+    """Write the client credentials, and return their directories. This can be repeated."""
+    return client_files.write_after_gate(
+        cluster_folders(context.run.late.spec),
+        pki.copied_files,
+        gate,
+        previous_ca=context.run.memory.last.ca_certificate,
+        adopted=clients.adopted_cas,
+        shared=pki.shared_authorities,
+    )
+
+
+def write_recovery_page(
+    context: StageContext, members: InstalledMembers, clients: Clients, gate: WriteGate
+) -> None:
+    """Write the recovery page, and clear the folders that the stack had under previous names."""
+    late, password = context.run.late, members.backup_password
+    installed = [files.has_installed for files in members.files.values()]
+    recovery_sheet.write_after_gate(late, password, gate, after=installed)
+    previous_names.clear_previous_folders(late, clients.files, password, gate)
+
+
+def register_outputs(
+    context: StageContext,
+    parts: ClusterParts,
+    members: InstalledMembers,
+    safeguard: pulumi.Resource,
+) -> dict[str, pulumi.Input[Any]]:
+    """Register and return the component's outputs, which the next run reads from the state."""
+    late, memory = context.run.late, context.run.memory
+    # A record of a finished run without its safeguards would look like an unfinished destroy.
+    has_backup = safeguard.urn.apply(lambda _: late.spec.backup is not None)
+    digest: pulumi.Output[str] = pulumi.Output.secret(members.setup_digest)
+    outputs = parts.with_memory(late, memory, has_last_backup=has_backup, setup_digest=digest)
+    context.parent.register_outputs(outputs)
+    next_steps.print_after_first_run(late.spec, memory, parts.rollout.known_cluster)
+    return outputs

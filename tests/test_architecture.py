@@ -242,7 +242,8 @@ def test_only_one_module_builds_connections_for_uploads() -> None:
 
 
 def test_the_program_is_a_table_of_contents() -> None:
-    assert (PROJECT / "__main__.py").read_text().count("\n") <= 40
+    docstring, _import, _run = ast.parse((PROJECT / "__main__.py").read_text()).body
+    assert "components/program.py" in docstring.value.value
 
 
 def package_modules() -> dict[str, ast.Module]:

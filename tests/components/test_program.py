@@ -32,9 +32,9 @@ def test_nothing_is_installed_on_a_host_before_its_preflight(on_hosts: Program) 
 
 
 def test_uploads_of_two_members_do_not_wait_for_each_other(on_hosts: Program) -> None:
-    for name, one in on_hosts.items():
-        if name.startswith("c-m2-") and one.type.startswith("command:remote:"):
-            assert not {other for other in one.depends_on if "-m1-" in other or "-m3-" in other}
+    installs = [one for name, one in on_hosts.items() if name.startswith("c-m2-") and "command:remote:" in one.type]
+    assert installs
+    assert not {other for one in installs for other in one.depends_on if "-m1-" in other or "-m3-" in other}
 
 
 def test_a_join_does_not_wait_for_other_machines(on_vms: Program) -> None:
