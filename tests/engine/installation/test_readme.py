@@ -148,6 +148,7 @@ def test_a_project_survives_the_loss_of_its_stack_file_its_backend_and_its_insta
     reader.run("uv tool uninstall etcd-cluster; rm ~/tools/uv; pipx install .", in_lab=False)
     for command in ("pulumi preview", "etcd-cluster status", "pulumi destroy"):
         assert "etcd-cluster init --repair" in reader.run(f"{IN_PROJECT}{command} || true")
-    reader.run(f"{IN_PROJECT}ln -sf /gone/python3 .venv/bin/python; etcd-cluster init --repair; {unchanged}")
+    repair = "ln -sf /gone/python3 .venv/bin/python; etcd-cluster init --repair"
+    assert "plan: nothing to change" in reader.run(f"{IN_PROJECT}{repair}; pulumi preview")
     assert "--repair" not in reader.run(f"{IN_PROJECT}etcd-cluster status")
     reader.run(f"{IN_PROJECT}pulumi destroy --yes")
