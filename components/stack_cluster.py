@@ -26,7 +26,7 @@ from etcd_cluster.components.stack.lost_file import refuse_lost_file
 from etcd_cluster.components.stack.memory import read_memory
 from etcd_cluster.components.stack.neighbours import advice_for_stack
 from etcd_cluster.config.certificates import ADMIN
-from etcd_cluster.config.load import READ_PLAIN, has_cluster_name, load_spec
+from etcd_cluster.config.load import READ_PLAIN, has_name_and_members, load_spec
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.state.recorded import LastRun
 
@@ -159,7 +159,7 @@ def _warn_inside_apply() -> None:
 
 
 def _read_configuration() -> LateSpec:
-    if not has_cluster_name():
+    if not has_name_and_members():
         refuse_lost_file()
     return LateSpec(spec=load_spec(messages.warn), title=f"Pulumi.{pulumi.get_stack()}.yaml")
 

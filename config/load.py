@@ -29,9 +29,9 @@ def load_spec(warn: Callable[[str], None] = pulumi.log.warn) -> ClusterSpec:
         raise pulumi.RunError(wrap_for_pulumi(str(error), "error: ")) from error
 
 
-def has_cluster_name() -> bool:
-    """Return whether the stack configuration has the first key that every cluster needs."""
-    return "name" in normalize_mapping(_read_stack_config()[0], Configuration)
+def has_name_and_members() -> bool:
+    """Return whether the configuration describes a cluster. Pulumi.yaml may share only its name."""
+    return {"name", "members"} <= _read_stack_config()[0].keys()
 
 
 def hidden_keys(arguments: Mapping[str, object]) -> list[str]:

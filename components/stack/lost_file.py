@@ -16,7 +16,7 @@ PREVIEW = Pulumi(arguments=("preview",))
 
 
 def refuse_lost_file() -> None:
-    """Raise RunError if a stack file has configured a cluster of this stack. It has no name now."""
+    """Raise RunError if the state has a cluster that a stack file has configured."""
     for component in of_type(stack_state.recorded_resources(), COMPONENT):
         last = LastRun.parse(component.outputs)
         if last.cluster_id and not last.from_arguments:

@@ -6,6 +6,7 @@ import subprocess
 import sysconfig
 import venv
 import zipfile
+from importlib import metadata
 from pathlib import Path
 
 from etcd_cluster.common.invocation import PROGRAM
@@ -21,10 +22,8 @@ def create_environment(folder: Path, wheel: Path) -> None:
     Packages that pip installs into it later take precedence.
     """
     venv.EnvBuilder(symlinks=True).create(folder)
-    directories = site.getsitepackages()
-    if site.ENABLE_USER_SITE:
-        directories.insert(0, site.getusersitepackages())
     packages = folder / f"lib/python{sysconfig.get_python_version()}/site-packages"
+    directories = [one for one in _package_directories() if Path(one) != packages.absolute()]
     lines = [f"import site; site.addsitedir({directory!a})\n" for directory in directories]
     is_lost = "not importlib.util.find_spec('pulumi')"
     lines.append(f"import importlib.util, sys; {is_lost} and print({BROKEN!a}, file=sys.stderr)\n")
@@ -36,6 +35,13 @@ def create_environment(folder: Path, wheel: Path) -> None:
         command = folder / "bin" / name
         command.write_text(f'#!/bin/sh\nexec {python} -P -m {module} "$@"\n')
         command.chmod(0o755)
+
+
+def _package_directories() -> list[str]:
+    """Return where this installation has its packages, even if it only borrows them."""
+    own = [site.getusersitepackages()] if site.ENABLE_USER_SITE else []
+    with_pulumi = str(metadata.distribution("pulumi").locate_file(""))
+    return list(dict.fromkeys([*own, *site.getsitepackages(), with_pulumi]))
 
 
 def has_package(environment: Path) -> bool:

@@ -50,3 +50,10 @@ def test_an_environment_that_pip_has_filled_is_not_touched() -> None:
     assert not is_link_broken()
     with pytest.raises(RefusalError, match="pulumi install"):
         repair_environment()
+
+
+def test_a_project_that_repairs_itself_does_not_borrow_from_itself() -> None:
+    program = "from etcd_cluster.project.init.repair import repair_environment; repair_environment()"
+    subprocess.run([ENVIRONMENT / "bin/python", "-c", program], check=True)
+    assert not is_link_broken()
+    subprocess.run([ENVIRONMENT / "bin/python", "-c", "import pulumi"], check=True)
