@@ -12,7 +12,9 @@ from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.config.spec import ClusterSpec
-from etcd_cluster.state.client_hosts.hosts import client_host_name
+from etcd_cluster.state.client_hosts.hosts import client_host_name, machine_fingerprint
+from etcd_cluster.state.desired import Delivered
+from etcd_cluster.state.recorded import RecordedMember
 
 DEFAULT_LOGIN = {"address": "", "host_key": "", "user": "root", "port": 22}
 
@@ -26,10 +28,10 @@ def refuse_moved_clients(spec: ClusterSpec, memory: Memory, replaced: Collection
     for client_name, client in spec.clients_with_hosts.items():
         for name in sorted(client.hosts.keys() & replaced):
             member, recorded = spec.members[name], recorded_member(name, memory)
-            is_in_use = client_host_name(client_name, name) in memory.rollout.client_hosts
-            if client.hosts[name].address or not (is_in_use and recorded):
+            delivered = memory.rollout.client_hosts.get(client_host_name(client_name, name))
+            if client.hosts[name].address or not (delivered and recorded):
                 continue
-            if isinstance(member, SshMember) and recorded.address != str(member.address):
+            if isinstance(member, SshMember) and _leaves_client(member, recorded, delivered):
                 place = ("clients", client_name, "hosts", name)
                 new_login = {**dict(member), "address": member.login_address}
                 problem = (
@@ -41,6 +43,12 @@ def refuse_moved_clients(spec: ClusterSpec, memory: Memory, replaced: Collection
                     _login_option(place, new_login, "the client moves too"),
                 ]
                 raise messages.RefusedRunError(problem_with_fix(problem, fix))
+
+
+def _leaves_client(member: SshMember, recorded: RecordedMember, client: Delivered) -> bool:
+    """Return whether the member gets another address, unless it returns to its client's host."""
+    machine = machine_fingerprint(str(member.login_address), member.host_key)
+    return recorded.address != str(member.address) and client.machine != machine
 
 
 def _login_option(place: Place, login: Mapping[str, Any], when: str) -> FixOption:

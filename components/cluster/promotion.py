@@ -39,7 +39,15 @@ from etcd_cluster.stack.export import read_resources
 from etcd_cluster.stack.histories import whole_history
 from etcd_cluster.stack.other_stacks import counterpart_among, read_counterpart
 from etcd_cluster.stack.project import promotion_circle
-from etcd_cluster.state.recorded import BEGUN, BEGUN_RUN, ROLLOUT, LastRun, Resources, begun_record
+from etcd_cluster.state.recorded import (
+    BEGUN,
+    BEGUN_RUN,
+    PROTECTS,
+    ROLLOUT,
+    LastRun,
+    Resources,
+    begun_record,
+)
 
 # The output that records the override reasons that were used, by timestamp.
 OVERRIDES = "promotion_overrides"
@@ -51,13 +59,14 @@ def record_history(
     """Store in `memory.outputs` since when each release and setting has been running healthy.
 
     A failed run stores nothing there. So the values that this run takes back are stored at once, in
-    a resource of their own.
+    a resource of their own, along with `machine.protect_data`.
     """
     last = memory.last
     previous = _own_history(memory)
     values = comparable_values(spec)
     begun = gate.begun_returns(previous, begun_record(memory.resources, memory.cluster), values)
-    Component(BEGUN_RUN, f"{spec.name}{BEGUN}", opts).register_outputs(begun)
+    run = Component(BEGUN_RUN, f"{spec.name}{BEGUN}", opts)
+    run.register_outputs({**begun, PROTECTS: spec.machine.protect_data})
     before = gate.with_returns(previous, begun)
     overrides = last.promotion_overrides
     reason = spec.configuration.promotion.reason if spec.configuration.promotion else ""

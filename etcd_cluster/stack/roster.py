@@ -18,6 +18,7 @@ from etcd_cluster.stack.client_hosts import (
     with_removed_client_hosts,
 )
 from etcd_cluster.stack.clusters import RecordedCluster
+from etcd_cluster.stack.deletions import is_cluster_kept
 from etcd_cluster.stack.logins import read_current_spec, with_configured_logins, with_recorded_login
 from etcd_cluster.stack.vms import DOMAIN
 from etcd_cluster.state.desired import Desired, DesiredMember
@@ -71,8 +72,12 @@ def with_newest_state(desired: Desired, own: str, resources: Resources) -> Desir
     """Return `desired` with the members and client hosts that the stack's state now records."""
     cluster = export.own_cluster(desired, resources)
     if own:
-        desired = copy_with(desired, known_cluster=cluster.cluster_id or desired.known_cluster)
-        if newest := export.newest_desired(cluster):
+        newest = export.newest_desired(cluster)
+        # An interrupted destroy leaves the ID only in the component. So does a run whose program no
+        # longer has the cluster, and `vacate` must not take that for a cluster that stays.
+        if newest or is_cluster_kept(desired) or not is_in_program(desired):
+            desired = copy_with(desired, known_cluster=cluster.cluster_id or desired.known_cluster)
+        if newest:
             desired = _with_members_of(newest, with_client_hosts_of(newest, desired), own)
     else:
         desired = with_removed_client_hosts(desired, cluster)

@@ -16,6 +16,16 @@ def crashes_without_cause(host: ObservedHost, observation: Observation) -> bool:
     return has_crashed and host.data and known_cause(host, observation) is None
 
 
+def is_crash_reverted(observation: Observation, desired: Desired) -> bool:
+    """Return whether several members crash, and all of them have had the desired files before.
+
+    A change that was rolled back, or that is paused, has reached only a minority.
+    """
+    wanted = {one.name: (one.file_set.release, one.file_set.settings) for one in desired.members}
+    hosts = [host for host in observation.hosts if crashes_without_cause(host, observation)]
+    return len(hosts) > 1 and all(wanted.get(host.name) in host.earlier for host in hosts)
+
+
 def revert_fix(name: str, observation: Observation, desired: Desired) -> Fix:
     """Return the fix that takes back the last change, or () unless it is a likely cause.
 

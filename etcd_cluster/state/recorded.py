@@ -36,7 +36,8 @@ VACATE = "-vacate"  # its input has one member, on an existing host
 SHUTDOWN = "-lifecycle-shutdown"  # its input has one member, on the machine that exists now
 LAST_BACKUP = "-last-backup"
 REMOVAL = "-client-files"  # its input is not a desired state, but `ClientFiles`
-BEGUN = "-run"  # not a command: it records the values that the latest run takes back
+BEGUN = "-run"  # not a command: it records what the latest run has begun to change
+PROTECTS = "protect_data"  # one of its outputs
 # A secret is an object that has this key with this value.
 SIGNATURE = "4dabf18193072939515e22adb298388d"
 SECRET = "1b47061264138c4ac30d75fd1eb44270"  # noqa: S105
@@ -265,6 +266,11 @@ def rollout_output(resources: Resources, cluster: str) -> RolloutOutput:
     )
     outputs = (RolloutOutput.parse(command.stdout) for command in commands)
     return next((output for output in outputs if output != RolloutOutput()), RolloutOutput())
+
+
+def has_begun_unprotected(resources: Resources, cluster: str) -> bool:
+    """Return whether the latest run, even a failed one, had `machine.protect_data: false`."""
+    return begun_record(resources, cluster).get(PROTECTS) is False
 
 
 def begun_record(resources: Resources, cluster: str) -> Mapping[str, Any]:

@@ -1,8 +1,10 @@
 """Commands for one member get the current values from the stack."""
 
+import pytest
+
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.stack.roster import is_vm_deleted, read_member_roster, with_newest_state
-from etcd_cluster.state.recorded import LOCAL_COMMAND, RecordedResource, exported_resources
+from etcd_cluster.state.recorded import COMPONENT, LOCAL_COMMAND, RecordedResource, exported_resources
 from tests.helpers.desired_states import desired
 from tests.stack.exports import exported, only, through
 
@@ -73,3 +75,10 @@ def test_a_host_is_in_the_roster_once_although_a_refused_run_has_recorded_anothe
     renamed = only(desired(3), "m1", "m3").with_members([copy_with(desired(3).target("m2"), name="x2")])
     assert with_newest_state(renamed, "x2", resources(desired(3))).names == ("m1", "m3", "x2")
     assert with_newest_state(renamed, "m1", resources(desired(3))).names == ("m1", "m3", "m2")
+
+
+@pytest.mark.parametrize("is_in_program", [True, False])
+def test_the_id_in_the_component_alone_does_not_keep_a_cluster_that_a_program_has_dropped(is_in_program: bool) -> None:
+    alone = copy_with(only(desired(3), "m2"), by_name=is_in_program, known_cluster="")
+    component = RecordedResource(urn="urn::c", type=COMPONENT, outputs={"name": "c", "cluster_id": "c1"})
+    assert with_newest_state(alone, "m2", [component]).known_cluster == ("" if is_in_program else "c1")

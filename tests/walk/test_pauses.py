@@ -2,6 +2,7 @@
 
 import pytest
 
+from etcd_cluster.advice.actions import RemoveKey
 from tests.helpers.wrapping import one_line
 from tests.walk import histories
 from tests.walk.commands import UP, command
@@ -66,3 +67,17 @@ def test_a_revocation_reaches_all_members_and_says_so() -> None:
     done = command(world, *UP)
     assert "pause_after does not apply, because a revocation must reach all members" in one_line(done.progress)
     assert all("-revoked" in world.machines[name].running.credentials for name in world.configuration.names)
+
+
+def test_a_lost_host_is_replaced_without_spreading_the_paused_change() -> None:
+    world = cluster()
+    configure(world, version="3.6.15", pause_after=1)
+    command(world, *UP)
+    waiting = min(name for name in world.serving if world.machines[name].current.release != "3.6.15")
+    histories.reinstall_and_write_key(world, waiting)
+    settle(world)
+    [revert, *_] = command(world, *UP).fix
+    assert RemoveKey(key=("pause_after",)) in revert.actions
+    configure(world, version="3.6.16", pause_after=0)
+    assert command(world, *UP).code == 0
+    assert [world.machines[name].current.release for name in world.serving] == ["3.6.16"] * 3

@@ -58,3 +58,16 @@ def test_a_finished_minor_upgrade_is_not_reverted_but_leads_to_another_patch_rel
     configure(world, version="3.6.16")
     assert command(world, *UP).code == 3
     assert {world.machines[name].current.release for name in ALL} == {"3.7.2"}
+
+
+def test_a_member_that_was_only_stopped_does_not_get_untested_files_without_quorum() -> None:
+    world = cluster()
+    configure(world, settings="refused")
+    assert command(world, *UP).code == 1
+    world.machines["m2"].stop()
+    world.machines["m3"].power = "off"
+    world.machines["m3"].stop()
+    settle(world)
+    command(world, *UP)
+    assert world.machines["m2"].current == world.machines["m2"].last_good
+    assert_leads_out(world)

@@ -81,6 +81,7 @@ class UpOnVms(Up):
         deleted = {name: name for name in self.stack.vms if name not in self.configuration.names}
         protected = [name for name in deleted if self.stack.vms[name].is_protected]
         was_off = self.stack.applied is not None and not self.stack.applied.protect_data
+        was_off |= any(not (vm.is_protected or vm.is_unprotected_by_hand) for vm in self.stack.vms.values())
         if refusal := refuse_deletion(deleted, protected, is_newly_set=self.configuration.protect_data and was_off):
             raise refusal.error()
         super()._check_departures()

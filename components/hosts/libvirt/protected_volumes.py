@@ -18,6 +18,7 @@ from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.stack import export
 from etcd_cluster.stack.vms import data_volumes
+from etcd_cluster.state.recorded import has_begun_unprotected
 
 
 async def refuse_protected_volumes(spec: ClusterSpec, memory: Memory) -> None:
@@ -32,6 +33,7 @@ async def refuse_protected_volumes(spec: ClusterSpec, memory: Memory) -> None:
     if not deleted:
         return
     was_off = plain_changes(spec, memory).previous_text(*UNPROTECT.key) == UNPROTECT.value
+    was_off = was_off or has_begun_unprotected(memory.resources, memory.cluster)
     is_new = spec.machine.protect_data and was_off
     if refusal := refuse_deletion(deleted, await _protected_urns(deleted), is_newly_set=is_new):
         raise messages.RefusedRunError(refusal)

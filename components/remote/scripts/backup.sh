@@ -100,9 +100,11 @@ Write that path into backup.store"
 # An unreachable store must not block the repair of a member. A new login that is wrong replaces
 # nothing.
 check_store() {
-  local is_new=""
+  local is_new="" is_known=${KNOWN_STORE:-}
   [ -e /opt/etcd/current ] || is_new=yes
-  IS_NEW_HOST=$is_new KNOWN_STORE=${KNOWN_STORE:-} ETCD_ROOT=$STAGING \
+  # A run can finish although the store has never worked, as in an adoption.
+  [ -n "$is_new" ] || grep -qs '"newest": {' "$backup/backup.json" || is_known=""
+  IS_NEW_HOST=$is_new KNOWN_STORE=$is_known ETCD_ROOT=$STAGING \
     "$STAGING/bin/check" </dev/null >/dev/null && return
   same_store || is_new_host ||
     fail "the backup store of the configuration cannot be used, so the backups of this host were \

@@ -14,7 +14,7 @@ from etcd_cluster.plan.questions import names_of
 from etcd_cluster.state.accounts import tools_user
 from etcd_cluster.state.desired import Desired, DesiredMember, DesiredUser, FileSet
 from etcd_cluster.state.health import is_outdated
-from etcd_cluster.state.last_change import crashes_without_cause
+from etcd_cluster.state.last_change import is_crash_reverted
 from etcd_cluster.state.observed import Observation, ObservedHost
 from etcd_cluster.state.restores import LastGood
 
@@ -28,9 +28,10 @@ def with_healthy_file_sets(
     """Return `desired` with each member set to the file set with which it was last healthy.
 
     A file set is a member's etcd release, settings and certificates. A member keeps its desired
-    file set if it already serves with it, or if the last healthy one crashes now or cannot work
-    after the restore.
+    file set if it already serves with it, if that reverts a crash, or if the last healthy one
+    cannot work after the restore.
     """
+    is_reverted = is_crash_reverted(observation, desired)
     members = []
     for target in desired.members:
         host = observation[target.name]
@@ -39,7 +40,7 @@ def with_healthy_file_sets(
             previous
             and _can_work(previous, host, desired.member(target.name), snapshot_minor)
             and not _is_serving_desired(host, target)
-            and not (host.current == host.last_good and crashes_without_cause(host, observation))
+            and not (host.current == host.last_good and is_reverted)
         ):
             members.append(copy_with(target, file_set=previous.file_set))
         else:

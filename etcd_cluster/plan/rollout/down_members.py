@@ -94,7 +94,14 @@ def _members_for_quorum(
         name
         for name in down
         if is_down(observation[name]) and has_desired_minor(observation[name], desired.target(name))
+        if not _needs_only_a_start(observation[name])
     )
+
+
+def _needs_only_a_start(host: ObservedHost) -> bool:
+    """Return whether etcd was stopped on files that have worked. The desired ones may not."""
+    has_crashed = host.unit.has_failed or host.unit.restarts > 0
+    return host.current == host.last_good and not has_crashed
 
 
 def plan_frozen_restart(observation: Observation, desired: Desired) -> Plan:

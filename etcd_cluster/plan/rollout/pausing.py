@@ -80,9 +80,10 @@ def refuse_joins_in_pause(
         f"configured release and settings, so that {comma_list(changed.union(joining))} have them.",
         fix_option(
             RevertKeys(keys=(("release",), ("settings",))),
+            RemoveKey(key=("pause_after",)),  # with a new host, the revert may have no majority
             UP,
             when="the change must not reach more members",
-            note="Repeat the change after that run.",
+            note="Repeat the change and the pause after that run.",
         ),
         WITHOUT_PAUSE,
     )

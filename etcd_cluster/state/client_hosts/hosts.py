@@ -33,6 +33,11 @@ KUBEADM_PATHS = {CA: kubeadm.CA_FILE, CERTIFICATE: kubeadm.CERT_FILE, KEY: kubea
 RECORDS = "/var/lib/etcd-cluster"
 
 
+def machine_fingerprint(address: str, host_key: str) -> str:
+    """Return what the state records of a client's machine, from its SSH address and host key."""
+    return text_digest(f"{address} {host_key}")[:16]
+
+
 def client_host_name(client: str, host: str) -> str:
     """Return "CLIENT on HOST", the name for messages and connections.
 
@@ -87,8 +92,7 @@ class ClientTarget:
     @property
     def machine(self) -> str:
         """A fingerprint of the machine, from its address and SSH host key."""
-        login = self.host.login
-        return text_digest(f"{login.address} {login.host_key}")[:16]
+        return machine_fingerprint(self.host.login.address, self.host.login.host_key)
 
     @property
     def login(self) -> str:

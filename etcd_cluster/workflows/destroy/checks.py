@@ -23,7 +23,13 @@ from etcd_cluster.stack.diagnostics import warn
 from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.roster import read_existing_hosts
 from etcd_cluster.state.desired import Desired
-from etcd_cluster.state.recorded import HYPERVISOR, VACATE, Resources, of_type
+from etcd_cluster.state.recorded import (
+    HYPERVISOR,
+    VACATE,
+    Resources,
+    has_begun_unprotected,
+    of_type,
+)
 
 WITH_PROGRAM = Again(add=("--run-program",))  # a plain destroy does not read its arguments
 
@@ -58,7 +64,8 @@ async def check_cluster(stack: str, cluster: RecordedCluster, known: Collection[
 def _refuse_protected_again(stack: str, cluster: RecordedCluster) -> None:
     """Raise RefusalError unless the user has given up the protection of the data volumes."""
     applied = recorded_values(cluster.memory) or {}
-    if applied.get(("machine", "protect_data"), UNSET).text == "true":
+    was_protected = applied.get(("machine", "protect_data"), UNSET).text == "true"
+    if was_protected and not has_begun_unprotected(cluster.resources, cluster.name):
         return  # Pulumi has protected the volumes, so the user has run `pulumi state unprotect`
     if DELETE_VOLUMES.is_given(cluster.name):
         return

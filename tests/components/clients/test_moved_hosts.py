@@ -7,7 +7,7 @@ import pytest
 
 from etcd_cluster.components.clients.moved_hosts import refuse_moved_clients
 from etcd_cluster.config.parse import parse
-from etcd_cluster.state.client_hosts.hosts import client_host_name
+from etcd_cluster.state.client_hosts.hosts import client_host_name, machine_fingerprint
 from etcd_cluster.state.recorded import LOCAL_COMMAND, ROLLOUT, VACATE
 from tests.components.stacks import RELEASE, existing, host_key, memory
 from tests.helpers.wrapping import one_line
@@ -16,10 +16,11 @@ PREVIOUS = existing("m1")["m1"]
 MOVED = PREVIOUS | {"address": "192.0.2.99", "host_key": host_key(9)}
 
 
-def check(member: dict, client_host: dict) -> None:
+def check(member: dict, client_host: dict, client_on: dict = PREVIOUS) -> None:
     login = {"address": PREVIOUS["address"], "host_key": PREVIOUS["host_key"], "user": "root", "port": 22}
     stdin = json.dumps({"members": [{"name": "m1", "address": PREVIOUS["address"], "host": login}]})
-    delivered = {"machine": "", "endpoints": [], "certificate": "", "expires": None}
+    machine = machine_fingerprint(client_on["address"], client_on["host_key"])
+    delivered = {"machine": machine, "endpoints": [], "certificate": "", "expires": None}
     stdout = json.dumps({"cluster_id": "c1", "client_hosts": {client_host_name("app", "m1"): delivered}})
     outputs = {f"-m1{VACATE}": {"stdin": stdin}, ROLLOUT: {"stdout": stdout}}
     recorded = memory(resources={f"urn::c{end}": {"type": LOCAL_COMMAND, "outputs": outputs[end]} for end in outputs})
@@ -43,3 +44,7 @@ def test_a_client_host_with_its_own_address_is_not_ambiguous(host: dict) -> None
 
 def test_a_reinstalled_host_keeps_its_clients() -> None:
     check(PREVIOUS | {"host_key": host_key(9)}, {})
+
+
+def test_a_member_can_return_to_the_host_on_which_its_client_has_stayed() -> None:
+    check(MOVED, {}, client_on=MOVED)

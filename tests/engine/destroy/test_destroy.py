@@ -124,6 +124,19 @@ def test_the_data_of_a_program_is_deleted_only_if_the_destroy_runs_it(
     stack.forget()
 
 
+def test_a_cluster_that_is_taken_out_of_its_program_is_uninstalled(machines: Machines, tmp_path: Path) -> None:
+    stack = Stack("destroy", tmp_path, {})
+    own_program(tmp_path, f"Cluster('test', **{machines.config('test', ssh={'private_key': machines.key})!r})")
+    for shared in (".venv", ".cache"):
+        (tmp_path / shared).symlink_to(PROJECT / shared)
+    stack.program = tmp_path
+    stack.up()
+    own_program(tmp_path)
+    stack.up()
+    assert all(machines.attempt(one["name"], "systemctl is-active etcd").returncode for one in machines.machines)
+    stack.forget()
+
+
 def test_an_interrupted_destroy_is_reported_and_can_be_undone(
     machines: Machines, released: Path, tmp_path: Path
 ) -> None:

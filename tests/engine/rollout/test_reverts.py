@@ -91,7 +91,7 @@ def test_a_member_that_lost_its_data_does_not_end_a_paused_upgrade(cluster: Stac
     assert f"pause_after is 1, but {waiting[0]} would join with the configured release" in refusal
     assert "previous `release` and `settings`" in refusal
 
-    cluster.configure({"release": release(VERSION)})
+    cluster.configure({"release": release(VERSION), "pause_after": 0})
     cluster.up()
     assert_healthy(cluster, machines)
     members = etcdctl(machines, "m1", "endpoint status --cluster")

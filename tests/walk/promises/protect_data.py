@@ -13,9 +13,7 @@ def check(before: World, after: World, _: "Outcome") -> Iterator[str]:
     if not before.configuration.protect_data or before.is_deletion_confirmed:
         return
     for name in sorted(before.stack.vms.keys() - after.stack.vms.keys()):
-        # A volume that the last finished run has protected can lose that only by `pulumi state unprotect`.
-        applied = before.stack.applied
-        if not (before.stack.vms[name].is_unprotected_by_hand or (applied and applied.protect_data)):
+        if not before.stack.vms[name].is_unprotected_by_hand:
             yield f"promise: the data volume of {name} was deleted, although machine.protect_data is true"
         if before.stack.vms[name].is_protected:
             yield f"promise: the protected data volume of {name} was deleted"

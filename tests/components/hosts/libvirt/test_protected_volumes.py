@@ -14,6 +14,7 @@ from etcd_cluster.components.hosts.libvirt.protected_volumes import refuse_delet
 from etcd_cluster.config.parse import parse
 from etcd_cluster.stack import export
 from etcd_cluster.stack.vms import VOLUME
+from etcd_cluster.state.recorded import BEGUN_RUN
 from tests.components.hosts.libvirt.states import recorded_state
 from tests.components.stacks import VIRTUAL, existing, memory, virtual
 
@@ -34,8 +35,8 @@ def check(monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
     monkeypatch.setattr(stack_state, "own_name", lambda: "organization/project/stack")
     monkeypatch.setattr(pulumi.log, "info", lambda _: None)
 
-    def check_edit(edit: dict, protected: str | None = "m1 m2 m3") -> None:
-        state = recorded_state(parse(CONFIG))
+    def check_edit(edit: dict, protected: str | None = "m1 m2 m3", **begun: bool) -> None:
+        state = recorded_state(parse(CONFIG)) | {"urn::c-run": {"type": BEGUN_RUN, "outputs": begun}}
         for name in CONFIG["members"]:
             volume = state[f"urn::c-{name}-data"]
             volume["outputs"] = volume["outputs"] | {"name": f"-{name}-data"}
@@ -100,3 +101,9 @@ def test_a_run_that_sets_the_protection_again_deletes_no_volume() -> None:
     refusal = refuse_deletion(deleted, (), is_newly_set=True)
     assert "protected data volume of m3" in refusal.problem
     assert UNPROTECT in refusal.fix[-1].actions
+
+
+def test_volumes_that_a_failed_run_has_unprotected_are_not_deleted_after_its_revert(check) -> None:
+    check(REMOVED, protected="", protect_data=True)
+    with pytest.raises(pulumi.RunError, match="protected data volume of m3"):
+        check(REMOVED, protected="", protect_data=False)
