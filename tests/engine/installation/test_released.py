@@ -279,7 +279,7 @@ def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_it
     [
         pytest.param(SEVENTH, PAGE_AND_SCRIPTS, marks=pytest.mark.soak, id="0.7.0"),
         pytest.param(EIGHTH, PAGE_AND_SCRIPTS, marks=pytest.mark.soak, id="0.8.0"),
-        pytest.param(NINTH, set(), id="0.9.0"),
+        pytest.param(NINTH, PAGE_AND_SCRIPTS - {"test-last-backup"}, id="0.9.0"),
     ],
 )
 def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_backup(
@@ -300,7 +300,8 @@ def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_bac
         stack.operation("status")
         preview = stack.pulumi("preview")
         assert not re.search("(restart|remove) m|to (replace|delete)", preview)
-        assert re.findall(r"^ \+ +\S+ (\S+) create", preview, re.MULTILINE) == ["test-logins"]
+        created = re.findall(r"^ \+ +\S+ (\S+) create", preview, re.MULTILINE)
+        assert sorted(created) == ["test-logins", "test-run"]
         expected = {"test-client-files", *updated}  # the first records the version of the program
         assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == expected
         stack.up()
