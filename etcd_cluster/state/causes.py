@@ -116,7 +116,7 @@ def read_only_cause(host: ObservedHost) -> Cause | None:
 
     The journal is not used, because it often has only the exit code, or cannot be written.
     """
-    is_down = host.unit.has_failed or host.unit.restarts or not host.unit.is_started
+    is_down = host.unit.has_crashed or not host.unit.is_started
     if host.status or not host.read_only or not is_down:
         return None
     place = host.read_only
@@ -137,9 +137,8 @@ def _noexec_cause(host: ObservedHost) -> Cause | None:
 def damage_cause(host: ObservedHost, observation: Observation) -> Cause | None:
     """Return the cause if etcd cannot start because its data is damaged."""
     # While etcd starts for the first time, the journal may still end with errors of previous data.
-    has_ended = host.unit.restarts or host.unit.has_failed
     # The journal and the unit's state also remain after the data was archived.
-    if host.status or not has_ended or not host.data:
+    if host.status or not host.unit.has_crashed or not host.data:
         return None
     error = _last_damage_error(host)
     if not error:

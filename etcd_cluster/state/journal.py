@@ -36,8 +36,7 @@ def last_attempt(host: ObservedHost) -> str:
     is included.
     """
     *_, previous, last = ["", *START.split(host.journal)]
-    has_crashed = host.unit.restarts > 0 or host.unit.has_failed
-    if has_crashed and FAILED in previous and FAILED not in last and STARTED not in last:
+    if host.unit.has_crashed and FAILED in previous and FAILED not in last and STARTED not in last:
         return previous + last
     return last
 

@@ -61,6 +61,11 @@ class Unit(Record):
         """Whether etcd exited on its own. systemd may be about to restart it."""
         return self.sub.startswith("auto-restart") or self.active == "failed"
 
+    @property
+    def has_crashed(self) -> bool:
+        """Whether etcd exited on its own, even if systemd has restarted it since."""
+        return self.has_failed or self.restarts > 0
+
     def __str__(self) -> str:
         """Format the unit's state on one line."""
         return f"unit {self.active}/{self.sub}, result {self.result}, {self.restarts} restarts"

@@ -61,8 +61,8 @@ def plan_start_outdated(observation: Observation, desired: Desired, down: Collec
 
     A health check could pass only after all of them are back. If an interrupted run left members on
     a file set (release, settings and certificates) that was never healthy, that may be why they are
-    down, so they switch to the desired one. So do all that are down without quorum, which is how a
-    revert reaches them. Otherwise, stopped members start with the file set that they have.
+    down, so they switch to the desired one. Without quorum, so do members that have crashed, which
+    is how a revert reaches them. With quorum, stopped members start with the file set they have.
     """
     if needed := _members_for_quorum(observation, desired, down):
         return (RegainQuorum(members=needed, reason="down on previous files"),)
@@ -100,8 +100,7 @@ def _members_for_quorum(
 
 def _needs_only_a_start(host: ObservedHost) -> bool:
     """Return whether etcd was stopped on files that have worked. The desired ones may not."""
-    has_crashed = host.unit.has_failed or host.unit.restarts > 0
-    return host.current == host.last_good and not has_crashed
+    return host.current == host.last_good and not host.unit.has_crashed
 
 
 def plan_frozen_restart(observation: Observation, desired: Desired) -> Plan:
