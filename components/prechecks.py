@@ -26,7 +26,7 @@ from etcd_cluster.components.pki.rotation import check_revocation
 from etcd_cluster.components.stack import neighbours, protection
 from etcd_cluster.components.stack.applied import known_changes, refuse_fixed_keys
 from etcd_cluster.components.stack.default_profile import with_default_profile
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.components.stack.review import reviewed_refusals
 from etcd_cluster.config.rules.risks import risk_warnings
 from etcd_cluster.state.authorities import RotationPhases
@@ -37,7 +37,7 @@ class PreparedRun:
     """Everything that the stages need to know before the first resource is registered."""
 
     late: LateSpec
-    memory: Memory
+    state: RecordedState
     adoption: Adoption
     phases: RotationPhases
     signatures: Signatures
@@ -45,39 +45,39 @@ class PreparedRun:
     departures: Departures
 
 
-def prepare_run(late: LateSpec, memory: Memory) -> PreparedRun:
+def prepare_run(late: LateSpec, state: RecordedState) -> PreparedRun:
     """Run the checks that need no Outputs, and fetch the releases. Raise RunError on a refusal."""
-    with reviewed_refusals(late.spec.name, partial(known_changes, late, memory)):
-        adoption, phases = _settle_configuration(late, memory)
+    with reviewed_refusals(late.spec.name, partial(known_changes, late, state)):
+        adoption, phases = _settle_configuration(late, state)
     return PreparedRun(
         late=late,
-        memory=memory,
+        state=state,
         adoption=adoption,
         phases=phases,
-        signatures=read_signatures(late.spec, memory, phases),
+        signatures=read_signatures(late.spec, state, phases),
         uploads=files_to_upload(late.spec),
-        departures=Departures(late, memory),
+        departures=Departures(late, state),
     )
 
 
-def _settle_configuration(late: LateSpec, memory: Memory) -> tuple[Adoption, RotationPhases]:
+def _settle_configuration(late: LateSpec, state: RecordedState) -> tuple[Adoption, RotationPhases]:
     """Apply the stack's recorded state to `late.spec`, and return the adoption and the CA phases.
 
     Raise RunError if the configuration may not be applied.
     """
-    protection.record_version(memory)
-    protection.refuse_after_destroy(memory)
-    spec = with_default_profile(late.spec, memory)
-    spec = replace(spec, by_name=not memory.is_stack_cluster)
-    late.spec = spec = accounts.with_root_tools(spec, memory)
-    accounts.print_warnings(spec, memory)
+    protection.record_version(state)
+    protection.refuse_after_destroy(state)
+    spec = with_default_profile(late.spec, state)
+    spec = replace(spec, by_name=not state.is_stack_cluster)
+    late.spec = spec = accounts.with_root_tools(spec, state)
+    accounts.print_warnings(spec, state)
     for warning in risk_warnings(spec):
         messages.warn(warning)
-    refuse_fixed_keys(spec, memory)
-    promotion.check_changes(spec, memory)
-    adoption = Adoption(late, memory)
+    refuse_fixed_keys(spec, state)
+    promotion.check_changes(spec, state)
+    adoption = Adoption(late, state)
     phases = adoption.phases(spec)
-    check_revocation(spec, memory, phases)
+    check_revocation(spec, state, phases)
     late.spec = adoption.effective(spec, phases.now)
     return adoption, phases
 
@@ -88,10 +88,10 @@ def options_after_checks(run: PreparedRun, opts: pulumi.ResourceOptions) -> pulu
     Every resource waits for its parent, so nothing changes if a check fails. The state records no
     dependency for this.
     """
-    late, memory, adoption, departures = run.late, run.memory, run.adoption, run.departures
+    late, state, adoption, departures = run.late, run.state, run.adoption, run.departures
     expected_pki = ExpectedPki(
         configured=late.spec.certificates,
-        memory=memory,
+        state=state,
         rotation=run.phases.now,
         signatures=run.signatures,
         adopted=adoption.authorities,
@@ -100,23 +100,23 @@ def options_after_checks(run: PreparedRun, opts: pulumi.ResourceOptions) -> pulu
 
     async def check() -> list[pulumi.Resource]:
         neighbours.warn_of_hidden_keys(late)
-        await neighbours.refuse_shared_hosts(late, earlier, memory)
-        with reviewed_refusals(late.spec.name, partial(known_changes, late, memory)):
-            await refuse_blocked_replacements(late, memory)
-            await handle_low_parallelism(late, memory)
-            await refuse_unreadable_state(late, memory)
-            departures.vm_cautions = await check_before_vms(late.spec, memory)
+        await neighbours.refuse_shared_hosts(late, earlier, state)
+        with reviewed_refusals(late.spec.name, partial(known_changes, late, state)):
+            await refuse_blocked_replacements(late, state)
+            await handle_low_parallelism(late, state)
+            await refuse_unreadable_state(late, state)
+            departures.vm_cautions = await check_before_vms(late.spec, state)
             await adoption.check()
             await departures.check()
             # A machine that the program creates takes its clients with it.
             moved = [name for name in departures.replaced if not late.is_late(("members", name))]
-            refuse_moved_clients(late.spec, memory, moved)
-            await refuse_like_preview(late, memory, departures, expected_pki)
+            refuse_moved_clients(late.spec, state, moved)
+            await refuse_like_preview(late, state, departures, expected_pki)
         return []
 
     own_options = pulumi.ResourceOptions(
         depends_on=pulumi.Output.from_input(check()),
-        transforms=long_output.transforms(memory.resources),
+        transforms=long_output.transforms(state.resources),
         transformations=[saved_plans.show_unknown_inputs],
     )
     return pulumi.ResourceOptions.merge(opts, own_options)

@@ -17,8 +17,8 @@ from etcd_cluster.components.engine.sdk import is_inside_apply
 from etcd_cluster.components.engine.tracebacks import short_stack_traces
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs, ClusterParts
 from etcd_cluster.components.prechecks import options_after_checks, prepare_run
-from etcd_cluster.components.stack.memory import Memory, read_memory
 from etcd_cluster.components.stack.neighbours import advice_for_configuration, advice_for_stack
+from etcd_cluster.components.stack.recorded_state import RecordedState, read_recorded_state
 from etcd_cluster.state.recorded import COMPONENT
 
 OUTPUTS_AS_ARGUMENTS = (
@@ -55,9 +55,9 @@ class Cluster(Component, ClusterOutputs):
             )
         with advice_for_stack():
             late = read_arguments(title, {"name": resource_name, **arguments})
-        memory = read_memory(resource_name, late.spec.name, wants_stack=False)
-        parts = self._create(resource_name, late, memory, opts or pulumi.ResourceOptions())
-        self._set_outputs(late, parts, memory)
+        state = read_recorded_state(resource_name, late.spec.name, wants_stack=False)
+        parts = self._create(resource_name, late, state, opts or pulumi.ResourceOptions())
+        self._set_outputs(late, parts, state)
 
     def client_for_both(self, client: str, other: "Cluster") -> pulumi.Output[dict[str, str]]:
         """Return the `ca_certificate`, `certificate` and `key` that let a client use `other` too.
@@ -80,11 +80,11 @@ class Cluster(Component, ClusterOutputs):
 
     @short_stack_traces()
     def _create(
-        self, resource_name: str, late: LateSpec, memory: Memory, opts: pulumi.ResourceOptions
+        self, resource_name: str, late: LateSpec, state: RecordedState, opts: pulumi.ResourceOptions
     ) -> ClusterParts:
         """Register this component and all its resources. A stage depends on its arguments."""
         with advice_for_configuration(late.spec):  # each `apply` inherits this context
-            run = prepare_run(late, memory)
+            run = prepare_run(late, state)
             super().__init__(COMPONENT, resource_name, options_after_checks(run, opts))
             context = stages.StageContext(self, run)
 
@@ -95,7 +95,7 @@ class Cluster(Component, ClusterOutputs):
             clients = stages.prepare_clients(context, hosts, pki)
             rollout = stages.bootstrap_and_roll_out(context, sentinel, hosts, pki, members, clients)
 
-            gate = WriteGate(has_cluster=memory.is_bootstrapped, cluster_id=rollout.cluster_id)
+            gate = WriteGate(has_cluster=state.is_bootstrapped, cluster_id=rollout.cluster_id)
             self._write_client_files = partial(
                 stages.write_client_files, context, pki, clients, gate
             )

@@ -23,8 +23,8 @@ from etcd_cluster.components.pki.certificates import KeyPair
 from etcd_cluster.components.program import OUTPUTS_AS_ARGUMENTS, Cluster
 from etcd_cluster.components.stack.editor_schema import refresh_schema
 from etcd_cluster.components.stack.lost_file import refuse_lost_file
-from etcd_cluster.components.stack.memory import read_memory
 from etcd_cluster.components.stack.neighbours import advice_for_stack
+from etcd_cluster.components.stack.recorded_state import read_recorded_state
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.load import READ_PLAIN, has_name_and_members, load_spec
 from etcd_cluster.config.namespace import key_path
@@ -42,14 +42,14 @@ class ComponentWithStackOutputs(Cluster):
 
     def __init__(self, late: LateSpec) -> None:
         name = late.spec.name
-        memory = read_memory(name, name, wants_stack=True)
-        self.parts = self._create(name, late, memory, pulumi.ResourceOptions())
+        state = read_recorded_state(name, name, wants_stack=True)
+        self.parts = self._create(name, late, state, pulumi.ResourceOptions())
         self.stack_outputs = StackOutputs(
             prints_plan=late.spec.configuration.probe and pulumi.runtime.is_dry_run(),
-            is_first_run=memory.last == LastRun(),
+            is_first_run=state.last == LastRun(),
             cluster_id=self.parts.rollout.cluster_id,
         )
-        for output in memory.outputs:
+        for output in state.outputs:
             self.stack_outputs.export(output, self._remembered[output])
 
 

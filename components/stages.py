@@ -59,7 +59,7 @@ class StageContext:
         every membership change.
         """
         aliases: list[Any] | None = None
-        if self.run.memory.is_stack_cluster:
+        if self.run.state.is_stack_cluster:
             aliases = [pulumi.Alias(parent=pulumi.ROOT_STACK_RESOURCE)]
         return self.parent.child(protect=False, aliases=aliases, depends_on=list(after))
 
@@ -90,7 +90,7 @@ class Clients(NamedTuple):
 
 def create_sentinel(context: StageContext, resource_name: str) -> pulumi.Resource:
     """Store the cluster's name. Stop `pulumi up` if the company CA must sign its CAs first."""
-    sentinel = protection.create_sentinel(resource_name, context.run.memory, context.child())
+    sentinel = protection.create_sentinel(resource_name, context.run.state, context.child())
     if context.run.signatures.is_awaited:
         request_first_signatures(context.run.late.spec, context.child())
     return sentinel
@@ -100,9 +100,9 @@ def create_hosts_and_vms(context: StageContext, sentinel: pulumi.Resource) -> Ch
     """Create the VMs, register the existing hosts, and run the preflight on all of them."""
     run, spec = context.run, context.run.late.spec
     hosts = ClusterHosts(
-        run.late, run.memory, run.departures, sentinel=sentinel, opts=context.child()
+        run.late, run.state, run.departures, sentinel=sentinel, opts=context.child()
     )
-    installed = installations(spec, hosts.hosts, run.memory)
+    installed = installations(spec, hosts.hosts, run.state)
     checked = Preflight(spec, hosts.hosts, installed, opts=context.child()).hosts
     if not run.adoption.is_takeover:  # an adoption has already checked their owner
         checked = Ownership(spec, hosts.common_input, checked, installed).hosts
@@ -117,13 +117,13 @@ def create_cas_and_certificates(context: StageContext) -> Pki:
     pki = Pki(
         spec,
         run.phases,
-        run.memory,
+        run.state,
         signatures=run.signatures,
         adopted=run.adoption.authorities,
         passwords=passwords,
         opts=context.child(),
     )
-    record_removed_clients(spec, run.memory, run.phases.now)
+    record_removed_clients(spec, run.state, run.phases.now)
     return pki
 
 
@@ -137,14 +137,14 @@ def install_files_and_units(
     run, spec = context.run, context.run.late.spec
     operator_key = hosts.component.operator.private_key_pem
     password = backup_password(run.late, operator_key, run.adoption.backup_password)
-    copies = record_copies(spec, run.memory, pki)
+    copies = record_copies(spec, run.state, pki)
     expiry: pulumi.Input[ExpiryByClient] = copies if spec.configuration.metrics_textfile else {}
     shared = SharedInputs(
         issuers=pki.issuers,
         password=password,
         client_expiry=expiry,
         setup_digest=setup_digest(run.late, password, expiry),
-        is_store_known=is_store_known(plain_changes(spec, run.memory)),
+        is_store_known=is_store_known(plain_changes(spec, run.state)),
         uploads=run.uploads,
     )
     files = member_files(run.late, hosts.targets, shared, hosts.installations, context.child())
@@ -155,7 +155,7 @@ def prepare_clients(context: StageContext, hosts: CheckedHosts, pki: Pki) -> Cli
     """Return what the clients get. The rollout and `write_client_files` deliver it."""
     run, spec = context.run, context.run.late.spec
     files = client_files.files_of_all_runs(
-        cluster_folders(spec), pki.issuers.client.signs, run.memory, client_places(spec)
+        cluster_folders(spec), pki.issuers.client.signs, run.state, client_places(spec)
     )
     adopted = run.adoption.authorities("client")
     on_hosts = client_hosts_input(
@@ -184,14 +184,14 @@ def bootstrap_and_roll_out(
         hosts.component,
         members.files,
         pki,
-        run.memory,
+        run.state,
         client_hosts=clients.hosts,
         sentinel=sentinel,
         opts=context.child(),
     )
     rollout.print_preview()
-    promotion.record_history(run.late.spec, run.memory, rollout, context.child())
-    record_phase(run.memory, run.phases, rollout)
+    promotion.record_history(run.late.spec, run.state, rollout, context.child())
+    record_phase(run.state, run.phases, rollout)
     return rollout
 
 
@@ -225,7 +225,7 @@ def write_client_files(
         cluster_folders(context.run.late.spec),
         pki.copied_files,
         gate,
-        previous_ca=context.run.memory.last.ca_certificate,
+        previous_ca=context.run.state.last.ca_certificate,
         adopted=clients.adopted_cas,
         shared=pki.shared_authorities,
     )
@@ -248,11 +248,13 @@ def register_outputs(
     safeguard: pulumi.Resource,
 ) -> dict[str, pulumi.Input[Any]]:
     """Register and return the component's outputs, which the next run reads from the state."""
-    late, memory = context.run.late, context.run.memory
+    late, state = context.run.late, context.run.state
     # A record of a finished run without its safeguards would look like an unfinished destroy.
     has_backup = safeguard.urn.apply(lambda _: late.spec.backup is not None)
     digest: pulumi.Output[str] = pulumi.Output.secret(members.setup_digest)
-    outputs = parts.with_memory(late, memory, has_last_backup=has_backup, setup_digest=digest)
+    outputs = parts.with_recorded_outputs(
+        late, state, has_last_backup=has_backup, setup_digest=digest
+    )
     context.parent.register_outputs(outputs)
-    next_steps.print_after_first_run(late.spec, memory, parts.rollout.known_cluster)
+    next_steps.print_after_first_run(late.spec, state, parts.rollout.known_cluster)
     return outputs

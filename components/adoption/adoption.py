@@ -15,7 +15,7 @@ from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki import rotation
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.namespace import key_path
@@ -35,12 +35,12 @@ class Adoption:
     Without `adopt` or an earlier adoption, it does nothing and connects to no host.
     """
 
-    def __init__(self, late: LateSpec, memory: Memory) -> None:
+    def __init__(self, late: LateSpec, state: RecordedState) -> None:
         """Raise RunError if `adopt` conflicts with the stack's state or other configuration."""
         self._late = late
-        self._memory = memory
-        self._has_cluster = memory.is_bootstrapped
-        recorded = memory.recorded(STASH, RECORD).stashed
+        self._state = state
+        self._has_cluster = state.is_bootstrapped
+        recorded = state.recorded(STASH, RECORD).stashed
         self._recorded = Adopted.model_validate_json(recorded) if recorded else None
         self._refuse_other_cluster()
         self.is_takeover = bool(late.spec.adopt) and not self._has_cluster
@@ -54,21 +54,21 @@ class Adoption:
 
         Print the phase. Raise RunError if the CA generation or a new member is not allowed now.
         """
-        completed = rotation.completed_phase(self._memory.last)
-        if self._adopts and not self._memory.last.cluster_id:
+        completed = rotation.completed_phase(self._state.last)
+        if self._adopts and not self._state.last.cluster_id:
             generation = spec.certificates.authority.generation
             first = Rotation(generation=generation, phase="trust", adopted=True)
             return RotationPhases(completed=first, now=first)
         if not completed.adopted:
-            return rotation.rotation_phases(spec, self._memory)
+            return rotation.rotation_phases(spec, self._state)
         _refuse_other_generation(spec, completed)
         wants_own = spec.configuration.adopted_certificates == "replace"
         now = adoption_phases.next_adoption_phase(
             completed,
             replace=wants_own,
             revoked=spec.certificates.authority.revoke_former == "now",
-            new_clients=wants_own and rotation.must_check_again(spec, completed, self._memory),
-            begun=rotation.begun_phase(self._memory),
+            new_clients=wants_own and rotation.must_check_again(spec, completed, self._state),
+            begun=rotation.begun_phase(self._state),
         )
         self._replaces_certificates = completed.serves_adopted and now.phase != "trust"
         if now.serves_adopted:
@@ -100,7 +100,7 @@ class Adoption:
         elif self._replaces_certificates:
             from etcd_cluster.components.adoption import look  # noqa: PLC0415  slow to import
 
-            await look.check_names(self._late, self._memory)
+            await look.check_names(self._late, self._state)
 
     def record(self, spec: ClusterSpec, now: Rotation, opts: pulumi.ResourceOptions) -> None:
         """Store the adopted cluster's details, if any, and warn about its old certificates."""
@@ -134,7 +134,7 @@ class Adoption:
         """The adopted cluster's backup password; empty without an adoption or backups."""
         if self.is_takeover:
             return pulumi.Output.secret(self._found_output().apply(lambda both: both[1]))
-        return pulumi.Output.secret(self._memory.recorded(STASH, PASSWORD).stashed)
+        return pulumi.Output.secret(self._state.recorded(STASH, PASSWORD).stashed)
 
     @property
     def _adopts(self) -> bool:
@@ -152,7 +152,7 @@ class Adoption:
         if self._found is None:
             from etcd_cluster.components.adoption import look  # noqa: PLC0415
 
-            self._found = asyncio.ensure_future(look.look(self._late, self._memory))
+            self._found = asyncio.ensure_future(look.look(self._late, self._state))
         return await self._found
 
     def _refuse_other_cluster(self) -> None:

@@ -14,7 +14,7 @@ from etcd_cluster.components.clients.accounts import configured_passwords, with_
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import ssh_target
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.observe.adoption.cluster import read_former_cluster
@@ -32,13 +32,13 @@ from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.recorded import VACATE
 
 
-async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
+async def look(late: LateSpec, state: RecordedState) -> tuple[Adopted, str]:
     """Inspect the cluster to adopt, and return its details and the password of its backups.
 
     Raise RunError if the cluster cannot be adopted with this configuration.
     """
     spec = await late.checked()
-    desired = await _desired(late, memory)
+    desired = await _desired(late, state)
     if desired is None:
         raise messages.run_error(
             "adopt: the addresses, host keys or SSH credentials of the members are not known yet. "
@@ -55,9 +55,9 @@ async def look(late: LateSpec, memory: Memory) -> tuple[Adopted, str]:
     return _adopted(spec, desired.adopt, cluster.formers.values()), password
 
 
-async def check_names(late: LateSpec, memory: Memory) -> None:
+async def check_names(late: LateSpec, state: RecordedState) -> None:
     """Raise RunError if new certificates would lack a SAN that the adopted certificates have."""
-    desired = await _desired(late, memory)
+    desired = await _desired(late, state)
     if desired is None:
         return  # `pulumi up` will know the SSH credentials
     if refusal := refuse_lost_names(await late.checked(), await _read_cluster(desired)):
@@ -73,14 +73,14 @@ async def _read_cluster(desired: Desired) -> FormerCluster:
         ) from None
 
 
-async def _desired(late: LateSpec, memory: Memory) -> Desired | None:
+async def _desired(late: LateSpec, state: RecordedState) -> Desired | None:
     spec = late.spec
     release = spec.release.directory_name
     file_set = FileSetInput(release=release, settings="", credentials="", restart="")
     no_identity = pulumi.Output.from_input("")
     existing = [name for name, member in spec.members.items() if isinstance(member, SshMember)]
     members = [member_input(ssh_target(name, late, no_identity)) for name in existing]
-    recorded = (memory.recorded_input(f"-{name}{VACATE}") for name in spec.members)
+    recorded = (state.recorded_input(f"-{name}{VACATE}") for name in spec.members)
     desired = replace(
         common_input(spec),
         members=[replace(member, revision=file_set) for member in members],

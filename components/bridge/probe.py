@@ -18,8 +18,8 @@ from etcd_cluster.common.invocation import command_line
 from etcd_cluster.common.stack_names import typed_name
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.neighbours import advice_for_cluster
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.etcd.versions import version_numbers
 from etcd_cluster.observe.accounts import with_accounts
@@ -78,11 +78,11 @@ class ProbeResult:
         ]
 
 
-def desired_state(resolved: Mapping[str, Any], memory: Memory) -> Desired:
+def desired_state(resolved: Mapping[str, Any], state: RecordedState) -> Desired:
     """Build the desired state from the rollout's resolved input and the stack's recorded state."""
-    desired = with_recorded_users(Desired.model_validate(resolved), memory.resources)
-    recorded = find_cluster(memory.resources, memory.cluster)
-    rollout = replace(memory.rollout, cluster_id=memory.cluster_id)
+    desired = with_recorded_users(Desired.model_validate(resolved), state.resources)
+    recorded = find_cluster(state.resources, state.cluster)
+    rollout = replace(state.rollout, cluster_id=state.cluster_id)
     return export.with_records(desired, rollout, cluster=recorded, last_run=None)
 
 
@@ -285,8 +285,8 @@ def review_run(
     installation = []
     if installing and is_ours:
         installation.append(f"install the missing files on {', '.join(sorted(installing))}")
-    state = describe_cluster(observation, desired, besides=expected.issues)
-    review = _with_plan(Review(cluster=desired.cluster, state=state), expected, installation)
+    health = describe_cluster(observation, desired, besides=expected.issues)
+    review = _with_plan(Review(cluster=desired.cluster, state=health), expected, installation)
     evidence = describe_evidence(observation, desired, besides=expected.issues)
     review = replace(review, remarks=(*evidence, *review.remarks))
     if changes.edits and review.plan == NO_STEPS:

@@ -15,7 +15,7 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.certificates import private_key
 from etcd_cluster.components.stack import recorded_keys
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.accounts import ClientAccess
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.rules.accounts import access_warnings
@@ -32,14 +32,14 @@ STAYS_ON = (
 TURN_OFF = fix_option(SetKey(key=("authentication",), value="false"), UP, when="you want it off")
 
 
-def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
+def with_root_tools(spec: ClusterSpec, state: RecordedState) -> ClusterSpec:
     """Return the spec with `root_tools` set if hosts already run etcdctl as the etcd user root.
 
     With `root_tools`, the etcdctl certificate on each member's host is issued for the user root.
     This must not be undone: etcd's authentication can still be enabled after `authentication` is
     removed from the configuration, and would lock out any other user.
     """
-    requests = of_type(memory.resources, recorded_keys.REQUEST)
+    requests = of_type(state.resources, recorded_keys.REQUEST)
     were_root = any(
         request.outputs.get("subject", {}).get("commonName") == ROOT
         for request in requests
@@ -49,11 +49,11 @@ def with_root_tools(spec: ClusterSpec, memory: Memory) -> ClusterSpec:
     return replace(spec, root_tools=spec.root_tools or were_root)
 
 
-def print_warnings(spec: ClusterSpec, memory: Memory) -> None:
+def print_warnings(spec: ClusterSpec, state: RecordedState) -> None:
     """Warn about access settings that protect less than the user may expect."""
     for warning in access_warnings(spec):
         messages.warn(warning)
-    if spec.configuration.authentication is None and memory.recorded_input(ROLLOUT).authentication:
+    if spec.configuration.authentication is None and state.recorded_input(ROLLOUT).authentication:
         messages.warn(problem_with_fix(STAYS_ON, [TURN_OFF]))
 
 

@@ -12,7 +12,7 @@ from etcd_cluster.components.common import private_files
 from etcd_cluster.components.common.private_files import WriteGate
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.certificates import KeyPair
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.stack import client_directories, recovery_files
 from etcd_cluster.stack.client_directories import ClientFiles, files_stay_note, own_places
 from etcd_cluster.stack.folders import Folders
@@ -31,18 +31,18 @@ def remove_other_clients(folder: Path, clients: Collection[str]) -> None:
 
 
 def files_of_all_runs(
-    folders: Folders, signer: KeyPair, memory: Memory, places: tuple[str, ...] = ()
+    folders: Folders, signer: KeyPair, state: RecordedState, places: tuple[str, ...] = ()
 ) -> pulumi.Output[ClientFiles]:
     """Return all past stack names and CA digests, which identify this cluster's client files.
 
     `places` lists the directories on client hosts.
     """
-    stdin = memory.command(REMOVAL).stdin
+    stdin = state.command(REMOVAL).stdin
     nothing = ClientFiles(cluster=folders.cluster, stacks=(), authorities=())
     recorded = ClientFiles.model_validate_json(stdin) if stdin else nothing
-    _warn_of_removed_hosts(own_places(recorded.places, memory.rollout.client_hosts), places)
+    _warn_of_removed_hosts(own_places(recorded.places, state.rollout.client_hosts), places)
     # Releases before 0.3.0 have recorded the name of the stack only for their other commands.
-    last_name = memory.recorded_input(ROLLOUT).stack or folders.stack
+    last_name = state.recorded_input(ROLLOUT).stack or folders.stack
     stacks = {folders.stack, last_name.rpartition("/")[2], *recorded.stacks}
 
     def with_authorities(certificate: str) -> ClientFiles:

@@ -8,7 +8,7 @@ from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import recorded_member
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.namespace import Place, key_path
 from etcd_cluster.config.spec import ClusterSpec
@@ -19,7 +19,9 @@ from etcd_cluster.state.recorded import RecordedMember
 DEFAULT_LOGIN = {"address": "", "host_key": "", "user": "root", "port": 22}
 
 
-def refuse_moved_clients(spec: ClusterSpec, memory: Memory, replaced: Collection[str]) -> None:
+def refuse_moved_clients(
+    spec: ClusterSpec, state: RecordedState, replaced: Collection[str]
+) -> None:
     """Raise RunError if a client uses the SSH settings of a member that moves to another host.
 
     The client on the previous host would be locked out, and the new host would get its private key.
@@ -27,8 +29,8 @@ def refuse_moved_clients(spec: ClusterSpec, memory: Memory, replaced: Collection
     """
     for client_name, client in spec.clients_with_hosts.items():
         for name in sorted(client.hosts.keys() & replaced):
-            member, recorded = spec.members[name], recorded_member(name, memory)
-            delivered = memory.rollout.client_hosts.get(client_host_name(client_name, name))
+            member, recorded = spec.members[name], recorded_member(name, state)
+            delivered = state.rollout.client_hosts.get(client_host_name(client_name, name))
             if client.hosts[name].address or not (delivered and recorded):
                 continue
             if isinstance(member, SshMember) and _leaves_client(member, recorded, delivered):

@@ -16,20 +16,20 @@ from etcd_cluster.components.bridge.local_commands import (
 )
 from etcd_cluster.components.bridge.operation_input import DesiredInput
 from etcd_cluster.components.common.base_component import Component
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.state.recorded import BOOTSTRAP, RolloutOutput
 
 
-def needs_bootstrap_resource(spec: ClusterSpec, memory: Memory) -> bool:
+def needs_bootstrap_resource(spec: ClusterSpec, state: RecordedState) -> bool:
     """Return whether a separate Pulumi resource, rather than the rollout, starts the new cluster.
 
     Normally the first rollout starts the cluster and records its ID. If the rollout also writes to
     client hosts, it can fail there, and the ID must be recorded before that. A stack that already
     has the separate resource keeps it.
     """
-    if memory.is_bootstrapped:
-        return bool(memory.command(BOOTSTRAP).stdout)
+    if state.is_bootstrapped:
+        return bool(state.command(BOOTSTRAP).stdout)
     return bool(spec.clients_with_hosts) and not spec.adopt
 
 

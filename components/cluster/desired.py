@@ -14,7 +14,7 @@ from etcd_cluster.components.bridge.operation_input import (
 )
 from etcd_cluster.components.clients.accounts import Passwords, with_unused_password, with_users
 from etcd_cluster.components.hosts.ssh import first_rebuild
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.desired import WITH_FORMER
@@ -32,7 +32,7 @@ class ResourceValues:
 
 
 def desired_input(
-    spec: ClusterSpec, memory: Memory, rotation: Rotation, values: ResourceValues
+    spec: ClusterSpec, state: RecordedState, rotation: Rotation, values: ResourceValues
 ) -> DesiredInput:
     """Return the cluster's complete desired state: members, users, clients and CA rotation.
 
@@ -44,7 +44,7 @@ def desired_input(
     is_rotating = rotation.phase != "done"
     desired = replace(
         values.common,
-        members=[_with_rebuild(_with_names(member, spec), spec, memory) for member in members],
+        members=[_with_rebuild(_with_names(member, spec), spec, state) for member in members],
         client_networks=list(spec.networks.client),
         metrics_networks=list(spec.networks.metrics),
         open_firewall=spec.networks.opens_host or None,
@@ -76,12 +76,12 @@ def _with_names(member: MemberInput, spec: ClusterSpec) -> MemberInput:
     )
 
 
-def _with_rebuild(member: MemberInput, spec: ClusterSpec, memory: Memory) -> MemberInput:
+def _with_rebuild(member: MemberInput, spec: ClusterSpec, state: RecordedState) -> MemberInput:
     """Return the member with its `rebuild` counter, unless it is a VM, which Pulumi rebuilds."""
     if member.data_volume:
         return member
     return replace(
         member,
         rebuild=spec.members[member.name].rebuild or None,
-        first_rebuild=first_rebuild(member.name, spec, memory) or None,
+        first_rebuild=first_rebuild(member.name, spec, state) or None,
     )

@@ -36,7 +36,7 @@ from etcd_cluster.components.pki.expected import ExpectedPki
 from etcd_cluster.components.pki.pki import company_certificates
 from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.applied import known_changes
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
@@ -49,7 +49,7 @@ if TYPE_CHECKING:
 
 
 async def refuse_like_preview(
-    late: LateSpec, memory: Memory, departures: Departures, pki: ExpectedPki
+    late: LateSpec, state: RecordedState, departures: Departures, pki: ExpectedPki
 ) -> None:
     """Stop `pulumi up` early with a RunError if a preview would refuse the change.
 
@@ -59,9 +59,9 @@ async def refuse_like_preview(
     recorded_input = departures.membership_input
     if pulumi.runtime.is_dry_run() or not late.spec.configuration.probe or not recorded_input:
         return
-    run = ExpectedRun(late, await late.checked(), memory, pki, recorded_input)
-    check = ClusterCheck(run.desired, recorded_hosts(late, memory), memory, probe=True)
-    changes = known_changes(late, memory)
+    run = ExpectedRun(late, await late.checked(), state, pki, recorded_input)
+    check = ClusterCheck(run.desired, recorded_hosts(late, state), state, probe=True)
+    changes = known_changes(late, state)
     if not changes.edits and await check.is_recorded():
         return
     if (result := await check.result()) is None:
@@ -71,7 +71,7 @@ async def refuse_like_preview(
     joining = result.joining(run.created_memberships(departures))
     if probe.early_refusal(result, joining, changes=changes):
         # Inspect the hosts for missing files only if the run would be refused.
-        installed = installations(late.spec, run.hosts, memory)
+        installed = installations(late.spec, run.hosts, state)
         installing = [name for name, host in installed.items() if await host.missing_files()]
         if review := probe.early_refusal(result, joining, installing, changes):
             show_review(review)
@@ -85,7 +85,7 @@ class ExpectedRun:
 
     late: LateSpec
     known: ClusterSpec  # with the values of Outputs
-    memory: Memory
+    state: RecordedState
     pki: ExpectedPki
     recorded_input: str  # of a membership
 
@@ -108,7 +108,7 @@ class ExpectedRun:
                 shared=company_certificates(self.pki.signatures, rotation),
             ),
         )
-        return desired_input(spec, self.memory, rotation, values)
+        return desired_input(spec, self.state, rotation, values)
 
     @cached_property
     def hosts(self) -> dict[str, SshTarget]:
@@ -121,11 +121,11 @@ class ExpectedRun:
         """Map each member that gets a new membership resource to whether it must leave first."""
 
         def is_created(name: str) -> bool:
-            if not self.memory.command(f"-{name}{MEMBERSHIP}").urn:
+            if not self.state.command(f"-{name}{MEMBERSHIP}").urn:
                 return True
             if vm := self._vms.get(name):
                 return vm.work.root_volume or vm.work.data_volume
-            return name in departures.replaced or not recorded_member(name, self.memory)
+            return name in departures.replaced or not recorded_member(name, self.state)
 
         names = filter(is_created, self.late.spec.members)
         return {name: departures.leaves_first(name) for name in names}
@@ -145,7 +145,7 @@ class ExpectedRun:
             return {}
         from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm  # noqa: PLC0415
 
-        return {name: RecordedVm(name, spec, self.memory) for name in spec.vm_members}
+        return {name: RecordedVm(name, spec, self.state) for name in spec.vm_members}
 
     def _identity(self, name: str) -> pulumi.Output[str]:
         """Return the expected machine identity of a member on an existing host.
@@ -156,8 +156,8 @@ class ExpectedRun:
         member has been changed, so waiting here can deadlock.
         """
         if not self.late.is_late(("members", name, AWAITED_ALONE)):
-            return machine_identity(self.late, name, self.memory)
-        recorded = recorded_member(name, self.memory)
+            return machine_identity(self.late, name, self.state)
+        recorded = recorded_member(name, self.state)
         return pulumi.Output.from_input(recorded.host_identity if recorded else UNKNOWN)
 
     def _member(self, name: str) -> MemberInput:

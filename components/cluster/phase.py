@@ -10,7 +10,7 @@ from etcd_cluster.common.copies import copy_with
 from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.state.authorities import Rotation, RotationPhases
 
 OUTPUT = "authorities"
@@ -50,8 +50,10 @@ def phase_after_run(last: Rotation, now: Rotation, rollout: RolloutResult) -> Ro
     return copy_with(now, refused=refused, accepted=accepted)
 
 
-def record_phase(memory: Memory, phases: RotationPhases, cluster: BootstrapAndRollout) -> None:
-    """Store the last completed CA rotation phase in `memory.outputs`, if there is a rotation."""
+def record_phase(
+    state: RecordedState, phases: RotationPhases, cluster: BootstrapAndRollout
+) -> None:
+    """Store the last completed CA rotation phase in `state.outputs`, if there is a rotation."""
     before, now = phases.completed, phases.now
     if now == before == Rotation():
         return
@@ -67,4 +69,4 @@ def record_phase(memory: Memory, phases: RotationPhases, cluster: BootstrapAndRo
         refused=cluster.refused,
         accepted=cluster.accepted,
     )
-    memory.outputs[OUTPUT] = rollout.apply(output_after)
+    state.outputs[OUTPUT] = rollout.apply(output_after)

@@ -18,7 +18,7 @@ from etcd_cluster.components.bridge.operation_input import DesiredInput
 from etcd_cluster.components.common.base_component import gather
 from etcd_cluster.components.engine.placeholders import has_placeholder, with_placeholders
 from etcd_cluster.components.engine.saved_plans import unknown_in_preview
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.components.stack.review import show_review
 from etcd_cluster.plan.preview.plan_text import with_first_files
 from etcd_cluster.review.cautions import find_cautions
@@ -44,17 +44,17 @@ class ClusterCheck:
         self,
         desired: DesiredInput,
         recorded: Recorded,
-        memory: Memory,
+        state: RecordedState,
         *,
         probe: bool,
     ) -> None:
         self._desired = desired
         self._recorded = recorded
-        self._memory = memory
-        self._cluster_id = memory.cluster_id
-        self._has_left_out = bool(memory.rollout.left_out)
-        self._mark = memory.command(ROLLOUT).outputs.get("environment", {}).get(MARK)
-        self.first_stamps = memory.recorded_input(ROLLOUT).stamps
+        self._state = state
+        self._cluster_id = state.cluster_id
+        self._has_left_out = bool(state.rollout.left_out)
+        self._mark = state.command(ROLLOUT).outputs.get("environment", {}).get(MARK)
+        self.first_stamps = state.recorded_input(ROLLOUT).stamps
         self._probe = probe
         self._result: asyncio.Future[ProbeResult | None] | None = None
         self._future_hosts: list[str] = []  # all members, if none of their hosts can be checked
@@ -75,12 +75,12 @@ class ClusterCheck:
         from etcd_cluster.components.bridge.probe import desired_state, probe_hosts  # noqa: PLC0415
 
         _mark_future_client_hosts(resolved, recreated)
-        return await probe_hosts(desired_state(resolved, self._memory), existing, recreated)
+        return await probe_hosts(desired_state(resolved, self._state), existing, recreated)
 
     async def is_recorded(self) -> bool:
         """Return whether the desired state is the same as in the last successful rollout."""
         resolved, *_ = await _resolve_hosts(self._desired, self._recorded)
-        recorded = json.loads(self._memory.command(ROLLOUT).stdin or "{}")
+        recorded = json.loads(self._state.command(ROLLOUT).stdin or "{}")
         return resolved == {key: recorded[key] for key in recorded.keys() - ADDED_BY_RUN}
 
     async def print_preview(

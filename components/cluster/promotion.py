@@ -20,7 +20,7 @@ from etcd_cluster.components.engine.stack_state import (
     last_outputs,
     own_name,
 )
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.promotion import Promotion
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.environments import gate
@@ -54,17 +54,20 @@ OVERRIDES = "promotion_overrides"
 
 
 def record_history(
-    spec: ClusterSpec, memory: Memory, cluster: BootstrapAndRollout, opts: pulumi.ResourceOptions
+    spec: ClusterSpec,
+    state: RecordedState,
+    cluster: BootstrapAndRollout,
+    opts: pulumi.ResourceOptions,
 ) -> None:
-    """Store in `memory.outputs` since when each release and setting has been running healthy.
+    """Store in `state.outputs` since when each release and setting has been running healthy.
 
     A failed run stores nothing there. So the values that this run takes back are stored at once, in
     a resource of their own, along with `machine.protect_data`.
     """
-    last = memory.last
-    previous = _own_history(memory)
+    last = state.last
+    previous = _own_history(state)
     values = comparable_values(spec)
-    begun = gate.begun_returns(previous, begun_record(memory.resources, memory.cluster), values)
+    begun = gate.begun_returns(previous, begun_record(state.resources, state.cluster), values)
     run = Component(BEGUN_RUN, f"{spec.name}{BEGUN}", opts)
     run.register_outputs({**begun, PROTECTS: spec.machine.protect_data})
     before = gate.with_returns(previous, begun)
@@ -88,9 +91,9 @@ def record_history(
         cluster.cluster_id, cluster.waiting, cluster.left_out, cluster.applied
     )
     outputs = rollout.apply(outputs_after)
-    memory.outputs[OUTPUT] = outputs[0]
+    state.outputs[OUTPUT] = outputs[0]
     if overrides or reason:
-        memory.outputs[OVERRIDES] = outputs[1]
+        state.outputs[OVERRIDES] = outputs[1]
 
 
 def _is_unused(reason: str, last: LastRun) -> bool:
@@ -98,28 +101,28 @@ def _is_unused(reason: str, last: LastRun) -> bool:
     return bool(reason) and reason not in last.promotion_overrides.values()
 
 
-def _own_history(memory: Memory) -> History:
-    history = memory.last.healthy_since or {}
+def _own_history(state: RecordedState) -> History:
+    history = state.last.healthy_since or {}
     try:
-        return whole_history(_backend_name(pulumi.get_stack()), memory.cluster, history)
+        return whole_history(_backend_name(pulumi.get_stack()), state.cluster, history)
     except OperationError:
         # pulumi may not be on PATH. The engine has the state too, but without its times.
-        return completed_history(history, _own_resources(memory), datetime.now(UTC))
+        return completed_history(history, _own_resources(state), datetime.now(UTC))
 
 
-def _own_resources(memory: Memory) -> Resources:
+def _own_resources(state: RecordedState) -> Resources:
     """Return this cluster's resources, matched by name because the engine reports no parents."""
-    prefix = f"{memory.cluster}-"
-    return [resource for resource in memory.resources if resource.name.startswith(prefix)]
+    prefix = f"{state.cluster}-"
+    return [resource for resource in state.resources if resource.name.startswith(prefix)]
 
 
-def check_changes(spec: ClusterSpec, memory: Memory) -> None:
+def check_changes(spec: ClusterSpec, state: RecordedState) -> None:
     """Raise RunError if a change must first prove healthy in the stack `promotion.from`."""
     promotion = spec.configuration.promotion
     if promotion is None:
         return
-    changes = _gated_changes(spec, promotion, memory)
-    has_override = _is_unused(promotion.reason, memory.last)
+    changes = _gated_changes(spec, promotion, state)
+    has_override = _is_unused(promotion.reason, state.last)
     source = gate.describe_source(promotion.source)
     if changes and has_override:
         lines = "".join(f"\n  - {change}" for change in changes)
@@ -128,7 +131,7 @@ def check_changes(spec: ClusterSpec, memory: Memory) -> None:
             f"{promotion.reason}{lines}"
         )
         return
-    reasons = _reasons_to_wait(promotion, changes, memory)
+    reasons = _reasons_to_wait(promotion, changes, state)
     if reasons and changes:
         raise messages.run_error(
             gate.refusal_text(pulumi.get_stack(), promotion.source, reasons, promotion.reason)
@@ -145,10 +148,12 @@ def check_changes(spec: ClusterSpec, memory: Memory) -> None:
         )
 
 
-def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> list[gate.Change]:
+def _gated_changes(
+    spec: ClusterSpec, promotion: Promotion, state: RecordedState
+) -> list[gate.Change]:
     """Return the changes that another stack must run first; none for a new or restored cluster."""
-    cluster_id = memory.last.cluster_id
-    history = _own_history(memory)
+    cluster_id = state.last.cluster_id
+    history = _own_history(state)
     if not history:
         if cluster_id:
             messages.warn(
@@ -158,7 +163,7 @@ def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> l
             )
         return []
     changes = gate.gated_changes(history, comparable_values(spec), promotion.exceptions)
-    if changes and cluster_id and _accepts_restored_cluster(spec, cluster_id, memory):
+    if changes and cluster_id and _accepts_restored_cluster(spec, cluster_id, state):
         messages.warn(
             "promotion is not checked in this run, "
             f"because restored_cluster is {spec.restored_cluster}, "
@@ -169,13 +174,13 @@ def _gated_changes(spec: ClusterSpec, promotion: Promotion, memory: Memory) -> l
     return changes
 
 
-def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memory) -> bool:
+def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, state: RecordedState) -> bool:
     """Return whether `restored_cluster` gives a new cluster ID that this run will record.
 
     The user can leave `restored_cluster` in the configuration. After another restore, its ID is
     that of a cluster that no longer exists, so the ID is also compared with those on the hosts.
     """
-    last_restored = memory.recorded_input(ROLLOUT).restored_cluster
+    last_restored = state.recorded_input(ROLLOUT).restored_cluster
     if spec.restored_cluster in {None, last_cluster, last_restored}:
         return False
     if not spec.configuration.probe:
@@ -187,17 +192,19 @@ def _accepts_restored_cluster(spec: ClusterSpec, last_cluster: str, memory: Memo
     return not on_hosts or spec.restored_cluster in on_hosts
 
 
-def _reasons_to_wait(promotion: Promotion, changes: list[gate.Change], memory: Memory) -> list[str]:
+def _reasons_to_wait(
+    promotion: Promotion, changes: list[gate.Change], state: RecordedState
+) -> list[str]:
     """Return why the source stack blocks `changes` (or any future change), or [] if it does not."""
     other = promotion.source
     # Stack configuration files describe only the clusters of `EtcdCluster`.
-    if memory.is_stack_cluster and (stacks := promotion_circle(own_name(), other)):
+    if state.is_stack_cluster and (stacks := promotion_circle(own_name(), other)):
         order = " waits for ".join(stacks)
         problem = f"promotion.from forms a cycle, in which no stack can change first: {order}"
         return [f"{problem}; remove promotion from one of these stacks"]
     try:
-        source = _source_cluster(other, memory, has_changes=bool(changes))
-        history = history_from_outputs(other, source.memory)
+        source = _source_cluster(other, state, has_changes=bool(changes))
+        history = history_from_outputs(other, source.last_run)
         if any(change.key in {PROFILE, *PROFILE_KEYS} for change in changes):
             history = whole_history(_backend_name(other), source.name, history)
     except OperationError as error:
@@ -214,17 +221,21 @@ def _backend_name(stack: str) -> str:
     return stack if is_outputs_file(stack) else backend_name(stack, own_name())
 
 
-def _source_cluster(other: str, memory: Memory, *, has_changes: bool) -> RecordedCluster:
+def _source_cluster(other: str, state: RecordedState, *, has_changes: bool) -> RecordedCluster:
     """Return the cluster in the stack `other` from which changes are promoted.
 
     If that stack has a different passphrase, the engine returns only its stack outputs, which
     describe only its `EtcdCluster`. The Pulumi CLI shows all clusters, but is slower.
     """
-    own = RecordedCluster(name=memory.cluster, is_stack_cluster=memory.is_stack_cluster)
+    own = RecordedCluster(name=state.cluster, is_stack_cluster=state.is_stack_cluster)
     if is_outputs_file(other):
         return read_counterpart(other, own)
-    stack_cluster = RecordedCluster(name="", memory=_stack_outputs(other))
-    if own.is_stack_cluster and stack_cluster.memory.healthy_since is not None and not has_changes:
+    stack_cluster = RecordedCluster(name="", last_run=_stack_outputs(other))
+    if (
+        own.is_stack_cluster
+        and stack_cluster.last_run.healthy_since is not None
+        and not has_changes
+    ):
         return stack_cluster
     try:
         resources = read_resources(_backend_name(other), secrets=False)

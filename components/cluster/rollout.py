@@ -38,7 +38,7 @@ from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.applied import known_changes, read_changes
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.review.changes import Changes
 from etcd_cluster.review.result import result_lines, result_text
 from etcd_cluster.state.destroy import destroy_stage
@@ -69,7 +69,7 @@ class BootstrapAndRollout(Component):
         hosts: ClusterHosts,
         members: Mapping[str, MemberFiles],
         pki: Pki,
-        memory: Memory,
+        state: RecordedState,
         *,
         client_hosts: ClientHostsInput | None,
         sentinel: pulumi.Resource,
@@ -81,8 +81,8 @@ class BootstrapAndRollout(Component):
         self._late = late
         self._pki = pki
         self._members = members
-        self._memory = memory
-        self._recorded_id = memory.recorded(STASH, "-founded").stashed
+        self._state = state
+        self._recorded_id = state.recorded(STASH, "-founded").stashed
         self._departures = hosts.departures
         self._joining: set[str] = set()  # members that join in this run, or leave and join again
         values = ResourceValues(
@@ -92,9 +92,9 @@ class BootstrapAndRollout(Component):
             client_ca_key=pki.issuers.client.signs.key,
             client_hosts=client_hosts,
         )
-        desired = desired_input(spec, memory, pki.rotation, values)
-        recorded = recorded_hosts(late, memory)
-        self._check = ClusterCheck(desired, recorded, memory, probe=spec.configuration.probe)
+        desired = desired_input(spec, state, pki.rotation, values)
+        recorded = recorded_hosts(late, state)
+        self._check = ClusterCheck(desired, recorded, state, probe=spec.configuration.probe)
 
         stdin = _membership_input(desired).as_stdin()
         self.memberships = []
@@ -102,10 +102,10 @@ class BootstrapAndRollout(Component):
             after = [hosts.lifecycles[member].shutdown, *members[member].resources]
             membership = self._create_membership(hosts.hosts[member], stdin, after, sentinel)
             self.memberships.append(membership)
-        if needs_bootstrap_resource(spec, memory):
+        if needs_bootstrap_resource(spec, state):
             cluster_id = create_bootstrap(desired, self, after=self.memberships)
             desired = replace(desired, known_cluster=cluster_id)
-        elif known := _cluster_after_destroy(memory):
+        elif known := _cluster_after_destroy(state):
             desired = replace(desired, known_cluster=known)
         self._create_rollout(desired)
         self.known_cluster = self._record_cluster_id()
@@ -126,12 +126,12 @@ class BootstrapAndRollout(Component):
             _: pulumi.Output[None] = self._rollout.urn.apply(print_review)
 
     async def _changes_in_preview(self) -> Changes:
-        changes = await read_changes(self._late, self._memory)
+        changes = await read_changes(self._late, self._state)
         rotation = self._pki.rotation
         renewed = [
             name
             for name, pair in self._pki.clients.items()
-            if name in self._memory.last.client_copies and not await pair.certificate.is_known()
+            if name in self._state.last.client_copies and not await pair.certificate.is_known()
         ]
         ids = self._recorded_id, await self._check.expected_cluster(self._recorded_id)
         return replace(
@@ -146,7 +146,7 @@ class BootstrapAndRollout(Component):
         async def print_lines(rollout: RolloutOutput, is_applied: bool) -> list[str]:
             spec = self._late.spec
             status = f"status --cluster {spec.name}" if spec.by_name else "status"
-            changes = await read_changes(self._late, self._memory) if is_applied else Changes()
+            changes = await read_changes(self._late, self._state) if is_applied else Changes()
             run = self._check.finish_run(rollout)
             run = replace(run, warnings=run.warnings or int(messages.has_warned()))
             lines = result_lines(spec.name, changes, run, command_line(status, pulumi.get_stack()))
@@ -190,7 +190,7 @@ class BootstrapAndRollout(Component):
         command line that the state already records is returned unchanged.
         """
         at_once = f"{join} --now"
-        recorded = self._memory.command(f"-{member}{MEMBERSHIP}").outputs
+        recorded = self._state.command(f"-{member}{MEMBERSHIP}").outputs
         if recorded.get("create") in {join, at_once}:
             return str(recorded["create"])
         return at_once if self._departures.leaving else join
@@ -227,7 +227,7 @@ class BootstrapAndRollout(Component):
         first_stamps = self._check.first_stamps
         stdin = replace(desired, stamps=stamps if first_stamps is None else first_stamps).as_stdin()
         tries_clients = (
-            bool(desired.declared) and known_changes(self._late, self._memory).reach_hosts
+            bool(desired.declared) and known_changes(self._late, self._state).reach_hosts
         )
         after_memberships = self.child(depends_on=self.memberships)
         self._rollout = rollout = local_command(
@@ -270,13 +270,13 @@ class BootstrapAndRollout(Component):
         return stash.output
 
 
-def _cluster_after_destroy(memory: Memory) -> str:
+def _cluster_after_destroy(state: RecordedState) -> str:
     """Return the cluster's ID if a destroy was ever interrupted, or else "".
 
     The rollout knows its cluster from its previous output, which that destroy may have deleted.
     """
-    is_unfinished = destroy_stage(memory.resources, memory.cluster, memory.last)
-    return memory.recorded_input(ROLLOUT).known_cluster or (is_unfinished and memory.cluster_id)
+    is_unfinished = destroy_stage(state.resources, state.cluster, state.last)
+    return state.recorded_input(ROLLOUT).known_cluster or (is_unfinished and state.cluster_id)
 
 
 def _membership_input(desired: DesiredInput) -> DesiredInput:

@@ -19,8 +19,8 @@ from etcd_cluster.components.bridge.operation_input import (
 from etcd_cluster.components.common.spec_with_outputs import AWAITED_ALONE, LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.neighbours import advice_for_cluster
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack import export
@@ -33,10 +33,10 @@ from etcd_cluster.state.recorded import MEMBERSHIP, VACATE, RecordedInput
 class Departures:
     """The members that leave their hosts in this run. If there are none, no host is contacted."""
 
-    def __init__(self, late: LateSpec, memory: Memory) -> None:
+    def __init__(self, late: LateSpec, state: RecordedState) -> None:
         self._late = late
-        self._memory = memory
-        self._inputs = _membership_inputs(memory)
+        self._state = state
+        self._inputs = _membership_inputs(state)
         # Members that move to another existing host. Only those whose old host still has their
         # files leave before the rollout. Both are known before the first resource is registered.
         self.replaced: frozenset[str] = frozenset()
@@ -91,12 +91,12 @@ class Departures:
         Pulumi may create that machine only after another member has been changed, so waiting can
         deadlock.
         """
-        recorded = recorded_member(name, self._memory)
+        recorded = recorded_member(name, self._state)
         if self._late.spec.members[name].kind != "ssh" or not recorded:
             return False
         if self._late.is_late(("members", name, AWAITED_ALONE)):
             return False
-        identity = await machine_identity(self._late, name, self._memory).future()
+        identity = await machine_identity(self._late, name, self._state).future()
         return bool(identity != recorded.host_identity)
 
     async def _successor(self, name: str) -> DesiredMember | None:
@@ -114,13 +114,13 @@ class Departures:
         """Return a desired state with the last run's machines and the current SSH credentials."""
         recorded = {name: export.parse_desired(stdin) for name, stdin in self._inputs.items()}
         for name in self._newcomers:
-            recorded[name] = export.parse_desired(self._memory.command(f"-{name}{VACATE}").stdin)
+            recorded[name] = export.parse_desired(self._state.command(f"-{name}{VACATE}").stdin)
         machines = [recorded[name].target(name) for name in sorted(recorded)]
         members = with_configured_logins(machines, spec, self.replaced)
         common = replace(
             input_with_networks(self._late.spec),
             founder=next(iter(recorded.values())).token_prefix,
-            known_cluster=self._memory.cluster_id,
+            known_cluster=self._state.cluster_id,
             adopt=self._late.spec.adopt,
             preflight=preflight_input(self._late.spec),
         )
@@ -136,16 +136,16 @@ class Departures:
         return Desired.model_validate(common.as_dict() | roster)
 
 
-def _membership_inputs(memory: Memory) -> dict[str, str]:
+def _membership_inputs(state: RecordedState) -> dict[str, str]:
     """Return the last JSON input of each member's join command, by member name.
 
     These commands are recorded before the bootstrap, so they exist even if it failed.
     """
     inputs = {}
-    for resource in memory.resources:
+    for resource in state.resources:
         if not resource.is_command(MEMBERSHIP):
             continue
-        if RecordedInput.parse(resource.stdin).cluster == memory.cluster:
-            name = resource.name.removeprefix(f"{memory.cluster}-").removesuffix(MEMBERSHIP)
+        if RecordedInput.parse(resource.stdin).cluster == state.cluster:
+            name = resource.name.removeprefix(f"{state.cluster}-").removesuffix(MEMBERSHIP)
             inputs[name] = resource.stdin
     return inputs

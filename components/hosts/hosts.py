@@ -16,22 +16,22 @@ from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.permanent_keys import permanent_key
 from etcd_cluster.components.hosts.ssh import ExistingHost
 from etcd_cluster.components.remote.host import SshTarget
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.hosts import LibvirtMember, SshMember
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack.renamed import token_prefix
 from etcd_cluster.state.recorded import HYPERVISOR, of_type
 
 if TYPE_CHECKING:
-    from etcd_cluster.components.hosts.libvirt.machines import VirtualMachines
+    from etcd_cluster.components.hosts.libvirt.all_vms import VirtualMachines
 
 
-async def check_before_vms(spec: ClusterSpec, memory: Memory) -> list[str]:
+async def check_before_vms(spec: ClusterSpec, state: RecordedState) -> list[str]:
     """Check the hypervisors and the VMs that this run changes. Return warnings or raise RunError.
 
     The libvirt modules are imported only if the cluster has VMs, to save time.
     """
-    if not spec.used_hypervisors and not of_type(memory.resources, HYPERVISOR):
+    if not spec.used_hypervisors and not of_type(state.resources, HYPERVISOR):
         return []
     from etcd_cluster.components.hosts.libvirt import (  # noqa: PLC0415
         live_domains,
@@ -42,12 +42,12 @@ async def check_before_vms(spec: ClusterSpec, memory: Memory) -> list[str]:
     )
 
     if spec.used_hypervisors:
-        await preflight.refuse_unfit_hypervisors(spec, memory)
-        await outdated_state.refuse_unrecorded_vms(spec, memory)
-        await running_members.refuse_second_vms(spec, memory)
-        live_domains.report_enlarged_volumes(spec, memory)
-    cautions = await live_domains.check_live_domains(spec, memory)
-    await protected_volumes.refuse_protected_volumes(spec, memory)
+        await preflight.refuse_unfit_hypervisors(spec, state)
+        await outdated_state.refuse_unrecorded_vms(spec, state)
+        await running_members.refuse_second_vms(spec, state)
+        live_domains.report_enlarged_volumes(spec, state)
+    cautions = await live_domains.check_live_domains(spec, state)
+    await protected_volumes.refuse_protected_volumes(spec, state)
     for caution in () if pulumi.runtime.is_dry_run() else cautions:
         messages.warn(caution)
     return cautions
@@ -71,7 +71,7 @@ class ClusterHosts(Component):
     def __init__(
         self,
         late: LateSpec,
-        memory: Memory,
+        state: RecordedState,
         departures: Departures,
         *,
         sentinel: pulumi.Resource,
@@ -80,14 +80,14 @@ class ClusterHosts(Component):
         spec = late.spec
         super().__init__("etcd:hosts:Hosts", f"{spec.name}-hosts", opts)
         self._late = late
-        self._memory = memory
+        self._state = state
         self._spec = spec
         self._sentinel = sentinel
         self.departures = departures
         self.hosts = {}
         self.lifecycles = {}
         self._guards: list[pulumi.Resource] = []  # the next machine waits for these
-        self.operator = permanent_key(f"{spec.name}-operator-key", self, memory, is_ed25519=True)
+        self.operator = permanent_key(f"{spec.name}-operator-key", self, state, is_ed25519=True)
         fingerprint = self.operator.public_key_fingerprint_sha256
         prefix = fingerprint.apply(partial(token_prefix, spec.name))
         self.common_input = replace(common_input(spec), founder=prefix)
@@ -101,11 +101,9 @@ class ClusterHosts(Component):
 
     def _create_hypervisors(self, prefix: pulumi.Output[str]) -> "VirtualMachines":
         # Pulumi's package for libvirt is slow to import.
-        from etcd_cluster.components.hosts.libvirt.machines import VirtualMachines  # noqa: PLC0415
+        from etcd_cluster.components.hosts.libvirt.all_vms import VirtualMachines  # noqa: PLC0415
 
-        return VirtualMachines(
-            self._late, self._memory, self, prefix=prefix, operator=self.operator
-        )
+        return VirtualMachines(self._late, self._state, self, prefix=prefix, operator=self.operator)
 
     def _add_host(self, member: str) -> None:
         match self._spec.members[member]:
@@ -115,7 +113,7 @@ class ClusterHosts(Component):
                 self._guards = []  # the guard of this machine waits for all of them
             case SshMember():
                 host = ExistingHost(
-                    member, self._late, self._memory, self.common_input, opts=self.child()
+                    member, self._late, self._state, self.common_input, opts=self.child()
                 ).host
         lifecycle = Lifecycle(
             f"{self._spec.name}-{member}-lifecycle",

@@ -21,7 +21,7 @@ from etcd_cluster.components.bridge.operation_input import resolve_member
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.remote.shell_input import readable_input
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.etcd import paths
 from etcd_cluster.preflight.host_checks import login_shell_error
@@ -240,7 +240,7 @@ class HostInstallation:
 
 
 def installations(
-    spec: ClusterSpec, hosts: Mapping[str, SshTarget], memory: Memory
+    spec: ClusterSpec, hosts: Mapping[str, SshTarget], state: RecordedState
 ) -> dict[str, HostInstallation]:
     """Return a `HostInstallation` for each host, by member name."""
     configured = DesiredLimits(connect=spec.limits.connect, observe=spec.limits.observe)
@@ -249,7 +249,7 @@ def installations(
         name: HostInstallation(
             f"{spec.name}-{name}",
             host,
-            _recorded_commands(memory, host),
+            _recorded_commands(state, host),
             probe=spec.configuration.probe,
             limits=limits,
         )
@@ -257,17 +257,17 @@ def installations(
     }
 
 
-def _recorded_commands(memory: Memory, host: SshTarget) -> dict[str, Recorded]:
+def _recorded_commands(state: RecordedState, host: SshTarget) -> dict[str, Recorded]:
     """Return the recorded outputs of a host's commands, by resource name.
 
     Outputs of `relay` are converted to the format of pulumi-command. After a failed run that
     changed the SSH credentials, the state contains both resource types under one name.
     """
-    prefix = f"{memory.cluster}-{host.name}"
+    prefix = f"{state.cluster}-{host.name}"
     writers = {f"{prefix}-{part}" for part in WRITERS}
     own = {*writers, f"{prefix}-preflight"}
     recorded: dict[str, Recorded] = {}
-    for resource in memory.resources:
+    for resource in state.resources:
         name, outputs = resource.name, resource.outputs
         if name not in own or not resource.type.startswith("command:"):
             continue

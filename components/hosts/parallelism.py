@@ -11,24 +11,24 @@ from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages, sdk
 from etcd_cluster.components.hosts.guards import guarded_machine, replaced_machines
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.late import is_new_machine
 
 
-async def handle_low_parallelism(late: LateSpec, memory: Memory) -> None:
+async def handle_low_parallelism(late: LateSpec, state: RecordedState) -> None:
     """Keep a run with a low `--parallel` from hanging, or raise RunError if it is too low."""
     allowed = sdk.parallel_operations()
     if allowed <= len(late.spec.members):
         sdk.lift_thread_limit()
-        await _refuse_blocked_run(allowed, late, memory)
+        await _refuse_blocked_run(allowed, late, state)
 
 
-async def _refuse_blocked_run(allowed: int, late: LateSpec, memory: Memory) -> None:
+async def _refuse_blocked_run(allowed: int, late: LateSpec, state: RecordedState) -> None:
     """Raise RunError if the commands that wait for members could occupy all of `--parallel`."""
     members = late.spec.members
     in_turn = {name for name, member in members.items() if is_new_machine(member)}
-    replaced = await replaced_machines(late, memory)
-    added = {name for name in members if not guarded_machine(name, memory)}
+    replaced = await replaced_machines(late, state)
+    added = {name for name in members if not guarded_machine(name, state)}
     waiting = bool(replaced & in_turn) + len((replaced - in_turn) | added)
     if replaced and allowed <= waiting:
         problem = (

@@ -15,24 +15,24 @@ from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import KEY
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.state.recorded import find_resource
 
 
 def permanent_key(
-    name: str, parent: Component, memory: Memory, *, is_ed25519: bool = False
+    name: str, parent: Component, state: RecordedState, *, is_ed25519: bool = False
 ) -> tls.PrivateKey:
     """Create an SSH key that cannot be replaced. By default, it also works in FIPS mode."""
-    opts = parent.child(hooks=_hooks(name, memory))
+    opts = parent.child(hooks=_hooks(name, state))
     if is_ed25519:
         return tls.PrivateKey(name, algorithm="ED25519", opts=opts)
     return tls.PrivateKey(name, algorithm="ECDSA", ecdsa_curve="P256", opts=opts)
 
 
-def _hooks(name: str, memory: Memory) -> pulumi.ResourceHookBinding | None:
+def _hooks(name: str, state: RecordedState) -> pulumi.ResourceHookBinding | None:
     """Return hooks that stop a preview or a run before it replaces the recorded key `name`."""
-    if not (urn := find_resource(memory.resources, KEY, name).urn):
+    if not (urn := find_resource(state.resources, KEY, name).urn):
         return None
 
     def refuse(_: pulumi.ResourceHookArgs) -> None:

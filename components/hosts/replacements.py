@@ -7,17 +7,17 @@ from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.ssh import LOGIN_KEYS, machine_identity, recorded_member
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.state.recorded import RecordedMember
 
 
-def recorded_hosts(late: LateSpec, memory: Memory) -> dict[str, RecordedMember]:
+def recorded_hosts(late: LateSpec, state: RecordedState) -> dict[str, RecordedMember]:
     """Return the last recorded details of each configured `kind: ssh` member that has any."""
     names = [name for name, declared in late.spec.members.items() if declared.kind == "ssh"]
-    return {name: member for name in names if (member := recorded_member(name, memory))}
+    return {name: member for name in names if (member := recorded_member(name, state))}
 
 
-async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
+async def refuse_blocked_replacements(late: LateSpec, state: RecordedState) -> None:
     """Raise RunError in a preview if machine replacements would wait for each other.
 
     Machines are replaced one at a time, and a member needs the addresses and host keys of all
@@ -29,14 +29,14 @@ async def refuse_blocked_replacements(late: LateSpec, memory: Memory) -> None:
     """
     if not pulumi.runtime.is_dry_run() or not late.is_late(("members",)):
         return
-    if not memory.is_bootstrapped:
+    if not state.is_bootstrapped:
         return
-    recorded = recorded_hosts(late, memory)
+    recorded = recorded_hosts(late, state)
     unknown = [name for name in recorded if not await _is_login_known(late, name)]
     replaced = set(unknown)
     has_unknown_machine = False
     for name, member in recorded.items():
-        identity = await machine_identity(late, name, memory).future()
+        identity = await machine_identity(late, name, state).future()
         has_unknown_machine |= identity is None
         if identity != member.host_identity:
             replaced.add(name)

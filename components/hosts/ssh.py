@@ -16,7 +16,7 @@ from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.logins import host_login
 from etcd_cluster.components.remote.host import SshTarget
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.late import is_new_machine
 from etcd_cluster.config.spec import ClusterSpec
@@ -35,17 +35,17 @@ class ExistingHost(Component):
         self,
         member: str,
         late: LateSpec,
-        memory: Memory,
+        state: RecordedState,
         common: DesiredInput,
         *,
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         spec = late.spec
         super().__init__("etcd:hosts:Existing", f"{spec.name}-{member}", opts)
-        target = ssh_target(member, late, machine_identity(late, member, memory))
+        target = ssh_target(member, late, machine_identity(late, member, state))
         on_leave = spec.configuration.on_leave
         desired = replace(common, members=[member_input(target)], on_leave=on_leave)
-        rebuild = first_rebuild(member, spec, memory)
+        rebuild = first_rebuild(member, spec, state)
         data_identity = pulumi.Output.concat(target.identity, f" {rebuild}" if rebuild else "")
         uninstall = local_command(
             f"{spec.name}-{member}{VACATE}",
@@ -91,7 +91,7 @@ def ssh_target(member: str, late: LateSpec, identity: pulumi.Output[str]) -> Ssh
     )
 
 
-def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Output[str]:
+def machine_identity(late: LateSpec, member: str, state: RecordedState) -> pulumi.Output[str]:
     """Return the string that identifies a member's machine: its `machine_id`, or its host key.
 
     A host key alone may not reveal a new machine, because a Pulumi resource that generates the key
@@ -103,7 +103,7 @@ def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Outp
     """
     has_id = _declared(late.spec, member).machine_id is not None
     places = [("members", member, key) for key in (["machine_id"] if has_id else LOGIN_KEYS)]
-    recorded = recorded_member(member, memory)
+    recorded = recorded_member(member, state)
 
     def identity(spec: ClusterSpec) -> str:
         declared = _declared(spec, member)
@@ -119,27 +119,27 @@ def machine_identity(late: LateSpec, member: str, memory: Memory) -> pulumi.Outp
     return late.value(identity, *places)
 
 
-def first_rebuild(member: str, spec: ClusterSpec, memory: Memory) -> int:
+def first_rebuild(member: str, spec: ClusterSpec, state: RecordedState) -> int:
     """Return the member's `rebuild` counter as it was when the member was added on its host.
 
     The trigger of the member's `join` command contains this value, not the current one. So
     incrementing `rebuild` does not make Pulumi replace that command and remove the member. The
     rollout rebuilds the member instead.
     """
-    triggers = memory.command(f"-{member}{MEMBERSHIP}").outputs.get("triggers")
-    recorded = recorded_member(member, memory)
+    triggers = state.command(f"-{member}{MEMBERSHIP}").outputs.get("triggers")
+    recorded = recorded_member(member, state)
     if not recorded:
         return spec.members[member].rebuild
     if not triggers:  # an interrupted destroy has deleted the command, and the member has its data
-        applied = (recorded_values(memory.last) or {}).get(("members", member, "rebuild"))
+        applied = (recorded_values(state.last) or {}).get(("members", member, "rebuild"))
         return int(applied.text) if applied else spec.members[member].rebuild
     number = triggers[0].removeprefix(recorded.host_identity).strip()
     return int(number) if number.isdecimal() else 0
 
 
-def recorded_member(member: str, memory: Memory) -> RecordedMember | None:
+def recorded_member(member: str, state: RecordedState) -> RecordedMember | None:
     """Return an SSH member's host details from the stack's state, or None if it has none."""
-    desired = memory.recorded_input(f"-{member}{VACATE}")
+    desired = state.recorded_input(f"-{member}{VACATE}")
     return next(iter(desired.members), None)
 
 

@@ -15,7 +15,7 @@ from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.outputs.monitoring import prometheus_outputs
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.stack.applied import applied_outputs
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.rules.risks import risk_warnings
 from etcd_cluster.config.spec import ClusterSpec
@@ -57,8 +57,8 @@ class ClusterParts:
         files = self.client_directories[ADMIN]
         return outputs.etcdctl_command(spec.release.etcdctl, spec.etcd_members, files)
 
-    def with_memory(
-        self, late: LateSpec, memory: Memory, **more: pulumi.Input[Any]
+    def with_recorded_outputs(
+        self, late: LateSpec, state: RecordedState, **more: pulumi.Input[Any]
     ) -> dict[str, pulumi.Input[Any]]:
         """Return the outputs to store on the component, with `more`. The next run reads them."""
         origin = {"from_arguments": True} if late.spec.from_arguments else {}
@@ -69,10 +69,10 @@ class ClusterParts:
             "authority_renew_days": late.spec.certificates.authority.renew_days,
             **more,
             **origin,
-            **applied_outputs(late, memory, self.rollout.applied),
-            **memory.outputs,
+            **applied_outputs(late, state, self.rollout.applied),
+            **state.outputs,
         }
-        return {"name": memory.cluster, **memory.keep_unless_known(remembered)}
+        return {"name": state.cluster, **state.keep_unless_known(remembered)}
 
 
 class ClusterOutputs:
@@ -110,7 +110,7 @@ class ClusterOutputs:
     healthy_since: pulumi.Output[dict[str, dict[str, str]]]
     """The releases and settings that the cluster runs and ran, each with its first health check."""
 
-    def _set_outputs(self, late: LateSpec, parts: ClusterParts, memory: Memory) -> None:
+    def _set_outputs(self, late: LateSpec, parts: ClusterParts, state: RecordedState) -> None:
         def when_healthy(value: pulumi.Input[Any]) -> pulumi.Output[Any]:
             return pulumi.Output.all(value, self.cluster_id).apply(lambda both: both[0])
 
@@ -133,4 +133,4 @@ class ClusterOutputs:
         self.operator_key = when_healthy(parts.hosts.vm_key.private_key_openssh)
         self.backup_password = when_healthy(parts.password)
         self.waiting = parts.rollout.waiting
-        self.healthy_since = pulumi.Output.from_input(memory.outputs[history.OUTPUT])
+        self.healthy_since = pulumi.Output.from_input(state.outputs[history.OUTPUT])

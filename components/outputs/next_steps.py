@@ -5,7 +5,7 @@ import pulumi
 from etcd_cluster.common.invocation import CLUSTER_OPTION, PROGRAM, command_line
 from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack.recovery_files import PAGE
 
@@ -31,10 +31,10 @@ def next_steps(spec: ClusterSpec) -> list[str]:
 
 
 def print_after_first_run(
-    spec: ClusterSpec, memory: Memory, cluster_id: pulumi.Output[str]
+    spec: ClusterSpec, state: RecordedState, cluster_id: pulumi.Output[str]
 ) -> None:
     """Print the next steps once the cluster is healthy, unless an earlier run has finished."""
-    if memory.last.cluster_id or pulumi.runtime.is_dry_run():
+    if state.last.cluster_id or pulumi.runtime.is_dry_run():
         return
     # The result of the run reports the members, and a warning reports the lack of backups.
     _, *steps, backups = next_steps(spec)

@@ -17,8 +17,8 @@ from etcd_cluster.common.invocation import manual_page, quoted_pulumi
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki.authority import authority_suffix
 from etcd_cluster.components.pki.company_chain import REENCODED, UNSIGNED, CompanyChain, has_bridge
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import REQUEST, SELF_SIGNED
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.late import LateValue
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.spec import ClusterSpec
@@ -45,11 +45,11 @@ class Signatures:
         return UNSIGNED in self.chains.values()
 
 
-def read_signatures(spec: ClusterSpec, memory: Memory, phases: RotationPhases) -> Signatures:
+def read_signatures(spec: ClusterSpec, state: RecordedState, phases: RotationPhases) -> Signatures:
     """Read the CA chains in `company_folder` and print warnings. Raise RunError if one is bad."""
     now = phases.now
     chains = {
-        (plane, generation): _chain(spec, memory, plane, generation, now)
+        (plane, generation): _chain(spec, state, plane, generation, now)
         for plane in PLANES
         for generation in phases.generations(may_pause=bool(spec.configuration.pause_after))
     }
@@ -64,23 +64,23 @@ def read_signatures(spec: ClusterSpec, memory: Memory, phases: RotationPhases) -
     return Signatures(chains=chains, warnings=warnings)
 
 
-def has_signed(spec: ClusterSpec, memory: Memory, now: Rotation) -> bool:
+def has_signed(spec: ClusterSpec, state: RecordedState, now: Rotation) -> bool:
     """Return whether the user's company CA has signed the newest peer CA and client CA."""
-    chains = {_chain(spec, memory, plane, now.generation, now) for plane in PLANES}
+    chains = {_chain(spec, state, plane, now.generation, now) for plane in PLANES}
     return chains.isdisjoint({None, UNSIGNED})
 
 
 def _chain(
-    spec: ClusterSpec, memory: Memory, plane: Plane, generation: int, now: Rotation
+    spec: ClusterSpec, state: RecordedState, plane: Plane, generation: int, now: Rotation
 ) -> CompanyChain | None:
     """Return a CA's chain, UNSIGNED if it awaits a signature, or None if it is self-signed."""
     folder = spec.certificates.authority.company_folder
     suffix = authority_suffix(plane, generation)
-    recorded, recorded_text = _recorded_chain(memory, suffix)
-    is_in_use = _is_in_use(memory, generation)
-    if is_in_use and not recorded and _self_signed_text(memory, suffix):
+    recorded, recorded_text = _recorded_chain(state, suffix)
+    is_in_use = _is_in_use(state, generation)
+    if is_in_use and not recorded and _self_signed_text(state, suffix):
         return None
-    request = memory.recorded(REQUEST, f"{suffix}-request").outputs.get("certRequestPem")
+    request = state.recorded(REQUEST, f"{suffix}-request").outputs.get("certRequestPem")
     path = authority_file(folder or "", plane, generation, "crt")
     answer = _read_answer(path) if folder and request else None
     if answer is not None:
@@ -120,26 +120,26 @@ def _unread_issuers(chain: CompanyChain, plane: Plane) -> tuple[str, ...]:
     return chain.issuers if plane == "peer" else chain.issuers[-1:]
 
 
-def _recorded_chain(memory: Memory, suffix: str) -> tuple[CompanyChain | None, str]:
+def _recorded_chain(state: RecordedState, suffix: str) -> tuple[CompanyChain | None, str]:
     """Return a CA's recorded company chain (None if self-signed or new), and its own PEM."""
-    outputs = memory.recorded(AUTHORITY, suffix).outputs
+    outputs = state.recorded(AUTHORITY, suffix).outputs
     text = outputs.get("certificate", "")
-    if text in {"", _self_signed_text(memory, suffix)}:
+    if text in {"", _self_signed_text(state, suffix)}:
         return None, text
     from etcd_cluster.components.pki import company_answer  # noqa: PLC0415  slow to import
 
     return company_answer.recorded_chain([text, *outputs.get("issuers", ())]), text
 
 
-def _self_signed_text(memory: Memory, suffix: str) -> str:
-    return str(memory.recorded(SELF_SIGNED, f"{suffix}-certificate").outputs.get("certPem", ""))
+def _self_signed_text(state: RecordedState, suffix: str) -> str:
+    return str(state.recorded(SELF_SIGNED, f"{suffix}-certificate").outputs.get("certPem", ""))
 
 
-def _is_in_use(memory: Memory, generation: int) -> bool:
+def _is_in_use(state: RecordedState, generation: int) -> bool:
     """Return whether running members trust the CAs of this generation."""
-    if memory.last.cluster_id or memory.last.healthy_since:
-        return generation <= Rotation.model_validate(memory.last.authorities).generation
-    return memory.is_bootstrapped
+    if state.last.cluster_id or state.last.healthy_since:
+        return generation <= Rotation.model_validate(state.last.authorities).generation
+    return state.is_bootstrapped
 
 
 def _member_names(spec: ClusterSpec, plane: Plane) -> list[str]:

@@ -11,7 +11,7 @@ from etcd_cluster.components.common.private_files import cluster_folders
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki import rotation
 from etcd_cluster.components.pki.pki import Pki
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.certificates import ADMIN
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.observe.certificates import parse_certificates
@@ -27,17 +27,19 @@ from etcd_cluster.state.client_hosts.hosts import client_host_name
 from etcd_cluster.state.recorded import LastRun
 
 
-def record_copies(spec: ClusterSpec, memory: Memory, pki: Pki) -> pulumi.Output[ExpiryByClient]:
+def record_copies(
+    spec: ClusterSpec, state: RecordedState, pki: Pki
+) -> pulumi.Output[ExpiryByClient]:
     """Store which client certificates may be in use, and return each client's earliest expiry."""
     current = pulumi.Output.all(**{client: pair.not_after for client, pair in pki.clients.items()})
-    behind = expiries_behind(spec, memory)
+    behind = expiries_behind(spec, state)
 
     def after_run(values: list[Any]) -> dict[str, ExpiryByGeneration]:
-        last = with_replaced_ca(memory.last, pki.rotation, signer=values[1])
+        last = with_replaced_ca(state.last, pki.rotation, signer=values[1])
         return in_use_after_run(spec, last, pki.rotation, values[0], behind=behind)
 
     in_use = pulumi.Output.all(current, pki.issuers.client.signs.certificate).apply(after_run)
-    memory.outputs[COPIES_OUTPUT] = in_use.apply(copies_output)
+    state.outputs[COPIES_OUTPUT] = in_use.apply(copies_output)
     return in_use.apply(_first_expiry)
 
 
@@ -58,9 +60,9 @@ def with_replaced_ca(last: LastRun, phase: Rotation, *, signer: str | None) -> L
     return replace(last, client_copies=copies)
 
 
-def expiries_behind(spec: ClusterSpec, memory: Memory) -> dict[str, datetime]:
+def expiries_behind(spec: ClusterSpec, state: RecordedState) -> dict[str, datetime]:
     """Return, by client, the earliest expiry on its hosts that still have outdated certificates."""
-    delivered = memory.rollout.client_hosts
+    delivered = state.rollout.client_hosts
     expiries: dict[str, datetime] = {}
     for name, client in spec.clients_with_hosts.items():
         hosts = filter(None, (delivered.get(client_host_name(name, host)) for host in client.hosts))

@@ -14,7 +14,7 @@ import pulumi
 from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.stack import recorded_keys
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.state.authorities import Rotation, RotationPhases
 from etcd_cluster.state.recorded import STASH, of_type
 
@@ -33,33 +33,33 @@ def purpose(client: str, other: str) -> str:
     return f"{client}-for-{other}"
 
 
-def _recorded_names(memory: Memory, other: str) -> Iterator[tuple[re.Match[str], str]]:
+def _recorded_names(state: RecordedState, other: str) -> Iterator[tuple[re.Match[str], str]]:
     """Yield the parsed name and PEM of each cross-certificate signed by the cluster `other`."""
     ending = purpose("(?P<client>.+)", re.escape(other))
     pattern = rf"(?P<cluster>.+)-client-authority-g(?P<generation>\d+)-{ending}"
-    for certificate in of_type(memory.resources, recorded_keys.CERTIFICATE):
+    for certificate in of_type(state.resources, recorded_keys.CERTIFICATE):
         if name := re.fullmatch(pattern, certificate.name):
             yield name, certificate.outputs["certPem"]
 
 
-def has_cross_signed(memory: Memory) -> bool:
+def has_cross_signed(state: RecordedState) -> bool:
     """Return whether this cluster's CA has cross-signed the client CA of another cluster."""
-    return any(_recorded_names(memory, memory.cluster))
+    return any(_recorded_names(state, state.cluster))
 
 
-def recorded_signatures(memory: Memory, client: str, other: str) -> list[CrossSignature]:
+def recorded_signatures(state: RecordedState, client: str, other: str) -> list[CrossSignature]:
     """Return the current and old cross-certificates that let `client` use the cluster `other`."""
     from cryptography import x509  # noqa: PLC0415  slow to import, and rarely needed
 
-    noted = memory.recorded(STASH, f"-{purpose(client, other)}").outputs.get("input") or ()
+    noted = state.recorded(STASH, f"-{purpose(client, other)}").outputs.get("input") or ()
     signatures = {
         CrossSignature(
             generation=int(one["generation"]), signer=int(one["signer"]), expires=one["expires"]
         )
         for one in noted
     }
-    for name, text in _recorded_names(memory, other):
-        if (name["cluster"], name["client"]) == (memory.cluster, client):
+    for name, text in _recorded_names(state, other):
+        if (name["cluster"], name["client"]) == (state.cluster, client):
             certificate = x509.load_pem_x509_certificate(text.encode())
             [issuer] = certificate.issuer.get_attributes_for_oid(x509.NameOID.COMMON_NAME)
             signature = CrossSignature(

@@ -12,7 +12,7 @@ from etcd_cluster.components.pki.certificates import HOURS_PER_DAY, CertificateH
 from etcd_cluster.components.pki.company import Signatures
 from etcd_cluster.components.pki.rotation import begun_phase
 from etcd_cluster.components.stack import recorded_keys
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.state.authorities import PLANES, Plane, Rotation
 from etcd_cluster.state.recorded import find_resource
@@ -23,14 +23,14 @@ class ExpectedPki:
     """The keys and certificates after this run. UNKNOWN stands for one that the run creates."""
 
     configured: Certificates
-    memory: Memory
+    state: RecordedState
     rotation: Rotation
     signatures: Signatures
     adopted: Callable[[Plane], pulumi.Output[list[str]]]
 
     def key(self, name: str) -> pulumi.Output[str]:
         """Return the PEM of the private key resource `name`, or UNKNOWN if it does not exist."""
-        key = find_resource(self.memory.resources, recorded_keys.KEY, name)
+        key = find_resource(self.state.resources, recorded_keys.KEY, name)
         return pulumi.Output.from_input(key.outputs.get("privateKeyPem", UNKNOWN))
 
     def trusted(self, plane: Plane) -> pulumi.Output[str]:
@@ -42,8 +42,8 @@ class ExpectedPki:
 
     def keeps(self, suffix: str, holder: CertificateHolder, plane: Plane) -> bool:
         """Return whether this run changes neither the certificate `suffix` nor the trusted CAs."""
-        request = self.memory.recorded(recorded_keys.REQUEST, f"{suffix}-request").outputs
-        leaf = self.memory.recorded(recorded_keys.CERTIFICATE, f"{suffix}-certificate").outputs
+        request = self.state.recorded(recorded_keys.REQUEST, f"{suffix}-request").outputs
+        leaf = self.state.recorded(recorded_keys.CERTIFICATE, f"{suffix}-certificate").outputs
         subject, lifetime = request.get("subject") or {}, self.configured.leaf
         return (
             self._keeps_trust
@@ -59,13 +59,13 @@ class ExpectedPki:
         if chain := self.signatures.chains[plane, generation]:
             return chain.certificate
         suffix = f"{authority_suffix(plane, generation)}-certificate"
-        recorded = self.memory.recorded(recorded_keys.SELF_SIGNED, suffix).outputs
+        recorded = self.state.recorded(recorded_keys.SELF_SIGNED, suffix).outputs
         hours = self.configured.authority.validity_days * HOURS_PER_DAY
         return str(recorded["certPem"]) if recorded.get("validityPeriodHours") == hours else UNKNOWN
 
     @property
     def _keeps_trust(self) -> bool:
-        before = begun_phase(self.memory, Rotation(generation=self.rotation.generation))
+        before = begun_phase(self.state, Rotation(generation=self.rotation.generation))
         return all(
             before.trust(plane) == self.rotation.trust(plane)
             and before.trusts_adopted(plane) == self.rotation.trusts_adopted(plane)

@@ -16,7 +16,7 @@ from etcd_cluster.components.engine import messages, stack_state
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.pki.certificates import key_name
 from etcd_cluster.components.stack import recorded_keys
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.stack import export
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.recorded import Resources, of_type
@@ -27,24 +27,24 @@ OUTPUT = "kept_keys"
 SAME_RUN = timedelta(minutes=1)
 
 
-def warn_of_kept_keys(memory: Memory, rotation: Rotation) -> dict[str, list[str]]:
+def warn_of_kept_keys(state: RecordedState, rotation: Rotation) -> dict[str, list[str]]:
     """Warn about private keys that a CA rotation kept. Return their owners by CA generation."""
     generations = [generation for generation in rotation.trust("client").trusted if generation > 1]
     if not generations:
         return {}
-    noted_owners = memory.recorded(recorded_keys.PKI, "-pki").outputs.get(OUTPUT) or {}
+    noted_owners = state.recorded(recorded_keys.PKI, "-pki").outputs.get(OUTPUT) or {}
     kept = {}
     for generation in generations:
-        owners = noted_owners.get(str(generation)) or _kept_owners(memory, generation)
+        owners = noted_owners.get(str(generation)) or _kept_owners(state, generation)
         if owners:
             messages.warn(kept_keys_warning(owners, generation, rotation))
             kept[str(generation)] = list(owners)
     return kept
 
 
-def _kept_owners(memory: Memory, generation: int) -> list[str]:
-    cluster = memory.cluster
-    keys = keys_to_check(memory.resources, authority_name(cluster, "client", generation))
+def _kept_owners(state: RecordedState, generation: int) -> list[str]:
+    cluster = state.cluster
+    keys = keys_to_check(state.resources, authority_name(cluster, "client", generation))
     if not keys:
         return []
     try:

@@ -28,8 +28,8 @@ from etcd_cluster.components.pki.certificates import (
     client_holder,
 )
 from etcd_cluster.components.pki.company_chain import REENCODED, UNSIGNED, served_chain
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import PKI
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.state.authorities import PLANES, Plane, Rotation, RotationPhases
@@ -58,7 +58,7 @@ class Pki(Component):
         self,
         spec: ClusterSpec,
         phases: RotationPhases,
-        memory: Memory,
+        state: RecordedState,
         *,
         signatures: company.Signatures,
         adopted: Callable[[Plane], pulumi.Output[list[str]]],
@@ -72,8 +72,8 @@ class Pki(Component):
         self._adopted = adopted  # the original CAs of an adopted cluster
         self.passwords = passwords
         self._completed = phases.completed
-        self._memory = memory
-        kept = kept_keys.warn_of_kept_keys(memory, self.rotation)
+        self._state = state
+        kept = kept_keys.warn_of_kept_keys(state, self.rotation)
         self._authorities = {plane: self._create_generations(plane) for plane in PLANES}
         self.issuers = Issuers(peer=self._issuer("peer"), client=self._issuer("client"))
         self.shared_authorities = company_certificates(signatures, self.rotation)
@@ -150,7 +150,7 @@ class Pki(Component):
         """Warn about the manual steps that a CA rotation in either cluster requires."""
         names = own_name, other_name = self._spec.name, other._spec.name
         phases = RotationPhases(completed=other._completed, now=other.rotation)
-        signatures = cross_signing.recorded_signatures(self._memory, client, other_name)
+        signatures = cross_signing.recorded_signatures(self._state, client, other_name)
         previous = cross_signing.previous_signatures(signatures, self.rotation, phases)
         cross_signing.note_signatures(
             f"{own_name}-{cross_signing.purpose(client, other_name)}", previous, self.child()

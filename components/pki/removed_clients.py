@@ -5,15 +5,15 @@ and a stolen private key gets the permissions of the new client.
 """
 
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.client_hosts.hosts import client_and_host
 
 
-def record_removed_clients(spec: ClusterSpec, memory: Memory, phase: Rotation) -> None:
+def record_removed_clients(spec: ClusterSpec, state: RecordedState, phase: Rotation) -> None:
     """Store the removed clients whose certificates members still accept. Warn if one returns."""
-    last = memory.last
+    last = state.last
     trusted = set(map(str, phase.trust("client").trusted))
     valid = {
         name: ends
@@ -22,11 +22,11 @@ def record_removed_clients(spec: ClusterSpec, memory: Memory, phase: Rotation) -
     }
     configured = set(spec.certificates.client_names)
     # Copies that were made by hand count again if a client's `hosts` are removed.
-    delivered = {client_and_host(name)[0] for name in memory.rollout.client_hosts}
+    delivered = {client_and_host(name)[0] for name in state.rollout.client_hosts}
     had_copies = valid.keys() - delivered.difference(last.removed_clients)
     kept = (valid.keys() - configured) | (had_copies & spec.clients_with_hosts.keys())
     if kept:
-        memory.outputs["removed_clients"] = {name: valid[name] for name in sorted(kept)}
+        state.outputs["removed_clients"] = {name: valid[name] for name in sorted(kept)}
     returning = configured.intersection(valid, last.removed_clients).difference(last.client_copies)
     if returning and spec.configuration.authentication:
         messages.warn(

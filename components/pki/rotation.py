@@ -21,11 +21,11 @@ from etcd_cluster.components.engine import messages
 from etcd_cluster.components.pki import company, cross_signing
 from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.stack.applied import plain_changes
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import (
     PKI,
     certificates_signed_by,
 )
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.plan.rotation.phases import (
@@ -40,49 +40,49 @@ from etcd_cluster.state.client_hosts.hosts import client_host_name
 from etcd_cluster.state.recorded import AUTHORITY, LastRun, of_type
 
 
-def rotation_phases(spec: ClusterSpec, memory: Memory) -> RotationPhases:
+def rotation_phases(spec: ClusterSpec, state: RecordedState) -> RotationPhases:
     """Return the last completed phase of the CA rotation, and the phase of this run.
 
     Raise RunError if the configured CA generation is invalid.
     """
-    return RotationPhases(completed=completed_phase(memory.last), now=_phase_of_run(spec, memory))
+    return RotationPhases(completed=completed_phase(state.last), now=_phase_of_run(spec, state))
 
 
-def _phase_of_run(spec: ClusterSpec, memory: Memory) -> Rotation:
+def _phase_of_run(spec: ClusterSpec, state: RecordedState) -> Rotation:
     authority = spec.certificates.authority
     folder = authority.company_folder
-    if not (memory.last.cluster_id or memory.last.healthy_since):
-        _refuse_loss_of_authorities(authority.generation, memory)
+    if not (state.last.cluster_id or state.last.healthy_since):
+        _refuse_loss_of_authorities(authority.generation, state)
         first = Rotation(generation=authority.generation)  # of a new cluster
-        return copy_with(first, by_company=company.has_signed(spec, memory, first))
-    before = _last_phase(spec, memory)
+        return copy_with(first, by_company=company.has_signed(spec, state, first))
+    before = _last_phase(spec, state)
     now = next_phase(
         before,
         authority.generation,
         revoked=authority.revoke_former == "now",
-        new_clients=must_check_again(spec, before, memory),
-        begun=begun_phase(memory),
+        new_clients=must_check_again(spec, before, state),
+        begun=begun_phase(state),
     )
     if isinstance(now, Refusal):
         raise messages.RefusedRunError(now)
-    now = copy_with(now, by_company=company.has_signed(spec, memory, now))
+    now = copy_with(now, by_company=company.has_signed(spec, state, now))
     if now.phase == "trust" and folder and not now.by_company:
         messages.warn(company.signing_instructions(spec, is_new=False))
         return before
-    _print_phase(spec, before, now, is_signer=cross_signing.has_cross_signed(memory))
+    _print_phase(spec, before, now, is_signer=cross_signing.has_cross_signed(state))
     return now
 
 
-def _refuse_loss_of_authorities(generation: int, memory: Memory) -> None:
+def _refuse_loss_of_authorities(generation: int, state: RecordedState) -> None:
     """Raise RunError if `generation` would delete running CAs whose generation was never recorded.
 
     This happens if an earlier release created the cluster inside a callback of `Output.apply`,
     where it recorded no outputs. The generation is then read from the CAs' resource names.
     """
-    if not memory.is_bootstrapped:
+    if not state.is_bootstrapped:
         return
-    prefix = f"{memory.cluster}-client-authority-g"
-    names = [authority.name for authority in of_type(memory.resources, AUTHORITY)]
+    prefix = f"{state.cluster}-client-authority-g"
+    names = [authority.name for authority in of_type(state.resources, AUTHORITY)]
     recorded = [int(name.removeprefix(prefix)) for name in names if name.startswith(prefix)]
     if recorded and generation != min(recorded):
         problem = (
@@ -108,13 +108,13 @@ def _print_phase(spec: ClusterSpec, before: Rotation, now: Rotation, *, is_signe
         messages.warn(outputs.other_clients_warning(files, spec.clients_by_hand))
 
 
-def check_revocation(spec: ClusterSpec, memory: Memory, phases: RotationPhases) -> None:
+def check_revocation(spec: ClusterSpec, state: RecordedState, phases: RotationPhases) -> None:
     """Raise RunError if this run adds `revoke_former` without effect. Warn if it was left set."""
     authority = spec.certificates.authority
-    if not (authority.revoke_former and memory.last.cluster_id):
+    if not (authority.revoke_former and state.last.cluster_id):
         return
     if refusal := refuse_idle_revocation(phases, authority.generation):
-        if not plain_changes(spec, memory).previous_text(*REVOKE_FORMER.key):
+        if not plain_changes(spec, state).previous_text(*REVOKE_FORMER.key):
             raise messages.RefusedRunError(refusal)
         messages.warn(refusal.words)
     elif phases.now.phase == "done":
@@ -135,36 +135,36 @@ def completed_phase(last: LastRun) -> Rotation:
     return Rotation.model_validate(last.authorities)
 
 
-def begun_phase(memory: Memory, default: Rotation | None = None) -> Rotation:
+def begun_phase(state: RecordedState, default: Rotation | None = None) -> Rotation:
     """Return the phase that the latest run started, or the default if that run ended a rotation."""
-    begun = memory.recorded(PKI, "-pki").outputs.get("renewal")
+    begun = state.recorded(PKI, "-pki").outputs.get("renewal")
     return Rotation.model_validate(begun) if begun else default or Rotation()
 
 
-def _last_phase(spec: ClusterSpec, memory: Memory) -> Rotation:
+def _last_phase(spec: ClusterSpec, state: RecordedState) -> Rotation:
     """Return the CA rotation's last completed phase, allowing for an interrupted run since then."""
-    completed = completed_phase(memory.last)
+    completed = completed_phase(state.last)
     if completed.phase != "trust":
         return completed
     is_cancelled = spec.certificates.authority.generation < completed.generation
     if is_cancelled:
-        if _has_signed(memory, completed.generation):
+        if _has_signed(state, completed.generation):
             return copy_with(completed, phase="sign")
         return completed
-    if memory.recorded(PKI, "-pki").urn:
-        return last_valid_phase(completed, begun_phase(memory))
+    if state.recorded(PKI, "-pki").urn:
+        return last_valid_phase(completed, begun_phase(state))
     return completed
 
 
-def _has_signed(memory: Memory, generation: int) -> bool:
+def _has_signed(state: RecordedState, generation: int) -> bool:
     """Return whether the state contains a certificate that a CA of this generation signed."""
     return any(
-        certificates_signed_by(memory.resources, authority_name(memory.cluster, plane, generation))
+        certificates_signed_by(state.resources, authority_name(state.cluster, plane, generation))
         for plane in PLANES
     )
 
 
-def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
+def must_check_again(spec: ClusterSpec, last: Rotation, state: RecordedState) -> bool:
     """Return whether a CA rotation must repeat its `check` phase for the clients, and log why."""
     if last.phase != "check" or last.refused or spec.certificates.authority.revoke_former:
         return False
@@ -177,7 +177,7 @@ def must_check_again(spec: ClusterSpec, last: Rotation, memory: Memory) -> bool:
     else:
         from etcd_cluster.components.pki import connected  # noqa: PLC0415  slow to import
 
-        reason = connected.reason_to_check_again(last.accepted, memory)
+        reason = connected.reason_to_check_again(last.accepted, state)
     if reason:
         messages.inform(f"{spec.name}: this run repeats the phase 'check', because {reason}")
     return bool(reason)

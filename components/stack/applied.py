@@ -9,7 +9,7 @@ import pulumi
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.load import encrypted_values
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.config.values import Values, configured_values
@@ -25,10 +25,10 @@ FIRST_VERSION = "0.1.0"  # this release did not record its version
 
 
 def applied_outputs(
-    late: LateSpec, memory: Memory, is_applied: pulumi.Output[bool]
+    late: LateSpec, state: RecordedState, is_applied: pulumi.Output[bool]
 ) -> dict[str, pulumi.Output[Any]]:
     """Return outputs that store this run's configuration, or the last one if not `is_applied`."""
-    last = memory.last
+    last = state.last
 
     async def record(values: list[Any]) -> str:
         if not values[0]:
@@ -44,42 +44,42 @@ def applied_outputs(
     return {edits.APPLIED: pulumi.Output.secret(recorded), "features": is_applied.apply(features)}
 
 
-async def read_changes(late: LateSpec, memory: Memory) -> Changes:
+async def read_changes(late: LateSpec, state: RecordedState) -> Changes:
     """Return the configuration changes since the last run, after waiting for all Outputs."""
-    return _changes_to(await _current_values(late), memory)
+    return _changes_to(await _current_values(late), state)
 
 
-def known_changes(late: LateSpec, memory: Memory) -> Changes:
+def known_changes(late: LateSpec, state: RecordedState) -> Changes:
     """Return the changes to plain configuration values, without waiting for any Output."""
-    changes = _changes_to(with_secrets(configured_values(late.spec), _secret_texts()), memory)
+    changes = _changes_to(with_secrets(configured_values(late.spec), _secret_texts()), state)
     known = [edit for edit in changes.edits if edit.place not in late.outputs]
     return replace(changes, edits=known)
 
 
-def plain_changes(spec: ClusterSpec, memory: Memory) -> Changes:
+def plain_changes(spec: ClusterSpec, state: RecordedState) -> Changes:
     """Return the configuration changes since the last run. They show secrets: never print them."""
-    return _changes_to(configured_values(spec), memory)
+    return _changes_to(configured_values(spec), state)
 
 
-def refuse_fixed_keys(spec: ClusterSpec, memory: Memory) -> None:
+def refuse_fixed_keys(spec: ClusterSpec, state: RecordedState) -> None:
     """Raise RunError if a configuration key was edited that cannot change in a running cluster."""
-    if refusal := fixed_keys_refusal(plain_changes(spec, memory)):
+    if refusal := fixed_keys_refusal(plain_changes(spec, state)):
         raise messages.RefusedRunError(refusal)
 
 
-def _changes_to(values: Values, memory: Memory) -> Changes:
+def _changes_to(values: Values, state: RecordedState) -> Changes:
     data_sizes = {
-        name: memory.recorded(VOLUME, f"-{name}-data").outputs.get("size", 0)
+        name: state.recorded(VOLUME, f"-{name}-data").outputs.get("size", 0)
         for name in Changes(values=values).names("members")
     }
-    if not memory.is_bootstrapped:
+    if not state.is_bootstrapped:
         return Changes(values=values, is_first_run=True, data_sizes=data_sizes)
-    rollout = memory.recorded_input(ROLLOUT)
+    rollout = state.recorded_input(ROLLOUT)
     return Changes(
         values=values,
-        edits=edits.find_edits(edits.applied_values(memory.last, rollout, values), values),
-        is_whole=edits.recorded_values(memory.last) is not None,
-        previous_version=memory.last.etcd_cluster_version or FIRST_VERSION,
+        edits=edits.find_edits(edits.applied_values(state.last, rollout, values), values),
+        is_whole=edits.recorded_values(state.last) is not None,
+        previous_version=state.last.etcd_cluster_version or FIRST_VERSION,
         data_sizes=data_sizes,
         file_sets={member.name: member.revision for member in rollout.members},
     )

@@ -12,7 +12,7 @@ from etcd_cluster.common.invocation import SUBJECT, quoted_pulumi
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.stack_state import own_name
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.errors import InvalidConfigError, Violation
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.load import hidden_keys
@@ -92,11 +92,13 @@ def _clusters_of_program() -> list[LateSpec]:
     return _clusters_of_stacks.setdefault(stack, []) if stack else _clusters_of_plugin
 
 
-async def refuse_shared_hosts(late: LateSpec, earlier: list[LateSpec], memory: Memory) -> None:
+async def refuse_shared_hosts(
+    late: LateSpec, earlier: list[LateSpec], state: RecordedState
+) -> None:
     """Raise RunError if a host of `late` is used by a cluster in `earlier` or in the state."""
     spec = await late.checked()
     others = [use for other in earlier for use in _host_uses(await other.checked())]
-    others += [use for use in _recorded_uses(memory) if use.cluster != spec.name]
+    others += [use for use in _recorded_uses(state) if use.cluster != spec.name]
     by_value = {use.value: use for use in reversed(others)}
     violations = {
         use.member: _shared_host(use, by_value[use.value])
@@ -120,9 +122,9 @@ def _host_uses(spec: ClusterSpec) -> Iterator[HostUse]:
         yield HostUse(cluster=spec.name, member=name, key="address", value=login)
 
 
-def _recorded_uses(memory: Memory) -> Iterator[HostUse]:
+def _recorded_uses(state: RecordedState) -> Iterator[HostUse]:
     """Yield the existing hosts from which Pulumi has not uninstalled etcd yet."""
-    for resource in memory.resources:
+    for resource in state.resources:
         if resource.is_vacate:
             desired = RecordedInput.parse(resource.stdin)
             [member] = desired.members

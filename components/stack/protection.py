@@ -7,7 +7,7 @@
 import pulumi
 
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.stack.memory import Memory, sentinel_name
+from etcd_cluster.components.stack.recorded_state import RecordedState, sentinel_name
 from etcd_cluster.config.hosts import LibvirtMember
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack import version
@@ -18,27 +18,27 @@ from etcd_cluster.version import VERSION
 Resources = list[pulumi.Input[pulumi.Resource]]
 
 
-def record_version(memory: Memory) -> None:
+def record_version(state: RecordedState) -> None:
     """Record this tool's version. Raise RunError if a later version has changed the cluster."""
-    if refusal := version.version_refusal(pulumi.get_stack(), memory.last.etcd_cluster_version):
+    if refusal := version.version_refusal(pulumi.get_stack(), state.last.etcd_cluster_version):
         raise messages.run_error(str(refusal))
-    memory.outputs[version.OUTPUT] = VERSION
+    state.outputs[version.OUTPUT] = VERSION
 
 
-def refuse_after_destroy(memory: Memory) -> None:
+def refuse_after_destroy(state: RecordedState) -> None:
     """Raise RunError if an unfinished destroy has deleted what the running members depend on."""
-    stage = destroy_stage(memory.resources, memory.cluster, memory.last)
+    stage = destroy_stage(state.resources, state.cluster, state.last)
     if stage == "irreversible" and not current_run().is_destroy:
-        raise messages.RefusedRunError(destroy_refusal(memory.cluster, stage))
+        raise messages.RefusedRunError(destroy_refusal(state.cluster, stage))
 
 
 def create_sentinel(
-    resource_name: str, memory: Memory, opts: pulumi.ResourceOptions
+    resource_name: str, state: RecordedState, opts: pulumi.ResourceOptions
 ) -> pulumi.Stash:
     """Create the resource that stores the cluster's name and is deleted only with the cluster."""
-    name = sentinel_name(resource_name, is_stack_cluster=memory.is_stack_cluster)
+    name = sentinel_name(resource_name, is_stack_cluster=state.is_stack_cluster)
     options = pulumi.ResourceOptions.merge(opts, pulumi.ResourceOptions(ignore_changes=["input"]))
-    return pulumi.Stash(name, input=memory.cluster, opts=options)
+    return pulumi.Stash(name, input=state.cluster, opts=options)
 
 
 def protect_data(spec: ClusterSpec, opts: pulumi.ResourceOptions, *, is_wanted: bool) -> None:

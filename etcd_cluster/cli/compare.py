@@ -87,9 +87,9 @@ def compare_stacks(options: CompareOptions, _stdin: str) -> Answer:
 
 
 def _differing_features(clusters: Mapping[str, RecordedCluster]) -> dict[str, tuple[str, str]]:
-    first, second = (cluster.memory.features for cluster in clusters.values())
+    first, second = (cluster.last_run.features for cluster in clusters.values())
     if first is None or second is None:
-        unknown = [name for name, cluster in clusters.items() if cluster.memory.features is None]
+        unknown = [name for name, cluster in clusters.items() if cluster.last_run.features is None]
         print_progress(
             "authentication, the gateway and defrag are not compared, "
             f"because they are not recorded in {' and '.join(unknown)}"
@@ -104,7 +104,7 @@ def _read_values(stack: str, cluster: RecordedCluster) -> Mapping[str, str]:
 
     If the stack has not recorded them, use its configuration file where possible.
     """
-    last = cluster.memory
+    last = cluster.last_run
     if last.healthy_since is not None or is_outputs_file(stack) or cluster.is_in_program:
         return running_values(required_history(stack, cluster))
     print_progress(f"{stack} has not recorded what it runs, so its configuration is compared")

@@ -83,7 +83,7 @@ async def _refuse_during_adoption(options: PreDestroyOptions, cluster: RecordedC
     commands = export.desired_state_commands(cluster.resources)
     is_readable = all(command.stdin for command in commands)  # only with the passphrase
     desired = export.newest_desired(cluster) if is_readable else None
-    if not is_readable and Rotation.model_validate(cluster.memory.authorities).serves_adopted:
+    if not is_readable and Rotation.model_validate(cluster.last_run.authorities).serves_adopted:
         warn(
             "not checked whether members were given back to their former etcd, "
             "because the state cannot be read without PULUMI_CONFIG_PASSPHRASE"

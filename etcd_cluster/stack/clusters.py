@@ -36,24 +36,24 @@ class RecordedCluster:
 
     name: str
     resources: Resources = ()
-    memory: LastRun = field(default_factory=LastRun)
+    last_run: LastRun = field(default_factory=LastRun)
     is_stack_cluster: bool = True
     has_neighbours: bool = False  # its stack has other clusters
 
     @property
     def is_in_program(self) -> bool:
         """Whether it is configured by arguments in a program instead of by the stack file."""
-        return not self.is_stack_cluster or self.memory.from_arguments
+        return not self.is_stack_cluster or self.last_run.from_arguments
 
     @property
     def cluster_id(self) -> str:
         """The ID of the cluster, also after a destroy has deleted the rollout; empty if none."""
-        return rollout_output(self.resources, self.name).cluster_id or self.memory.cluster_id
+        return rollout_output(self.resources, self.name).cluster_id or self.last_run.cluster_id
 
     @property
     def destroy_stage(self) -> DestroyStage:
         """How far an unfinished `pulumi destroy` has got, or "" if there is none."""
-        return destroy_stage(self.resources, self.name, self.memory)
+        return destroy_stage(self.resources, self.name, self.last_run)
 
 
 def recorded_clusters(resources: Resources) -> dict[str, RecordedCluster]:
@@ -69,7 +69,7 @@ def recorded_clusters(resources: Resources) -> dict[str, RecordedCluster]:
         name: RecordedCluster(
             name=name,
             resources=parts,
-            memory=_memory(parts),
+            last_run=_last_run(parts),
             is_stack_cluster=name == stack_name,
             has_neighbours=len(groups) > 1,
         )
@@ -93,7 +93,7 @@ def choose_cluster(stack: str, resources: Resources, typed: str) -> RecordedClus
 
 def no_cluster(resources: Resources, name: str = "") -> RecordedCluster:
     """Return a placeholder cluster for a stack that has none yet."""
-    return RecordedCluster(name=name, resources=resources, memory=_memory(resources))
+    return RecordedCluster(name=name, resources=resources, last_run=_last_run(resources))
 
 
 def named_cluster(
@@ -168,7 +168,7 @@ def _stack_cluster_name(outside: Resources, by_component: Mapping[str, Resources
 def _cluster_name(component: str, parts: Resources) -> str:
     """Return the name of the component's cluster. Its outputs have it only after a complete run."""
     names = [sentinel.stashed for sentinel in _sentinels(component, parts)]
-    names += [_memory(parts).name, _name_of_rollout(parts)]
+    names += [_last_run(parts).name, _name_of_rollout(parts)]
     return next(filter(None, names), "")
 
 
@@ -184,7 +184,7 @@ def _name_of_rollout(resources: Resources) -> str:
     return ""
 
 
-def _memory(parts: Resources) -> LastRun:
+def _last_run(parts: Resources) -> LastRun:
     """Return the outputs of the cluster's last finished run, from its component or the stack."""
     holders = [*of_type(parts, COMPONENT), *(one for one in parts if ROOT in one.urn)]
     return LastRun.parse(next((holder.outputs for holder in holders if holder.outputs), {}))

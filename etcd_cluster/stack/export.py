@@ -64,7 +64,7 @@ def own_cluster(desired: Desired, resources: Resources) -> RecordedCluster:
 
 
 def _unless_later_version(stack: str, cluster: RecordedCluster) -> RecordedCluster:
-    if refusal := version.version_refusal(stack, cluster.memory.etcd_cluster_version):
+    if refusal := version.version_refusal(stack, cluster.last_run.etcd_cluster_version):
         raise refusal
     return cluster
 
@@ -124,13 +124,13 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
     rollout = replace(rollout_output(resources, cluster.name), cluster_id=cluster.cluster_id)
     last_run = LastRunFacts(
         clients=_client_expiries(desired.cluster, certificates),
-        client_copies=_copy_expiries(cluster.memory),
+        client_copies=_copy_expiries(cluster.last_run),
         renew_clients=_renewal_window(certificates),
-        renew_authorities=timedelta(days=cluster.memory.authority_renew_days),
-        risks=tuple(cluster.memory.risks),
+        renew_authorities=timedelta(days=cluster.last_run.authority_renew_days),
+        risks=tuple(cluster.last_run.risks),
         destroy=cluster.destroy_stage,
-        has_backups=cluster.memory.has_last_backup,
-        setup_digest=cluster.memory.setup_digest,
+        has_backups=cluster.last_run.has_last_backup,
+        setup_digest=cluster.last_run.setup_digest,
     )
     return with_records(desired, rollout, cluster=cluster, last_run=last_run)
 
@@ -191,10 +191,10 @@ def with_stack_of(desired: Desired, urn: str) -> Desired:
     return copy_with(desired, stack=stack)
 
 
-def _copy_expiries(memory: LastRun) -> dict[str, datetime]:
+def _copy_expiries(last_run: LastRun) -> dict[str, datetime]:
     """Return, for each client, the earliest expiry of its certificates that may still be in use."""
     expiries = {}
-    for client, ends in memory.client_copies.items():
+    for client, ends in last_run.client_copies.items():
         expiries[client] = min(map(datetime.fromisoformat, ends.values()))
     return expiries
 

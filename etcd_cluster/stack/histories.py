@@ -28,4 +28,4 @@ def whole_history(source: str, cluster: str, recorded: History) -> History:
 
 def required_history(source: str, cluster: RecordedCluster) -> History:
     """Return since when the cluster has run each setting and version, or raise OperationError."""
-    return whole_history(source, cluster.name, history_from_outputs(source, cluster.memory))
+    return whole_history(source, cluster.name, history_from_outputs(source, cluster.last_run))

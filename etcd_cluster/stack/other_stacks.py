@@ -51,10 +51,12 @@ def _clusters_in_file(name: str) -> dict[str, RecordedCluster]:
     for key, history in outputs.items():
         if key.startswith(NAMED_OUTPUT):
             cluster = key.removeprefix(NAMED_OUTPUT)
-            memory = LastRun(healthy_since=history)
-            found[cluster] = RecordedCluster(name=cluster, memory=memory, is_stack_cluster=False)
+            last_run = LastRun(healthy_since=history)
+            found[cluster] = RecordedCluster(
+                name=cluster, last_run=last_run, is_stack_cluster=False
+            )
     if OUTPUT in outputs or not found:
-        found[""] = RecordedCluster(name="", memory=LastRun.parse(outputs))
+        found[""] = RecordedCluster(name="", last_run=LastRun.parse(outputs))
     return found
 
 

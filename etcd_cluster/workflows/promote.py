@@ -31,9 +31,9 @@ from etcd_cluster.config.schema import Configuration
 from etcd_cluster.config.spelling import normalize_mapping
 from etcd_cluster.environments import config_changes, gate
 from etcd_cluster.environments.argument_changes import argument_changes
-from etcd_cluster.environments.edit import NotEditableError, edit_yaml
 from etcd_cluster.environments.history import History, running_values
 from etcd_cluster.environments.values import DEFAULT, PROFILE, PROFILE_KEYS, release_version
+from etcd_cluster.environments.yaml_editor import NotEditableError, edit_yaml
 from etcd_cluster.etcd.settings import Settings
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.stack import text_file
@@ -188,7 +188,7 @@ def _parse_promotion(stack: str, configuration: Mapping[str, object]) -> Promoti
 def _next_profile(own: RecordedCluster, configuration: Mapping[str, object]) -> str | None:
     """Return the `profile` (set of default settings) that the stack's next `pulumi up` will use."""
     written = configuration.get(PROFILE)
-    return str(written) if written else default_profile(own.memory)
+    return str(written) if written else default_profile(own.last_run)
 
 
 def _encrypted_places(written: Mapping[str, object], *, image: bool) -> dict[str, str]:
@@ -265,7 +265,7 @@ def _reasons_to_wait(
     stack: str, own: RecordedCluster, promotion: Promotion, source_history: History
 ) -> list[str]:
     """Return a message for each promoted change that `pulumi preview` will not yet allow."""
-    history = whole_history(stack, own.name, own.memory.healthy_since or {})
+    history = whole_history(stack, own.name, own.last_run.healthy_since or {})
     if not history:
         return []
     values = config_changes.promoted_values(running_values(source_history), promotion.exceptions)

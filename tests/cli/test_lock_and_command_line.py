@@ -117,7 +117,7 @@ def test_the_imports_of_every_run_start_no_process_and_do_not_include_rich() -> 
     code = """
         import sys
         sys.addaudithook(lambda event, given: event == "subprocess.Popen" and print(given))
-        from etcd_cluster.cli.members import joining
+        from etcd_cluster.cli.members import join_on_hosts
         from etcd_cluster.cli.shared.catalog import load_command
         for name in ("converge", "join", "leave", "shutdown", "vacate", "guard", "preflight"):
             load_command(name)

@@ -37,9 +37,9 @@ def destroy_with_a_hypervisor_that_is_down(folder: Path, monkeypatch: pytest.Mon
     return destroy(folder, monkeypatch, *types)
 
 
-def destroy(folder: Path, monkeypatch: pytest.MonkeyPatch, *types: str, **memory: object) -> int:
+def destroy(folder: Path, monkeypatch: pytest.MonkeyPatch, *types: str, **last_run: object) -> int:
     monkeypatch.chdir(folder)
-    resources = component(wanted("c", by_name=False), **memory)
+    resources = component(wanted("c", by_name=False), **last_run)
     own = resources[0]["urn"]
     resources += [
         {"urn": f"{own}{REMOVAL}", "type": LOCAL_COMMAND, "parent": own, "inputs": {"stdin": INPUT}},
@@ -123,14 +123,14 @@ def test_an_up_deletes_the_unprotected_volumes_of_a_cluster_that_left_the_progra
     assert destroy(tmp_path, monkeypatch, from_arguments=True) == 0
 
 
-@pytest.mark.parametrize("memory", [{}, {"from_arguments": True}], ids=["stack file", "program"])
-def test_without_a_readable_configuration_the_user_confirms_the_deletion(tmp_path: Path, monkeypatch, memory) -> None:
+@pytest.mark.parametrize("last_run", [{}, {"from_arguments": True}], ids=["stack file", "program"])
+def test_without_a_readable_configuration_the_user_confirms_the_deletion(tmp_path: Path, monkeypatch, last_run) -> None:
     monkeypatch.setattr(current_config, "read_without_secrets", lambda *_, **__: {})
     monkeypatch.setenv("ETCD_CLUSTER_DELETE_VOLUMES", "events")
     with pytest.raises(RefusalError, match="ETCD_CLUSTER_DELETE_VOLUMES=events,c,"):
-        destroy(tmp_path, monkeypatch, **memory)
+        destroy(tmp_path, monkeypatch, **last_run)
     monkeypatch.setenv("ETCD_CLUSTER_DELETE_VOLUMES", "events,c")
-    assert destroy(tmp_path, monkeypatch, **memory) == 0
+    assert destroy(tmp_path, monkeypatch, **last_run) == 0
 
 
 @pytest.mark.parametrize("is_adopted", [True, False])

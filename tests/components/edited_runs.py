@@ -83,7 +83,7 @@ class MockedRun:
     expected: dict[str, Any] | None = None  # the input of the rollout, as predicted before the first resource
 
     @property
-    def memory(self) -> dict[str, Any]:
+    def last_run(self) -> dict[str, Any]:
         """What commands read later. The copy of the configuration and the times do not count."""
         [outputs] = [one["outputs"] for one in self.state.values() if one["type"] == COMPONENT]
         return {key: outputs.get(key) for key in ("authority_renew_days", "client_copies")}
@@ -127,9 +127,9 @@ async def run_program(config: dict[str, Any], state: dict[str, Any]) -> MockedRu
     hooks = "pulumi.resource_hooks.register"
     expected: dict[str, Any] = {}
 
-    async def predict(late, memory, departures, pki) -> None:
+    async def predict(late, recorded, departures, pki) -> None:
         if departures.membership_input:
-            run = ExpectedRun(late, late.spec, memory, pki, departures.membership_input)
+            run = ExpectedRun(late, late.spec, recorded, pki, departures.membership_input)
             expected.update(await gather(run.desired.as_dict()).future())
 
     try:
@@ -189,7 +189,7 @@ def differences(before: MockedRun, after: MockedRun) -> dict[str, Any]:
         "installs": before.installed != after.installed,
         "changes_setup": before.setup_digests != after.setup_digests,
         "has_several_setups": len(after.setup_digests) != 1,
-        "changes": (before.inputs, before.memory) != (after.inputs, after.memory),
+        "changes": (before.inputs, before.last_run) != (after.inputs, after.last_run),
         "mispredicted": mispredictions(before, after),
         "says": "\n".join(sorted(set(before.messages) ^ set(after.messages))),
     }

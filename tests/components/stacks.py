@@ -7,7 +7,7 @@ from typing import Any
 import pulumi
 
 from etcd_cluster.components.common.private_files import WriteGate
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.state.recorded import LastRun, engine_resources
 
 RELEASE = {"version": "3.6.16", "url": "https://example.org/etcd-v3.6.16-linux-amd64.tar.gz", "sha256": "ab" * 32}
@@ -59,10 +59,10 @@ def rollout_gate(*, has_cluster: bool, is_refused: bool) -> WriteGate:
     return WriteGate(has_cluster=has_cluster, cluster_id=cluster_id)
 
 
-def memory(last=None, resources=None, **fields: Any) -> Memory:
-    """The memory of the cluster `c`, from what the engine returns."""
+def recorded_state(last=None, resources=None, **fields: Any) -> RecordedState:
+    """Return the recorded state of the cluster `c`, from what the engine returns."""
     records = {"last": LastRun.parse(last or {}), "resources": engine_resources(resources or {})}
-    return Memory(**{"cluster": "c", "is_stack_cluster": True} | records | fields)
+    return RecordedState(**{"cluster": "c", "is_stack_cluster": True} | records | fields)
 
 
 def own_program(folder: Path, *lines: str) -> Path:

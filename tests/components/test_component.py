@@ -156,7 +156,7 @@ def test_a_renamed_cluster_is_refused_with_its_previous_name(program, refusal) -
     assert refusal(renamed, state=state).startswith("name: 'd' is not the name of this stack's cluster, 'c'")
 
 
-def test_each_cluster_has_its_own_memory_and_files(program) -> None:
+def test_each_cluster_has_its_own_recorded_state_and_files(program) -> None:
     both = ("cluster(certificates={'authority': {'generation': 2}})", "cluster('events', members=OTHER_HOSTS)")
     first = program("cluster()", both[1])
     resources = program(*both, state=state_of(first))
@@ -248,7 +248,7 @@ def test_cluster_goes_on_with_the_resources_and_the_files_of_an_etcd_cluster(tmp
     assert after["c component"].type == COMPONENT
 
 
-def test_the_memory_of_a_released_stack_moves_into_the_component(program) -> None:
+def test_the_recorded_state_of_a_released_stack_moves_into_the_component(program) -> None:
     sentinel = {"urn::pulumi:index:Stash::sentinel": {"type": "pulumi:index:Stash", "outputs": {"output": "c"}}}
     last = {"outputs": {"cluster_id": "c1", "authorities": {"generation": 2, "phase": "trust"}}}
     resources = program(

@@ -82,7 +82,7 @@ def test_problems_of_backups_are_a_warning_and_change_no_plan(
     monkeypatch.setattr(probe, "with_inspections", lambda seen, *_: asyncio.sleep(0, seen))
 
     async def up(*, rolled_out: bool) -> str:
-        check = ClusterCheck(as_input(wanted), {}, stacks.memory(), probe=True)
+        check = ClusterCheck(as_input(wanted), {}, stacks.recorded_state(), probe=True)
         looked = await check.result()
         assert looked
         assert not differs(looked.observation, wanted)

@@ -9,8 +9,8 @@ from etcd_cluster.config.errors import InvalidConfigError
 from etcd_cluster.config.parse import parse
 from etcd_cluster.config.partial import parse_draft
 from etcd_cluster.environments.config_changes import settings_changes, with_written_options
-from etcd_cluster.environments.edit import edit_yaml
 from etcd_cluster.environments.values import comparable_values
+from etcd_cluster.environments.yaml_editor import edit_yaml
 from etcd_cluster.etcd.options.extra import OPTIONS
 from etcd_cluster.etcd.options.names import GATES, option_name, supported_keys
 from etcd_cluster.etcd.options.reserved import reservation

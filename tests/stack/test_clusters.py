@@ -60,9 +60,9 @@ def test_a_stack_cluster_is_one_cluster_while_it_moves_below_its_component(use: 
     assert found.last_run.client_copies == {"admin": datetime(2027, 5, 1, tzinfo=UTC)}
 
 
-def test_only_a_stack_cluster_has_its_memory_in_the_outputs_of_the_stack(use: Use) -> None:
+def test_only_a_stack_cluster_has_its_last_run_in_the_outputs_of_the_stack(use: Use) -> None:
     use(stack(released(OLD), component(EVENTS), component(MAIN, cluster_id="own"), cluster_id="of the stack"))
-    ids = [export.read_cluster("s", name).memory.cluster_id or None for name in ("old", "events", "main")]
+    ids = [export.read_cluster("s", name).last_run.cluster_id or None for name in ("old", "events", "main")]
     assert ids == ["of the stack", None, "own"]
 
 

@@ -38,11 +38,11 @@ def _parts(state: Desired, parent: str, types: str, sentinel: str, modified: str
     ]
 
 
-def component(state: Desired, modified: str = "1", resource_name: str = "", **memory: Any) -> list[Resource]:
-    """A cluster below its component. Without `memory`, no run has ended."""
+def component(state: Desired, modified: str = "1", resource_name: str = "", **last_run: Any) -> list[Resource]:
+    """A cluster below its component. Without `last_run`, no run has ended."""
     resource_name = resource_name or state.cluster
     urn = f"{URN}{COMPONENT}::{resource_name}"
-    outputs = {"name": state.cluster, **memory} if memory else {}
+    outputs = {"name": state.cluster, **last_run} if last_run else {}
     sentinel = f"{resource_name}-sentinel" if state.by_name else "sentinel"
     own = {"urn": urn, "type": COMPONENT, "parent": STACK, "outputs": outputs}
     return [own, *_parts(state, urn, f"{COMPONENT}$", sentinel, modified)]

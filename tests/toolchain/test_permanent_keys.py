@@ -7,9 +7,9 @@ from tests.toolchain.stack import Stack
 PROGRAM = """
     from etcd_cluster.components.common.base_component import Component
     from etcd_cluster.components.hosts.permanent_keys import permanent_key
-    from etcd_cluster.components.stack.memory import read_memory
+    from etcd_cluster.components.stack.recorded_state import read_recorded_state
 
-    permanent_key("c-login-key", Component("a:b:Parent", "parent"), read_memory("c", "c", wants_stack=True))
+    permanent_key("c-login-key", Component("a:b:Parent", "parent"), read_recorded_state("c", "c", wants_stack=True))
 """
 UP = ("up", "--yes", "--skip-preview")
 

@@ -26,7 +26,7 @@ from etcd_cluster.components.bridge import probe
 from etcd_cluster.components.cluster.phase import RolloutResult, phase_after_run
 from etcd_cluster.components.cluster.preview import ADDED_BY_RUN
 from etcd_cluster.components.stack import protection
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.plan.adoption.phases import next_adoption_phase
 from etcd_cluster.plan.adoption.refusals import no_former_certificates
 from etcd_cluster.plan.adoption.takeover import refusals_before_installation
@@ -79,8 +79,8 @@ class Up:
         self.run, self.world = run, run.world
         self.configuration, self.stack = run.world.configuration, run.world.stack
         resources, last = exported_resources(self.stack.exported()), LastRun.parse(self.stack.last_run)
-        self.memory = Memory(cluster="c", is_stack_cluster=True, last=last, resources=resources)
-        protection.refuse_after_destroy(self.memory)
+        self.recorded_state = RecordedState(cluster="c", is_stack_cluster=True, last=last, resources=resources)
+        protection.refuse_after_destroy(self.recorded_state)
         self.is_takeover = bool(self.configuration.adopt) and not self.stack.cluster_id
         self.stack.root_tools |= self.configuration.authentication is not None
         self.renewal = self._phase()
@@ -92,7 +92,7 @@ class Up:
             self.phase = {"renewal": self.renewal.model_dump(mode="json") | {"quiet": 1}}
         else:
             self.phase = {}
-        self.desired = probe.desired_state(self.wanted | self.phase, self.memory)
+        self.desired = probe.desired_state(self.wanted | self.phase, self.recorded_state)
         self.leaving: frozenset[str] = frozenset()
         self.has_rolled_out = False
         self.owners: Observation | None = None  # shows whose hosts these are
@@ -177,7 +177,7 @@ class Up:
             check_once(text)
         if review.refusal:
             raise previews[-1]
-        if newest_desired(find_cluster(self.memory.resources, "c")) is None:
+        if newest_desired(find_cluster(self.recorded_state.resources, "c")) is None:
             self.warning = self._advice(seen.observation)
         return review
 

@@ -11,7 +11,7 @@ from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.hosts.libvirt import image
 from etcd_cluster.components.hosts.libvirt.uploads import volume_source
 from etcd_cluster.components.hosts.logins import vm_jump_login
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.hypervisors.images import local_path
 from etcd_cluster.stack.vms import SHORT, VOLUME, uploads_of
 
@@ -37,7 +37,7 @@ class Hypervisor(Component):
         self,
         key: str,
         late: LateSpec,
-        memory: Memory,
+        state: RecordedState,
         *,
         prefix: pulumi.Output[str],
         opts: pulumi.ResourceOptions | None = None,
@@ -51,7 +51,7 @@ class Hypervisor(Component):
         self.jump = vm_jump_login(late, key)
         self.console_turn = asyncio.Lock()
         self._cluster = late.spec
-        self._memory = memory
+        self._state = state
         self.provider = libvirt.Provider(name, uri=spec.uri, opts=self.child())
         self.last_stored = []
         disk = self._store_file("image", source.source, source.checksum, "qcow2")
@@ -72,8 +72,8 @@ class Hypervisor(Component):
         # the name of the hypervisor, because the provider adopts an existing volume, and one of two
         # resources would delete the volume of the other.
         name = f"{self.name}-{kind}-{sha256[:SHORT]}"
-        file = volume_source(self._memory.resources, name, local_path(source, sha256))
-        copies = list(image.stored_copies(self._cluster, self._memory, kind, sha256))
+        file = volume_source(self._state.resources, name, local_path(source, sha256))
+        copies = list(image.stored_copies(self._cluster, self._state, kind, sha256))
         volume = libvirt.Volume(
             name,
             name=pulumi.Output.concat(self.prefix, f"-{self.name}-{sha256[:SHORT]}"),
@@ -96,13 +96,13 @@ class Hypervisor(Component):
 
     def _deleted_id(self, name: str, sha256: str) -> str:
         """Return the ID of a base volume that VMs still use although a refresh found it deleted."""
-        memory = self._memory
-        if memory.recorded(VOLUME, name.removeprefix(memory.cluster)).urn:
+        state = self._state
+        if state.recorded(VOLUME, name.removeprefix(state.cluster)).urn:
             return ""
         used = (
             upload
             for member in self._cluster.vm_members
-            if memory.recorded(VOLUME, f"-{member}-root").outputs.get("pool") == self.spec.pool
-            for upload in uploads_of(member, memory.resources, memory.cluster)
+            if state.recorded(VOLUME, f"-{member}-root").outputs.get("pool") == self.spec.pool
+            for upload in uploads_of(member, state.resources, state.cluster)
         )
         return next((one for one in used if one.endswith(f"-{self.name}-{sha256[:SHORT]}")), "")

@@ -12,7 +12,7 @@ import pulumi
 from etcd_cluster.components.artifacts import artifacts
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.uploads import watch_upload
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.hypervisors.image_checks import check_image
 from etcd_cluster.hypervisors.images import is_url, local_path, read_image
@@ -31,11 +31,11 @@ class StoredCopy(NamedTuple):
 
 
 def stored_copies(
-    spec: ClusterSpec, memory: Memory, kind: str, sha256: str
+    spec: ClusterSpec, state: RecordedState, kind: str, sha256: str
 ) -> Iterator[StoredCopy]:
     """Yield the copies of a VM image file with this checksum that are already on hypervisors."""
     for name, hypervisor in spec.hypervisors.items():
-        recorded = memory.recorded(VOLUME, f"-{name}-{kind}-{sha256[:SHORT]}").outputs
+        recorded = state.recorded(VOLUME, f"-{name}-{kind}-{sha256[:SHORT]}").outputs
         if recorded.get("size"):
             yield StoredCopy(hypervisor.uri, recorded["pool"], recorded["name"])
 

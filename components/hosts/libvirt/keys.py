@@ -5,8 +5,8 @@ from dataclasses import dataclass
 import pulumi
 import pulumi_tls as tls
 
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import KEY
+from etcd_cluster.components.stack.recorded_state import RecordedState
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -27,11 +27,11 @@ class LoginKeys:
         return [key.public_key_openssh for key in (self.operator, self.ecdsa) if key]
 
 
-def is_from_earlier_release(member: str, memory: Memory) -> bool:
+def is_from_earlier_release(member: str, state: RecordedState) -> bool:
     """Return whether the member's VM has an ed25519 SSH host key, as earlier releases created.
 
     Such a VM keeps its SSH keys and its cloud-init seed disk permanently, because changing the seed
     replaces the VM. The host keys cannot change even when a new image replaces all VMs: the first
     new VM would join using the new keys of all VMs, while the others still have their old ones.
     """
-    return memory.recorded(KEY, f"-{member}-host-key").outputs.get("algorithm") == "ED25519"
+    return state.recorded(KEY, f"-{member}-host-key").outputs.get("algorithm") == "ED25519"

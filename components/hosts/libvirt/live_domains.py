@@ -12,7 +12,7 @@ from etcd_cluster.common.units import GIB, size_text
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm
 from etcd_cluster.components.stack.applied import plain_changes
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.hypervisors import drift
 from etcd_cluster.hypervisors.live import LiveVm, read_vms
@@ -24,17 +24,17 @@ from etcd_cluster.state.recorded import MEMBERSHIP, of_type
 Readings = Mapping[str, LiveVm | HypervisorError]
 
 
-async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
+async def check_live_domains(spec: ClusterSpec, state: RecordedState) -> list[str]:
     """Check the VMs that this run replaces or deletes, and return warnings about them.
 
     Raise RunError if a replacement would lose data that must survive.
     """
     if drift.CHECK in spec.configuration.preflight.skip:
         return []
-    works = {name: RecordedVm(name, spec, memory).work for name in spec.vm_members}
+    works = {name: RecordedVm(name, spec, state).work for name in spec.vm_members}
     busy = {spec.vm_members[name].hypervisor for name, work in works.items() if work.domain}
     asked, changed, with_data = [], set(), set()
-    for name, domain in recorded_domains(memory.resources, memory.cluster).items():
+    for name, domain in recorded_domains(state.resources, state.cluster).items():
         work = works.get(name)
         if not work or domain.hypervisor in busy or work.domain:  # a new VM shares its image
             configured = spec.hypervisors.get(domain.hypervisor)
@@ -43,14 +43,14 @@ async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
             continue
         changed.add(name)
         keeps_volumes = work and not (work.root_volume or work.data_volume)
-        if keeps_volumes and memory.command(f"-{name}{MEMBERSHIP}").urn:
+        if keeps_volumes and state.command(f"-{name}{MEMBERSHIP}").urn:
             with_data.add(name)
     readings = dict(sorted((await read_vms(asked)).items()))
     vms = {name: vm for name, vm in readings.items() if name in changed}
     results = [drift.refuse_replacement(name, vms[name]) for name in sorted(with_data)]
-    results += _refuse_larger_volume(vms, spec, memory)
+    results += _refuse_larger_volume(vms, spec, state)
     if busy and not any(results):
-        results += _refuse_deleted_uploads(readings, memory)
+        results += _refuse_deleted_uploads(readings, state)
     if refusals := [refusal for refusal in results if refusal]:
         is_alone = len(spec.members) == 1
         raise messages.RefusedRunError(*map(drift.without_rebuild if is_alone else str, refusals))
@@ -64,32 +64,32 @@ async def check_live_domains(spec: ClusterSpec, memory: Memory) -> list[str]:
     return list(filter(None, cautions))
 
 
-def _refuse_deleted_uploads(vms: Readings, memory: Memory) -> Iterator[RefusalError]:
+def _refuse_deleted_uploads(vms: Readings, state: RecordedState) -> Iterator[RefusalError]:
     """Yield a refusal if image or seed volumes in Pulumi's state were deleted in libvirt."""
     live = (vm for vm in vms.values() if isinstance(vm, LiveVm))
     deleted = {upload for vm in live for upload in vm.deleted_uploads}
-    if recorded := deleted & {one.outputs.get("id") for one in of_type(memory.resources, VOLUME)}:
+    if recorded := deleted & {one.outputs.get("id") for one in of_type(state.resources, VOLUME)}:
         yield drift.refuse_deleted_uploads(sorted(recorded))
 
 
 def _refuse_larger_volume(
-    vms: Readings, spec: ClusterSpec, memory: Memory
+    vms: Readings, spec: ClusterSpec, state: RecordedState
 ) -> Iterator[RefusalError | None]:
     """Yield a refusal if `machine.data_disk` is larger than the volume of the only member."""
     [name, *others] = spec.members
-    if others or name not in spec.vm_members or not memory.command(f"-{name}{MEMBERSHIP}").urn:
+    if others or name not in spec.vm_members or not state.command(f"-{name}{MEMBERSHIP}").urn:
         return
     vm, size = vms.get(name), spec.machine.data_disk
-    is_larger = 0 < RecordedVm(name, spec, memory).data_size < size * GIB
+    is_larger = 0 < RecordedVm(name, spec, state).data_size < size * GIB
     if is_larger and isinstance(vm, LiveVm) and vm.recorded.uuid:
         yield drift.refuse_replacement(name, vm) or drift.refuse_larger_volume(vm, size)
 
 
-def report_enlarged_volumes(spec: ClusterSpec, memory: Memory) -> None:
+def report_enlarged_volumes(spec: ClusterSpec, state: RecordedState) -> None:
     """Say how to grow the file system of each data volume that was enlarged by hand."""
-    previous = parse_size(plain_changes(spec, memory).previous_text(*DATA_DISK))
+    previous = parse_size(plain_changes(spec, state).previous_text(*DATA_DISK))
     for name in spec.vm_members:
-        vm = RecordedVm(name, spec, memory)
+        vm = RecordedVm(name, spec, state)
         if vm.data_size > previous and not vm.work.data_volume:
             messages.inform(
                 f"the data volume of {name} is kept with its size of {size_text(vm.data_size)}. "

@@ -26,7 +26,7 @@ from etcd_cluster.components.hosts.libvirt.running_members import require_spare_
 from etcd_cluster.components.hosts.libvirt.volumes import private_mode_xml
 from etcd_cluster.components.hosts.permanent_keys import permanent_key
 from etcd_cluster.components.remote.host import SshTarget
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.hosts import LibvirtMember
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.hypervisors.console import console_file
@@ -60,7 +60,7 @@ class Machine(Component):
         hypervisor: Hypervisor,
         *,
         logins: LoginKeys,
-        memory: Memory,
+        state: RecordedState,
         after: list[pulumi.Resource],
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
@@ -73,10 +73,10 @@ class Machine(Component):
         self.hypervisor = hypervisor
         self.logins = logins
         self.is_from_earlier_release = logins.ecdsa is None
-        self._vm = RecordedVm(member, spec, memory)
+        self._vm = RecordedVm(member, spec, state)
         self._domain_name = hypervisor.prefix.apply(partial(domain_name, member=member))
         host_key = permanent_key(
-            f"{name}-host-key", self, memory, is_ed25519=self.is_from_earlier_release
+            f"{name}-host-key", self, state, is_ed25519=self.is_from_earlier_release
         )
         # The volumes of a pool are created one at a time: for each new volume, libvirt reads all
         # files again, and a file that is still being written looks shorter than it is
@@ -200,7 +200,7 @@ class Machine(Component):
             self._name_on_hypervisor("seed"),
             self.hypervisor.spec.pool,
             documents,
-            recorded=self._vm.memory.resources,
+            recorded=self._vm.state.resources,
             opts=self._options(depends_on=after),
         )
 
@@ -293,7 +293,7 @@ class Machine(Component):
                     network.uri,
                     self.member,
                     self.declared.mac_address,
-                    partial(require_spare_member, self.member, self.spec, self._vm.memory),
+                    partial(require_spare_member, self.member, self.spec, self._vm.state),
                 ),
                 replace_on_changes=["kernel", "initrd", "networkInterfaces[*].mac"],
             ),

@@ -10,7 +10,7 @@ from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import paragraphs
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack.vms import VOLUME, hypervisor_of
 from etcd_cluster.state.recorded import HYPERVISOR
@@ -21,9 +21,9 @@ HOW_TO_MOVE = (
 )
 
 
-def refuse_moved_volumes(spec: ClusterSpec, memory: Memory) -> None:
+def refuse_moved_volumes(spec: ClusterSpec, state: RecordedState) -> None:
     """Raise RunError if the configuration moves an existing VM to another hypervisor or pool."""
-    if edits := dict(filter(None, (_problem(name, spec, memory) for name in spec.vm_members))):
+    if edits := dict(filter(None, (_problem(name, spec, state) for name in spec.vm_members))):
         set_back = edits.values()
         fix = (
             fix_option(*set_back, UP),
@@ -32,21 +32,21 @@ def refuse_moved_volumes(spec: ClusterSpec, memory: Memory) -> None:
         raise messages.RefusedRunError(problem_with_fix(paragraphs(edits), fix))
 
 
-def _problem(member: str, spec: ClusterSpec, memory: Memory) -> tuple[str, SetKey] | None:
+def _problem(member: str, spec: ClusterSpec, state: RecordedState) -> tuple[str, SetKey] | None:
     """Return (problem, fix) if the configuration moves this member's volumes, or else None."""
-    pool = memory.recorded(VOLUME, f"-{member}-data").outputs.get("pool")
+    pool = state.recorded(VOLUME, f"-{member}-data").outputs.get("pool")
     if not pool:
         return None
     name = spec.vm_members[member].hypervisor
     wanted = spec.hypervisors[name]
-    previous = hypervisor_of(member, memory.resources, memory.cluster) or name
-    uri = memory.recorded(HYPERVISOR, f"-{previous}").outputs.get("uri")
+    previous = hypervisor_of(member, state.resources, state.cluster) or name
+    uri = state.recorded(HYPERVISOR, f"-{previous}").outputs.get("uri")
     if previous != name and uri != wanted.uri:
         return (
             f"{member} cannot move to {name}, because its data volume stays on {previous}.",
             SetKey(key=("members", member, "hypervisor"), value=previous),
         )
-    if previous == name and pool != wanted.pool and memory.is_bootstrapped:
+    if previous == name and pool != wanted.pool and state.is_bootstrapped:
         return (
             f"another pool deletes all VMs on {name} at once, with their data.",
             SetKey(key=("hypervisors", name, "pool"), value=pool),

@@ -13,7 +13,7 @@ from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.recorded_vm import recorded_prefix
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.hypervisors.domains import domain_name, is_defined, is_running
 from etcd_cluster.hypervisors.virsh import HypervisorError, virsh_line
@@ -26,12 +26,12 @@ IMPORT_NEWER = fix_option(
 )
 
 
-async def refuse_unrecorded_vms(spec: ClusterSpec, memory: Memory) -> None:
+async def refuse_unrecorded_vms(spec: ClusterSpec, state: RecordedState) -> None:
     """Raise RunError if a member that is new to the state already has a VM of this stack."""
-    prefix, recorded = recorded_prefix(memory), data_volumes(memory.resources, memory.cluster)
+    prefix, recorded = recorded_prefix(state), data_volumes(state.resources, state.cluster)
     deletions = {}
     for name, member in spec.vm_members.items():
-        if prefix and name not in recorded and not memory.recorded(DOMAIN, f"-{name}-domain").urn:
+        if prefix and name not in recorded and not state.recorded(DOMAIN, f"-{name}-domain").urn:
             uri = spec.hypervisors[member.hypervisor].uri
             with suppress(HypervisorError):  # without virsh, no domain is powered off either
                 deletions[name] = await _deletion_steps(uri, domain_name(prefix, name))

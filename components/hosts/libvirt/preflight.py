@@ -14,7 +14,7 @@ from etcd_cluster.common.text_layout import paragraphs, with_commands
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.libvirt.moves import refuse_moved_volumes
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm, recorded_prefix
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.hypervisors.preflight import HypervisorReport, check_hypervisors
 from etcd_cluster.hypervisors.programs import check_programs
@@ -22,12 +22,12 @@ from etcd_cluster.hypervisors.virsh import connection_error, connection_problem,
 from etcd_cluster.preflight.finding import Finding, Level, finding_text, group_by_fix, problem_lines
 
 
-async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
+async def refuse_unfit_hypervisors(spec: ClusterSpec, state: RecordedState) -> None:
     """Check the hypervisors and print warnings. Raise RunError with every error and its fix."""
-    refuse_moved_volumes(spec, memory)
+    refuse_moved_volumes(spec, state)
     if not spec.configuration.probe:
         return
-    report = await _read_report(spec, memory)
+    report = await _read_report(spec, state)
     refusals = _lines(report.findings, "error")
     for name, error in report.unread.items():
         if problem := connection_problem(name, spec.hypervisors[name].uri, error):
@@ -43,18 +43,18 @@ async def refuse_unfit_hypervisors(spec: ClusterSpec, memory: Memory) -> None:
         raise _failed_check(*refusals)
     for line in report.reservations:
         messages.inform(line)
-    if spec.machine.protect_data and not (memory.is_bootstrapped or pulumi.runtime.is_dry_run()):
+    if spec.machine.protect_data and not (state.is_bootstrapped or pulumi.runtime.is_dry_run()):
         messages.inform(_first_run_text())
 
 
-async def _read_report(spec: ClusterSpec, memory: Memory) -> HypervisorReport:
+async def _read_report(spec: ClusterSpec, state: RecordedState) -> HypervisorReport:
     """Check the hypervisors; only their SSH access if no VM or address reservation is new."""
-    vms = {name: RecordedVm(name, spec, memory).work for name in spec.vm_members}
+    vms = {name: RecordedVm(name, spec, state).work for name in spec.vm_members}
     creates_vms = any(vm.domain for vm in vms.values())
     if creates_vms and (missing := check_programs(("virsh", "mkisofs"))):
         raise _failed_check(missing.text)
     if creates_vms or any(vm.reservation for vm in vms.values()):
-        return await check_hypervisors(spec, vms, recorded_prefix(memory))
+        return await check_hypervisors(spec, vms, recorded_prefix(state))
     uris = {name: spec.hypervisors[name].uri for name in spec.used_hypervisors}
     remote = [name for name in uris if is_over_ssh(uris[name])]
     errors = await asyncio.gather(*(connection_error(uris[name]) for name in remote))

@@ -13,7 +13,7 @@ from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.components.engine import messages, stack_state
 from etcd_cluster.components.hosts.libvirt.recorded_vm import RecordedVm, recorded_prefix
 from etcd_cluster.components.stack.applied import plain_changes
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.stack import export
@@ -21,19 +21,19 @@ from etcd_cluster.stack.vms import data_volumes
 from etcd_cluster.state.recorded import has_begun_unprotected
 
 
-async def refuse_protected_volumes(spec: ClusterSpec, memory: Memory) -> None:
+async def refuse_protected_volumes(spec: ClusterSpec, state: RecordedState) -> None:
     """Raise RunError if this run removes or replaces a data volume that Pulumi will not delete."""
-    prefix = recorded_prefix(memory)
+    prefix = recorded_prefix(state)
     deleted = {
         volume.urn: name
-        for name, volume in data_volumes(memory.resources, memory.cluster).items()
+        for name, volume in data_volumes(state.resources, state.cluster).items()
         # Volumes of other clusters in this stack can have a similar resource name.
-        if volume.outputs.get("name") == f"{prefix}-{name}-data" and _is_deleted(name, spec, memory)
+        if volume.outputs.get("name") == f"{prefix}-{name}-data" and _is_deleted(name, spec, state)
     }
     if not deleted:
         return
-    was_off = plain_changes(spec, memory).previous_text(*UNPROTECT.key) == UNPROTECT.value
-    was_off = was_off or has_begun_unprotected(memory.resources, memory.cluster)
+    was_off = plain_changes(spec, state).previous_text(*UNPROTECT.key) == UNPROTECT.value
+    was_off = was_off or has_begun_unprotected(state.resources, state.cluster)
     is_new = spec.machine.protect_data and was_off
     if refusal := refuse_deletion(deleted, await _protected_urns(deleted), is_newly_set=is_new):
         raise messages.RefusedRunError(refusal)
@@ -72,11 +72,11 @@ async def _protected_urns(urns: Collection[str]) -> list[str]:
     return [resource.urn for resource in exported if resource.protect and resource.urn in urns]
 
 
-def _is_deleted(member: str, spec: ClusterSpec, memory: Memory) -> bool:
+def _is_deleted(member: str, spec: ClusterSpec, state: RecordedState) -> bool:
     """Return whether the volume is deleted in a way that its protection would block.
 
     Pulumi allows a replacement in the run that turns `protect` off, but not a removal.
     """
     if member not in spec.vm_members:
         return True
-    return spec.machine.protect_data and RecordedVm(member, spec, memory).work.data_volume
+    return spec.machine.protect_data and RecordedVm(member, spec, state).work.data_volume

@@ -13,8 +13,8 @@ from etcd_cluster.components.hosts.libvirt.keys import is_from_earlier_release
 from etcd_cluster.components.hosts.logins import vm_jump_login
 from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.applied import plain_changes
-from etcd_cluster.components.stack.memory import Memory
 from etcd_cluster.components.stack.recorded_keys import KEY
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.hosts import HypervisorSpec, LibvirtMember
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.hypervisors.domains import domain_name
@@ -28,10 +28,10 @@ ADDRESS = "-address"  # name suffix of the command that reserves a VM's address
 DATA_DEVICE = "/dev/vdb"  # the second virtio disk of the domain
 
 
-def recorded_prefix(memory: Memory) -> str:
+def recorded_prefix(state: RecordedState) -> str:
     """Return the name prefix of the cluster's VMs and volumes, or "" before the first run."""
-    fingerprint = memory.recorded(KEY, "-operator-key").outputs.get("publicKeyFingerprintSha256")
-    return token_prefix(memory.cluster, fingerprint) if fingerprint else ""
+    fingerprint = state.recorded(KEY, "-operator-key").outputs.get("publicKeyFingerprintSha256")
+    return token_prefix(state.cluster, fingerprint) if fingerprint else ""
 
 
 @dataclass(frozen=True)
@@ -40,7 +40,7 @@ class RecordedVm:
 
     member: str
     spec: ClusterSpec
-    memory: Memory
+    state: RecordedState
 
     @property
     def declared(self) -> LibvirtMember:
@@ -76,7 +76,7 @@ class RecordedVm:
             gateway=str(network.gateway) if network.gateway else None,
             nameservers=[str(server) for server in network.nameservers],
         )
-        if is_from_earlier_release(self.member, self.memory):
+        if is_from_earlier_release(self.member, self.state):
             return replace(interface, naming=cloud_init.Naming.NONE)
         renamed = replace(interface, naming=cloud_init.Naming.RENAME)
         is_renamed = self._description.endswith(self._instance_id_with(renamed))
@@ -114,12 +114,12 @@ class RecordedVm:
         stays = not self._has_moved
         keeps_root = stays and self._keeps_root_volume
         keeps_data = stays and self.keeps_data_volume
-        reserved = self.memory.command(f"-{self.member}{ADDRESS}").stdin
-        is_reserved = reserved == self.address_input(recorded_prefix(self.memory))
+        reserved = self.state.command(f"-{self.member}{ADDRESS}").stdin
+        is_reserved = reserved == self.address_input(recorded_prefix(self.state))
         image = f"-{self.declared.hypervisor}-image-{self.spec.vm_image.checksum[:SHORT]}"
         return VmWork(
             domain=not (keeps_root and keeps_data and self._keeps_domain),
-            image=not self.memory.recorded(VOLUME, image).outputs.get("size"),
+            image=not self.state.recorded(VOLUME, image).outputs.get("size"),
             root_volume=not keeps_root,
             data_volume=not keeps_data,
             reservation=bool(self.hypervisor.network) and not is_reserved,
@@ -131,9 +131,9 @@ class RecordedVm:
         """Predict the VM's SSH target from the state, with UNKNOWN for values not yet created."""
 
         def key(suffix: str, output: str) -> str:
-            return str(self.memory.recorded(KEY, suffix).outputs.get(output, UNKNOWN))
+            return str(self.state.recorded(KEY, suffix).outputs.get(output, UNKNOWN))
 
-        is_earlier = is_from_earlier_release(self.member, self.memory)
+        is_earlier = is_from_earlier_release(self.member, self.state)
         return SshTarget(
             name=self.member,
             address=str(self.declared.address),
@@ -148,7 +148,7 @@ class RecordedVm:
         )
 
     def _outputs(self, kind: str, part: str) -> Mapping[str, Any]:
-        return self.memory.recorded(kind, f"-{self.member}-{part}").outputs
+        return self.state.recorded(kind, f"-{self.member}-{part}").outputs
 
     def _instance_id_with(self, interface: cloud_init.Interface) -> str:
         name = f"{self.spec.name}-{self.member}"
@@ -165,7 +165,7 @@ class RecordedVm:
         base = self._outputs(VOLUME, "root").get("baseVolumeId")
         if base and f"-{name}-" not in base:
             return True
-        return not self.memory.recorded(HYPERVISOR, f"-{name}").urn
+        return not self.state.recorded(HYPERVISOR, f"-{name}").urn
 
     @property
     def _keeps_root_volume(self) -> bool:
@@ -179,7 +179,7 @@ class RecordedVm:
     def _keeps_root_size(self, size: int) -> bool:
         """Return whether a root volume of `size` bytes is as configured, or grown by hand."""
         wanted = self.spec.machine.root_disk
-        triggers = self.memory.command(f"-{self.member}{MEMBERSHIP}").outputs.get("triggers") or ()
+        triggers = self.state.command(f"-{self.member}{MEMBERSHIP}").outputs.get("triggers") or ()
         is_unedited = any(
             str(one).endswith(f"-{wanted}-{self.declared.rebuild}") for one in triggers
         )
@@ -192,7 +192,7 @@ class RecordedVm:
             return False
         if self.data_size == self.spec.machine.data_disk * GIB:
             return True
-        return plain_changes(self.spec, self.memory).keeps_data_size(self.member)
+        return plain_changes(self.spec, self.state).keeps_data_size(self.member)
 
     @property
     def _keeps_domain(self) -> bool:
@@ -210,7 +210,7 @@ class RecordedVm:
         """Whether `pulumi refresh` recorded a manual change that makes Pulumi replace the VM."""
         domain = self._outputs(DOMAIN, "domain")
         volumes = [self._outputs(VOLUME, kind).get("id") for kind in ("root", "data")]
-        name = domain_name(recorded_prefix(self.memory), self.member)
+        name = domain_name(recorded_prefix(self.state), self.member)
         disks = [disk.get("volumeId") for disk in domain.get("disks", ())]
         macs = [one.get("mac", "").lower() for one in domain.get("networkInterfaces", ())]
         return bool(
@@ -239,6 +239,6 @@ class RecordedVm:
     def _is_in_cluster(self) -> bool:
         if self._description and f" on {self.network}, " not in self._description:
             return False
-        inputs = map(self.memory.recorded_input, (ROLLOUT, f"-{self.member}{MEMBERSHIP}"))
+        inputs = map(self.state.recorded_input, (ROLLOUT, f"-{self.member}{MEMBERSHIP}"))
         places = {(one.name, one.address) for desired in inputs for one in desired.members}
-        return self.memory.is_bootstrapped and (self.member, str(self.declared.address)) in places
+        return self.state.is_bootstrapped and (self.member, str(self.declared.address)) in places

@@ -90,7 +90,7 @@ def run_as_admin(options: EtcdctlOptions, _stdin: str) -> Answer:
     defaults = _default_flags(desired)
     flags = _unless_typed(defaults | ({"write-out": "json"} if options.json else {}), options)
     _require_files(flags)
-    binary = find_etcdctl(options.stack, recorded_values(cluster.memory))
+    binary = find_etcdctl(options.stack, recorded_values(cluster.last_run))
     if "endpoints" in flags and len(desired.voters) > 1 and needs_one_member(options.arguments):
         statuses = read_etcdctl(binary, [*_flag_arguments(defaults), *READ_STATUSES])
         member = most_current_member(desired.voters, statuses)

@@ -47,8 +47,8 @@ def join_if_needed(options: JoinOptions, stdin: str) -> Answer:
         print_progress(f"no host has a member yet, so {options.member} has no cluster to join")
     else:
         with without_garbage_collection():
-            from etcd_cluster.cli.members import joining  # noqa: PLC0415
-        joining.ACTION(options, stdin)
+            from etcd_cluster.cli.members import join_on_hosts  # noqa: PLC0415
+        join_on_hosts.ACTION(options, stdin)
     return Answer(join_output(options.machine))
 
 

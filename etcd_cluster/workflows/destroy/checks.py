@@ -63,7 +63,7 @@ async def check_cluster(stack: str, cluster: RecordedCluster, known: Collection[
 
 def _refuse_protected_again(stack: str, cluster: RecordedCluster) -> None:
     """Raise RefusalError unless the user has given up the protection of the data volumes."""
-    applied = recorded_values(cluster.memory) or {}
+    applied = recorded_values(cluster.last_run) or {}
     was_protected = applied.get(("machine", "protect_data"), UNSET).text == "true"
     if was_protected and not has_begun_unprotected(cluster.resources, cluster.name):
         return  # Pulumi has protected the volumes, so the user has run `pulumi state unprotect`

@@ -63,8 +63,8 @@ def read_edits(stack: str, desired: Desired) -> WaitingEdits:
         return WaitingEdits(errors=str(error))
     except OperationError as error:
         return WaitingEdits(not_checked=error.problem)
-    spec = replace(spec, profile=spec.profile or default_profile(cluster.memory))
-    return WaitingEdits(keys=edited_keys(spec, cluster.memory, recorded))
+    spec = replace(spec, profile=spec.profile or default_profile(cluster.last_run))
+    return WaitingEdits(keys=edited_keys(spec, cluster.last_run, recorded))
 
 
 def edited_keys(spec: ClusterSpec, last: LastRun, desired: Desired) -> tuple[str, ...]:

@@ -9,7 +9,7 @@ from etcd_cluster.components.clients import accounts
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.config.parse import parse
 from etcd_cluster.etcd import files
-from tests.components.stacks import RELEASE, existing, memory, own_program
+from tests.components.stacks import RELEASE, existing, own_program, recorded_state
 from tests.helpers.program import run
 
 CONFIG = {"name": "c", "release": RELEASE, "members": existing("m1")}
@@ -53,7 +53,7 @@ def test_a_password_can_be_an_output(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("name", "is_root"), [("root", True), ("m1-tools", False)])
 def test_tools_that_were_root_stay_so_without_the_key(name: str, *, is_root: bool) -> None:
     request = {"type": recorded_keys.REQUEST, "outputs": {"subject": {"commonName": name}}}
-    last_run = memory(resources={"urn::c-m1-credentials-tools-request": request})
+    last_run = recorded_state(resources={"urn::c-m1-credentials-tools-request": request})
     assert accounts.with_root_tools(parse(CONFIG), last_run).root_tools == is_root
 
 

@@ -12,7 +12,7 @@ from etcd_cluster.components.pki.rotation import must_check_again
 from etcd_cluster.config.parse import parse
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.recorded import LOCAL_COMMAND, LastRun
-from tests.components.stacks import RELEASE, VIRTUAL, existing, host_key, memory, own_program, virtual
+from tests.components.stacks import RELEASE, VIRTUAL, existing, host_key, own_program, recorded_state, virtual
 from tests.helpers.program import run
 
 CP1 = {"address": "192.0.2.5", "host_key": host_key(5)}
@@ -69,16 +69,16 @@ def test_a_host_that_is_new_since_the_phase_check_repeats_it() -> None:
     passed = Rotation(generation=2, phase="check", accepted=("apiserver on cp1",))
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("pulumi.runtime.is_dry_run", lambda: True)
-        assert must_check_again(spec, passed, memory())
+        assert must_check_again(spec, passed, recorded_state())
         both = copy_with(passed, accepted=("apiserver on cp1", "apiserver on m1"))
-        assert not must_check_again(spec, both, memory())
+        assert not must_check_again(spec, both, recorded_state())
 
 
 @pytest.mark.parametrize(("is_behind", "year"), [(False, 2028), (True, 2027)])
 def test_the_alert_has_the_date_of_a_host_that_has_missed_a_renewal(is_behind: bool, year: int) -> None:
     host = {"machine": "", "endpoints": [], "certificate": "", "expires": "2027-01-01T00:00:00Z"}
     stdout = json.dumps({"client_hosts": {"apiserver on cp1": host | {"is_behind": is_behind}}})
-    recorded = memory(resources={"urn::c-rollout": {"type": LOCAL_COMMAND, "outputs": {"stdout": stdout}}})
+    recorded = recorded_state(resources={"urn::c-rollout": {"type": LOCAL_COMMAND, "outputs": {"stdout": stdout}}})
     spec = parse(CONFIG)
     renewed = {"apiserver": "2028-01-01T00:00:00Z"}
     in_use = in_use_after_run(spec, LastRun(), Rotation(), renewed, behind=expiries_behind(spec, recorded))

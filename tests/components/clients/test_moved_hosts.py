@@ -9,7 +9,7 @@ from etcd_cluster.components.clients.moved_hosts import refuse_moved_clients
 from etcd_cluster.config.parse import parse
 from etcd_cluster.state.client_hosts.hosts import client_host_name, machine_fingerprint
 from etcd_cluster.state.recorded import LOCAL_COMMAND, ROLLOUT, VACATE
-from tests.components.stacks import RELEASE, existing, host_key, memory
+from tests.components.stacks import RELEASE, existing, host_key, recorded_state
 from tests.helpers.wrapping import one_line
 
 PREVIOUS = existing("m1")["m1"]
@@ -23,7 +23,9 @@ def check(member: dict, client_host: dict, client_on: dict = PREVIOUS) -> None:
     delivered = {"machine": machine, "endpoints": [], "certificate": "", "expires": None}
     stdout = json.dumps({"cluster_id": "c1", "client_hosts": {client_host_name("app", "m1"): delivered}})
     outputs = {f"-m1{VACATE}": {"stdin": stdin}, ROLLOUT: {"stdout": stdout}}
-    recorded = memory(resources={f"urn::c{end}": {"type": LOCAL_COMMAND, "outputs": outputs[end]} for end in outputs})
+    recorded = recorded_state(
+        resources={f"urn::c{end}": {"type": LOCAL_COMMAND, "outputs": outputs[end]} for end in outputs}
+    )
     clients = {"app": {"directory": "/etc/app", "hosts": {"m1": client_host}}}
     spec = parse({"name": "c", "release": RELEASE, "members": {"m1": member}, "clients": clients})
     refuse_moved_clients(spec, recorded, ["m1"])

@@ -21,7 +21,7 @@ from etcd_cluster.stack.folders import Folders
 from etcd_cluster.state.client_hosts.texts import authority_digests
 from etcd_cluster.state.recorded import LOCAL_COMMAND
 from etcd_cluster.version import VERSION
-from tests.components.stacks import RELEASE, S3, existing, memory
+from tests.components.stacks import RELEASE, S3, existing, recorded_state
 from tests.config.fixtures import FakeFiles
 
 RAW = {"name": "c", "release": RELEASE, "members": existing("m1"), "backup": S3}
@@ -133,7 +133,9 @@ def after_run(stack: str, ca: str, **recorded: Any) -> ClientFiles:
         }
         certificate = pulumi.Output.from_input(authority(ca))
         signer = KeyPair(certificate=certificate, key=certificate, not_after=certificate)
-        return await client_files.files_of_all_runs(Folders(stack), signer, memory(resources=resources)).future()
+        return await client_files.files_of_all_runs(
+            Folders(stack), signer, recorded_state(resources=resources)
+        ).future()
 
     return asyncio.run(resolve())
 

@@ -22,7 +22,7 @@ from etcd_cluster.environments.history import timestamp
 from etcd_cluster.environments.values import comparable_values
 from etcd_cluster.stack import export
 from tests.components import stacks
-from tests.components.stacks import RELEASE, existing, memory
+from tests.components.stacks import RELEASE, existing, recorded_state
 from tests.config.fixtures import FakeFiles, base
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.observations import changed
@@ -193,7 +193,7 @@ def test_a_return_to_an_earlier_release_that_has_failed_is_a_reason_to_wait(monk
 
 def recorded(last: dict[str, Any], rollout: dict[str, Any] | None = None, **change: Any) -> dict[str, Any]:
     """The outputs after a rollout with this result."""
-    own = memory(last=last)
+    own = recorded_state(last=last)
 
     async def run() -> dict[str, Any]:
         known = {"cluster_id": "c1", "waiting": [], "left_out": [], "applied": True} | (rollout or {})
@@ -216,8 +216,8 @@ def test_a_cluster_follows_the_one_of_its_name_and_not_the_outputs_of_that_stack
     )
     monkeypatch.setattr(promotion, "own_name", lambda: "organization/p/production")
     monkeypatch.setattr(promotion, "last_outputs", lambda _: of_stack)
-    events = stacks.memory(cluster="events", is_stack_cluster=False)
+    events = stacks.recorded_state(cluster="events", is_stack_cluster=False)
     with pytest.raises(OperationError, match="not on PATH"):
         promotion._source_cluster("staging", events, has_changes=True)
     monkeypatch.setattr(export, "export_stack", lambda _, *, secrets: {} if secrets else staging)
-    assert promotion._source_cluster("staging", events, has_changes=True).memory.healthy_since == HISTORY
+    assert promotion._source_cluster("staging", events, has_changes=True).last_run.healthy_since == HISTORY

@@ -146,6 +146,6 @@ def test_lost_stores_are_found_in_the_first_line_of_the_script() -> None:
 def test_a_command_of_the_user_is_not_read_as_an_installation(foreign: str) -> None:
     inputs = {foreign: "echo no JSON", "c-m1-install": json.dumps({"shell_input": STDIN})}
     resources = {f"urn::{name}": {"type": LOCAL_COMMAND, "outputs": {"stdin": text}} for name, text in inputs.items()}
-    memory = stacks.memory(resources=resources)
+    state = stacks.recorded_state(resources=resources)
     spec = parse({"name": "c", "release": stacks.RELEASE, "members": stacks.existing("m1")})
-    assert installed.installations(spec, {"m1": HOST}, memory)["m1"].recorded_input == STDIN
+    assert installed.installations(spec, {"m1": HOST}, state)["m1"].recorded_input == STDIN

@@ -17,8 +17,8 @@ from etcd_cluster.stack.passphrase import MISSING
 from etcd_cluster.stack.pulumi_run import PulumiRun
 from etcd_cluster.stack.unreadable import unreadable_error
 from etcd_cluster.state.recorded import LOCAL_COMMAND
-from tests.components.hosts.libvirt.states import recorded_state
-from tests.components.stacks import VIRTUAL, existing, host_key, memory, virtual
+from tests.components.hosts.libvirt.states import recorded_resources
+from tests.components.stacks import VIRTUAL, existing, host_key, recorded_state, virtual
 
 VMS = virtual("m1", "m2", "m3")
 FIVE = virtual("m1", "m2", "m3", "m4", "m5")
@@ -32,7 +32,7 @@ def with_new_hosts(members: dict, *names: str) -> dict:
 
 
 def state_of(members: dict) -> dict:
-    state = recorded_state(parse(VIRTUAL | {"members": members}))
+    state = recorded_resources(parse(VIRTUAL | {"members": members}))
     for name, member in members.items():
         identity = member.get("host_key", f"uuid-{name}")
         if domain := state.get(f"urn::c-{name}-domain"):
@@ -51,7 +51,7 @@ def lowest(monkeypatch: pytest.MonkeyPatch) -> Callable[..., int]:
         for allowed in range(1, 10):
             monkeypatch.setattr(sdk, "parallel_operations", lambda allowed=allowed: allowed)
             try:
-                await parallelism.handle_low_parallelism(late, memory(resources=state))
+                await parallelism.handle_low_parallelism(late, recorded_state(resources=state))
             except pulumi.RunError as error:
                 refusals.append(str(error))
             else:
@@ -116,7 +116,7 @@ def test_no_machine_is_replaced_if_the_passphrase_was_typed(
 
     async def check() -> None:
         late = read_arguments("Cluster", VIRTUAL | {"members": after})
-        await refuse_unreadable_state(late, memory(resources=state_of(VMS)))
+        await refuse_unreadable_state(late, recorded_state(resources=state_of(VMS)))
 
     monkeypatch.setattr("etcd_cluster.stack.export.export_stack", export_stack)
     monkeypatch.setattr("etcd_cluster.components.hosts.guards.own_name", lambda: "s")

@@ -14,7 +14,7 @@ from etcd_cluster.observe.certificates import parse_certificates
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.client_copies import COPIES_OUTPUT, expiry_warnings
 from etcd_cluster.state.recorded import LastRun
-from tests.components.stacks import RELEASE, existing, memory
+from tests.components.stacks import RELEASE, existing, recorded_state
 from tests.helpers.desired_states import desired, with_last_run
 from tests.helpers.forged import stranger
 from tests.helpers.program import run
@@ -29,7 +29,7 @@ def up(last: dict[str, Any], end: str, phase: Rotation | None = None, **certific
     spec = parse(CONFIG | {"certificates": certificates})
     current = dict.fromkeys(spec.certificates.client_names, end)
     last_run, phase = LastRun.parse(last), phase or Rotation()
-    recorded = memory(last)
+    recorded = recorded_state(last)
     record_removed_clients(spec, recorded, phase)
     in_use = copies.in_use_after_run(spec, last_run, phase, current)
     return {COPIES_OUTPUT: copies.copies_output(in_use), **recorded.outputs}
@@ -111,7 +111,7 @@ def test_status_warns_before_the_renewal_and_after_it() -> None:
 
 def test_copies_count_again_if_the_hosts_of_their_client_are_added_and_reverted() -> None:
     spec = parse(CONFIG | {"clients": {"apiserver": {"directory": "/etc/x", "hosts": {"m1": {}}}}})
-    recorded = memory(up({}, FIRST))
+    recorded = recorded_state(up({}, FIRST))
     record_removed_clients(spec, recorded, Rotation())
     with_hosts = {COPIES_OUTPUT: {"admin": {"1": SECOND}, "apiserver": {"1": SECOND}}, **recorded.outputs}
     assert up(with_hosts, SECOND)[COPIES_OUTPUT]["apiserver"] == {"1": FIRST}

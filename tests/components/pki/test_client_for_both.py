@@ -5,7 +5,7 @@ import pytest
 from etcd_cluster.components.pki import cross_signing
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.state.authorities import Rotation, RotationPhases
-from tests.components.stacks import memory
+from tests.components.stacks import recorded_state
 from tests.helpers.forged import stranger
 
 FIRST, SECOND = Rotation(), Rotation(generation=2)
@@ -15,7 +15,7 @@ REVOKING = Rotation(generation=2, phase="trust", revoked=True)
 
 def signatures() -> list[cross_signing.CrossSignature]:
     signed = {"type": recorded_keys.CERTIFICATE, "outputs": {"certPem": stranger("events etcd client g1").certificate}}
-    state = memory(resources={"urn::c-client-authority-g1-apiserver-for-events": signed})
+    state = recorded_state(resources={"urn::c-client-authority-g1-apiserver-for-events": signed})
     return cross_signing.recorded_signatures(state, "apiserver", "events")
 
 

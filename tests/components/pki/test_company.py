@@ -11,7 +11,7 @@ from etcd_cluster.components.stack.recorded_keys import REQUEST, SELF_SIGNED
 from etcd_cluster.config.parse import parse
 from etcd_cluster.state.authorities import PLANES, Rotation, RotationPhases
 from etcd_cluster.state.recorded import AUTHORITY
-from tests.components.stacks import RELEASE, existing, memory, own_program
+from tests.components.stacks import RELEASE, existing, own_program, recorded_state
 from tests.helpers.company_ca import CA, LAST_CA, Holder, root_ca
 from tests.helpers.program import PROJECT, Program, run
 
@@ -55,7 +55,7 @@ class Site:
 
     def read(self, now: Rotation = FIRST, **keys: object) -> company.Signatures:
         spec, phases = parse(self.config(now.generation, **keys)), RotationPhases(completed=now, now=now)
-        return company.read_signatures(spec, memory(self.last, self.state), phases)
+        return company.read_signatures(spec, recorded_state(self.last, self.state), phases)
 
     def trusted(self, now: Rotation = FIRST, **keys: object) -> set[str | None]:
         return {chain.certificate if chain else None for chain in self.read(now, **keys).chains.values()}

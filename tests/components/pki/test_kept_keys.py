@@ -14,7 +14,7 @@ from etcd_cluster.components.pki.authority import authority_name
 from etcd_cluster.components.stack import recorded_keys
 from etcd_cluster.stack import export
 from etcd_cluster.state.authorities import Rotation
-from tests.components.stacks import memory
+from tests.components.stacks import recorded_state
 from tests.helpers.forged import stranger
 
 LEAF = "urn::etcd:pki:Pki$etcd:pki:Leaf$"
@@ -56,7 +56,7 @@ def test_only_keys_that_are_older_than_the_authority_of_their_certificate_are_na
     state.add_key("c-client-waiting-key", EARLIER, signed_by=1)
     state.add_key("c-client-failed-key", EARLIER, signed_by=None)  # a run that replaced it failed before it deleted it
     state.add_key("c-client-failed-key-g2", RENEWED)
-    assert kept_keys.warn_of_kept_keys(memory(resources=state.resources), DONE) == {"2": ["client-admin"]}
+    assert kept_keys.warn_of_kept_keys(recorded_state(resources=state.resources), DONE) == {"2": ["client-admin"]}
     [warning] = state.warnings
     assert (
         "instead of replacing them: client-admin. If one of them was stolen, it still gives access to etcd" in warning
@@ -75,7 +75,7 @@ def test_only_keys_that_are_older_than_the_authority_of_their_certificate_are_na
 )
 def test_the_warning_stays_until_members_refuse_that_generation(state: State, rotation: Rotation, fix: str) -> None:
     state.resources["urn::c-pki"] = {"type": recorded_keys.PKI, "outputs": {kept_keys.OUTPUT: {"2": ["client-admin"]}}}
-    assert kept_keys.warn_of_kept_keys(memory(resources=state.resources), rotation) == (
+    assert kept_keys.warn_of_kept_keys(recorded_state(resources=state.resources), rotation) == (
         {"2": ["client-admin"]} if fix else {}
     )
     assert [fix in warning for warning in state.warnings] == ([True] if fix else [])

@@ -8,12 +8,12 @@ from etcd_cluster.components.pki.removed_clients import record_removed_clients
 from etcd_cluster.config.parse import parse
 from etcd_cluster.state.authorities import Rotation
 from etcd_cluster.state.recorded import LastRun
-from tests.components.stacks import RELEASE, existing, memory
+from tests.components.stacks import RELEASE, existing, recorded_state
 
 
 def run_with(client: str, last: LastRun, phase: Rotation) -> LastRun:
     keys = {"authentication": True, "certificates": {"clients": []}, "clients": {client: {"access": "all"}}}
-    recorded = memory(asdict(last))
+    recorded = recorded_state(asdict(last))
     record_removed_clients(parse({"name": "c", "release": RELEASE, "members": existing("m1"), **keys}), recorded, phase)
     return LastRun(client_copies={client: {str(phase.generation): ""}}, **recorded.outputs)
 

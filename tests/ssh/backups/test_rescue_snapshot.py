@@ -10,8 +10,8 @@ from tests.etcd.cases import EACH_RELEASE, RELEASES
 from tests.etcd.drill_host import NEW_NETWORK
 from tests.etcd.releases import release
 from tests.helpers.directory import Place
+from tests.ssh.prepared_restore import prepare
 from tests.ssh.real_member import PEER_URL, running
-from tests.ssh.restores import prepare
 
 SYSTEMCTL = """#!/bin/bash
 case "$*" in

@@ -13,8 +13,8 @@ from etcd_cluster.snapshot.contents import SnapshotContents, read_contents
 from tests.etcd.cases import EACH_RELEASE, RELEASES
 from tests.helpers.directory import Place
 from tests.helpers.snapshots import DAMAGES, Damage, snapshot_file
+from tests.ssh.prepared_restore import prepare
 from tests.ssh.real_member import PEER_URL, running
-from tests.ssh.restores import prepare
 
 Snapshots = dict[str, bytes]
 

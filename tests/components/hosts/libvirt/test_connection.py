@@ -8,8 +8,8 @@ import pytest
 
 from etcd_cluster.components.hosts.libvirt.preflight import refuse_unfit_hypervisors
 from etcd_cluster.config.parse import parse
-from tests.components.hosts.libvirt.states import recorded_state
-from tests.components.stacks import VIRTUAL, memory, virtual
+from tests.components.hosts.libvirt.states import recorded_resources
+from tests.components.stacks import VIRTUAL, recorded_state, virtual
 from tests.config.fixtures import FakeFiles
 
 URI = "qemu+ssh://root@hv1.example/system"
@@ -24,8 +24,8 @@ def check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
         hypervisors = {"hv": VIRTUAL["hypervisors"]["hv"] | {"uri": uri}}
         config = VIRTUAL | {"members": virtual("m1"), "hypervisors": hypervisors, **more}
         spec = parse(config, files=FakeFiles())
-        state = {} if is_new else recorded_state(spec)
-        asyncio.run(refuse_unfit_hypervisors(spec, memory(resources=state)))
+        state = {} if is_new else recorded_resources(spec)
+        asyncio.run(refuse_unfit_hypervisors(spec, recorded_state(resources=state)))
 
     monkeypatch.setenv("PATH", str(tmp_path))
     return with_errors

@@ -5,8 +5,8 @@ import pytest
 
 from etcd_cluster.components.hosts.libvirt.moves import refuse_moved_volumes
 from etcd_cluster.config.parse import parse
-from tests.components.hosts.libvirt.states import recorded_state
-from tests.components.stacks import VIRTUAL, memory, virtual
+from tests.components.hosts.libvirt.states import recorded_resources
+from tests.components.stacks import VIRTUAL, recorded_state, virtual
 from tests.config.fixtures import changed
 
 CONFIG = VIRTUAL | {"members": virtual("m1")}
@@ -17,10 +17,10 @@ OTHER_POOL = {"hypervisors": {"hv": {"pool": "fast"}}}
 
 
 def check(change: dict, without: str = "") -> None:
-    state = recorded_state(parse(CONFIG))
+    state = recorded_resources(parse(CONFIG))
     state["urn::c-hv"]["outputs"]["uri"] = HERE["uri"]
     state.pop(f"urn::c-{without}", None)
-    refuse_moved_volumes(parse(changed(CONFIG, change)), memory(resources=state))
+    refuse_moved_volumes(parse(changed(CONFIG, change)), recorded_state(resources=state))
 
 
 def test_another_hypervisor_is_refused_unless_the_data_volume_is_gone() -> None:

@@ -9,8 +9,8 @@ import pytest
 from etcd_cluster.components.hosts.hosts import check_before_vms
 from etcd_cluster.components.stack.recorded_keys import KEY
 from etcd_cluster.config.parse import parse
-from tests.components.hosts.libvirt.states import recorded_state
-from tests.components.stacks import VIRTUAL, memory, virtual
+from tests.components.hosts.libvirt.states import recorded_resources
+from tests.components.stacks import VIRTUAL, recorded_state, virtual
 
 CONFIG = VIRTUAL | {"probe": False, "preflight": {"skip": ["domain"]}, "members": virtual("m1", "m2", "m3")}
 VIRSH = """#!/bin/bash
@@ -36,11 +36,11 @@ def virsh(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def check(*missing: str, last: str = "m3") -> None:
     """Checks a run on a state in which the last member lacks these resources."""
     spec = parse(CONFIG | {"members": virtual("m1", "m2", last)})
-    state = recorded_state(spec)
+    state = recorded_resources(spec)
     state["urn::c-operator-key"] = {"type": KEY, "outputs": {"publicKeyFingerprintSha256": "SHA256:abcdefgh"}}
     for kind in missing:
         del state[f"urn::c-{last}-{kind}"]
-    asyncio.run(check_before_vms(spec, memory(resources=state)))
+    asyncio.run(check_before_vms(spec, recorded_state(resources=state)))
 
 
 def test_a_running_vm_that_the_state_does_not_have_leaves_the_cluster_before_it_is_deleted() -> None:

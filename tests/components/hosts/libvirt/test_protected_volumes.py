@@ -15,8 +15,8 @@ from etcd_cluster.config.parse import parse
 from etcd_cluster.stack import export
 from etcd_cluster.stack.vms import VOLUME
 from etcd_cluster.state.recorded import BEGUN_RUN
-from tests.components.hosts.libvirt.states import recorded_state
-from tests.components.stacks import VIRTUAL, existing, memory, virtual
+from tests.components.hosts.libvirt.states import recorded_resources
+from tests.components.stacks import VIRTUAL, existing, recorded_state, virtual
 
 NO_HYPERVISOR = {"probe": False, "preflight": {"skip": ["domain"]}, "allow": ["even_size"]}
 CONFIG = VIRTUAL | NO_HYPERVISOR | {"members": virtual("m1", "m2", "m3")}
@@ -36,7 +36,7 @@ def check(monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
     monkeypatch.setattr(pulumi.log, "info", lambda _: None)
 
     def check_edit(edit: dict, protected: str | None = "m1 m2 m3", **begun: bool) -> None:
-        state = recorded_state(parse(CONFIG)) | {"urn::c-run": {"type": BEGUN_RUN, "outputs": begun}}
+        state = recorded_resources(parse(CONFIG)) | {"urn::c-run": {"type": BEGUN_RUN, "outputs": begun}}
         for name in CONFIG["members"]:
             volume = state[f"urn::c-{name}-data"]
             volume["outputs"] = volume["outputs"] | {"name": f"-{name}-data"}
@@ -50,7 +50,7 @@ def check(monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
             return {"deployment": {"resources": [{"urn": urn, "protect": urn in urns} for urn in state]}}
 
         monkeypatch.setattr(export, "export_stack", export_stack)
-        asyncio.run(check_before_vms(parse(CONFIG | edit), memory(resources=state)))
+        asyncio.run(check_before_vms(parse(CONFIG | edit), recorded_state(resources=state)))
 
     return check_edit
 

@@ -11,8 +11,8 @@ from etcd_cluster.environments.edits import APPLIED, configuration_record
 from etcd_cluster.hypervisors.work import VmWork
 from etcd_cluster.review.cautions import find_cautions
 from etcd_cluster.state.recorded import LOCAL_COMMAND
-from tests.components.hosts.libvirt.states import recorded_state
-from tests.components.stacks import VIRTUAL, host_key, memory, virtual
+from tests.components.hosts.libvirt.states import recorded_resources
+from tests.components.stacks import VIRTUAL, host_key, recorded_state, virtual
 from tests.helpers.program import run
 
 HV = VIRTUAL["hypervisors"]["hv"]
@@ -44,7 +44,7 @@ def hypervisor(**keys) -> dict:
     ],
 )
 def test_an_edit_has_this_work(edit: dict, expected: str) -> None:
-    work = RecordedVm("m1", parse(CONFIG | edit), memory(resources=recorded_state(parse(CONFIG)))).work
+    work = RecordedVm("m1", parse(CONFIG | edit), recorded_state(resources=recorded_resources(parse(CONFIG)))).work
     assert [name for name, value in vars(work).items() if value is True] == expected.split()
 
 
@@ -64,11 +64,11 @@ def test_an_edit_has_this_work(edit: dict, expected: str) -> None:
 def test_a_volume_of_10_gib_that_was_enlarged_is_kept_unless_an_edit_asks_for_another_one(
     disk: str, configured: int, refreshed: int, is_kept: bool
 ) -> None:
-    state = recorded_state(parse(CONFIG))
+    state = recorded_resources(parse(CONFIG))
     volume = state[f"urn::c-m1-{disk}"]
     volume["outputs"] = volume["outputs"] | {"size": refreshed * GIB}
     state["urn::c-m1-membership"] = {"type": LOCAL_COMMAND, "outputs": {"triggers": ["data root cdcdcdcd-10-0"]}}
-    recorded = memory({APPLIED: configuration_record(configured_values(parse(CONFIG)))}, state)
+    recorded = recorded_state({APPLIED: configuration_record(configured_values(parse(CONFIG)))}, state)
     spec = parse(CONFIG | {"machine": {f"{disk}_disk": f"{configured}GiB"}})
     work = RecordedVm("m1", spec, recorded).work
     assert (work.domain, getattr(work, f"{disk}_volume")) == (not is_kept, not is_kept)
@@ -76,7 +76,7 @@ def test_a_volume_of_10_gib_that_was_enlarged_is_kept_unless_an_edit_asks_for_an
 
 
 def test_a_new_stack_creates_everything() -> None:
-    assert RecordedVm("m1", parse(CONFIG), memory()).work == VmWork()
+    assert RecordedVm("m1", parse(CONFIG), recorded_state()).work == VmWork()
 
 
 def test_vms_take_the_jump_host_of_their_hypervisor_and_not_that_of_existing_hosts() -> None:

@@ -12,8 +12,8 @@ from etcd_cluster.config.parse import parse
 from etcd_cluster.hypervisors.virsh import HypervisorError
 from etcd_cluster.state.observed import Observation, Unreachable
 from etcd_cluster.state.recorded import LOCAL_COMMAND
-from tests.components.hosts.libvirt.states import recorded_state
-from tests.components.stacks import VIRTUAL, memory, virtual
+from tests.components.hosts.libvirt.states import recorded_resources
+from tests.components.stacks import VIRTUAL, recorded_state, virtual
 from tests.helpers.desired_states import desired
 from tests.helpers.generated_observations import confirmed
 from tests.helpers.observations import without
@@ -23,13 +23,13 @@ HEALTHY = confirmed()[0]
 
 
 def state_without(*missing: str):
-    state = recorded_state(SPEC)
+    state = recorded_resources(SPEC)
     stdin = desired(3).model_dump_json()
     state[f"urn::c-{min(SPEC.hypervisors)}"]["outputs"] = {"uri": next(iter(SPEC.hypervisors.values())).uri}
     for name in SPEC.members:
         state[f"urn::c-{name}-membership"] = {"type": LOCAL_COMMAND, "outputs": {"stdin": stdin}}
         state[f"urn::c-{name}-domain"]["outputs"]["id"] = name
-    return memory(resources={urn: one for urn, one in state.items() if not urn.endswith(missing)})
+    return recorded_state(resources={urn: one for urn, one in state.items() if not urn.endswith(missing)})
 
 
 def unread(name: str, **facts: object) -> Observation:

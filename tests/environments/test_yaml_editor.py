@@ -5,7 +5,7 @@ import random
 import pytest
 import yaml
 
-from etcd_cluster.environments.edit import NotEditableError, edit_yaml
+from etcd_cluster.environments.yaml_editor import NotEditableError, edit_yaml
 
 FILE = """\
 # Production. Ask Ann before you change it.

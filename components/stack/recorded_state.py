@@ -30,7 +30,7 @@ from etcd_cluster.state.recorded import (
 
 
 @dataclass(frozen=True, kw_only=True)
-class Memory:
+class RecordedState:
     """The recorded state of one cluster, and the outputs that this run records."""
 
     cluster: str
@@ -90,7 +90,7 @@ class Memory:
         return {name: pulumi.Output.from_input(choose(name)) for name in current}
 
 
-def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memory:
+def read_recorded_state(resource_name: str, cluster: str, *, wants_stack: bool) -> RecordedState:
     """Read the cluster's recorded state. Raise RunError if it was recorded under another name.
 
     With `wants_stack`, a new cluster is recorded as the stack's only cluster, as `EtcdCluster`
@@ -106,7 +106,7 @@ def read_memory(resource_name: str, cluster: str, *, wants_stack: bool) -> Memor
     last = _component_outputs(resources, cluster)
     if last == LastRun() and is_stack_cluster:
         last = stack_state.last_outputs(pulumi.get_stack())
-    return Memory(
+    return RecordedState(
         cluster=cluster, is_stack_cluster=is_stack_cluster, last=last, resources=resources
     )
 

@@ -13,7 +13,7 @@ from etcd_cluster.components.hosts.libvirt import keys, seed, volumes
 from etcd_cluster.components.hosts.libvirt.hypervisor import Hypervisor
 from etcd_cluster.components.hosts.libvirt.machine import Machine
 from etcd_cluster.components.hosts.permanent_keys import permanent_key
-from etcd_cluster.components.stack.memory import Memory
+from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.hosts import LibvirtMember
 from etcd_cluster.stack.run_notes import write_run_note
 from etcd_cluster.stack.vms import same_users_topic
@@ -29,7 +29,7 @@ class VirtualMachines:
     def __init__(
         self,
         late: LateSpec,
-        memory: Memory,
+        state: RecordedState,
         parent: Component,
         *,
         prefix: pulumi.Output[str],
@@ -37,14 +37,14 @@ class VirtualMachines:
     ) -> None:
         self._late = late
         self._spec = spec = late.spec
-        self._memory = memory
+        self._state = state
         self._parent = parent
         self._prefix = prefix
         self._operator = operator
         self._earlier_members = {
             name
             for name, declared in spec.members.items()
-            if declared.kind == "libvirt" and keys.is_from_earlier_release(name, memory)
+            if declared.kind == "libvirt" and keys.is_from_earlier_release(name, state)
         }
         self._hypervisors = {name: self._create_hypervisor(name) for name in spec.used_hypervisors}
         self._machines: dict[str, list[Machine]] = {name: [] for name in self._hypervisors}
@@ -57,7 +57,7 @@ class VirtualMachines:
 
     @cached_property
     def _ecdsa_key(self) -> tls.PrivateKey:
-        return permanent_key(f"{self._spec.name}-login-key", self._parent, self._memory)
+        return permanent_key(f"{self._spec.name}-login-key", self._parent, self._state)
 
     def create(
         self, member: str, declared: LibvirtMember, *, after: list[pulumi.Resource]
@@ -70,7 +70,7 @@ class VirtualMachines:
             self._spec,
             self._hypervisors[declared.hypervisor],
             logins=keys.LoginKeys(operator=self._operator, ecdsa=ecdsa_key),
-            memory=self._memory,
+            state=self._state,
             after=after,
             opts=self._parent.child(),
         )
@@ -91,7 +91,7 @@ class VirtualMachines:
     def _note_same_users(self) -> None:
         """Tell the commands of this run if no VM has another SSH user than the configured one."""
         inputs = [
-            self._memory.recorded_input(f"-{name}{SHUTDOWN}") for name in self._spec.vm_members
+            self._state.recorded_input(f"-{name}{SHUTDOWN}") for name in self._spec.vm_members
         ]
         users = {member.host["user"] for one in inputs for member in one.members}
         if users <= {self._spec.machine.user}:
@@ -101,7 +101,7 @@ class VirtualMachines:
         return Hypervisor(
             name,
             self._late,
-            self._memory,
+            self._state,
             prefix=self._prefix,
             opts=self._parent.child(),
         )
