@@ -41,6 +41,7 @@ from etcd_cluster.review.review import Review
 from etcd_cluster.ssh.connections import Connections
 from etcd_cluster.stack import export
 from etcd_cluster.stack.clusters import find_cluster
+from etcd_cluster.stack.pulumi_cli import set_deadline
 from etcd_cluster.stack.vms import with_recorded_users
 from etcd_cluster.state.client_hosts.hosts import all_logins, without_client_hosts
 from etcd_cluster.state.desired import Desired, DesiredLimits
@@ -79,10 +80,14 @@ class ProbeResult:
 
 
 def desired_state(resolved: Mapping[str, Any], state: RecordedState) -> Desired:
-    """Build the desired state from the rollout's resolved input and the stack's recorded state."""
+    """Build the desired state from the rollout's resolved input and the stack's recorded state.
+
+    Also limit later calls of Pulumi to its `limits.step`.
+    """
     desired = with_recorded_users(Desired.model_validate(resolved), state.resources)
     recorded = find_cluster(state.resources, state.cluster)
     rollout = replace(state.rollout, cluster_id=state.cluster_id)
+    set_deadline(desired.limits.step)
     return export.with_records(desired, rollout, cluster=recorded, last_run=None)
 
 

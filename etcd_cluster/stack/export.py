@@ -112,7 +112,10 @@ def require_desired(stack: str, cluster: RecordedCluster) -> Desired:
 
 
 def newest_desired(cluster: RecordedCluster) -> Desired | None:
-    """Return the newest recorded desired state, or None if no run has recorded one yet."""
+    """Return the newest recorded desired state, or None if no run has recorded one yet.
+
+    Also limit later calls of Pulumi to its `limits.step`.
+    """
     resources = cluster.resources
     commands = desired_state_commands(resources)
     if not commands:
@@ -132,6 +135,7 @@ def newest_desired(cluster: RecordedCluster) -> Desired | None:
         has_backups=cluster.last_run.has_last_backup,
         setup_digest=cluster.last_run.setup_digest,
     )
+    set_deadline(desired.limits.step)
     return with_records(desired, rollout, cluster=cluster, last_run=last_run)
 
 
@@ -145,10 +149,8 @@ def with_records(
     """Return `desired`, the input of a command, completed with what earlier runs recorded.
 
     Pass None for `cluster` or `last_run` if it was not read from the stack. They have no defaults,
-    so that a caller cannot forget them. Every command gets its desired state here, so this also
-    applies its `limits.step` to later calls of Pulumi.
+    so that a caller cannot forget them.
     """
-    set_deadline(desired.limits.step)
     return copy_with(
         desired,
         known_cluster=rollout.cluster_id,

@@ -11,9 +11,10 @@ import pytest
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.stack import export, pulumi_cli
+from etcd_cluster.stack.clusters import find_cluster
 from etcd_cluster.state.desired import DesiredLimits
-from etcd_cluster.state.recorded import RolloutOutput
-from tests.helpers.desired_states import desired
+from etcd_cluster.state.recorded import exported_resources
+from tests.stack.two_clusters import component, wanted
 
 IN_TERMINAL = """
 import fcntl, sys, termios
@@ -31,8 +32,8 @@ def pulumi(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     monkeypatch.setattr(pulumi_cli, "SHORTEST_DEADLINE", 0)
     monkeypatch.setattr(pulumi_cli, "_deadline", {"seconds": 300})
-    recorded = copy_with(desired(1), limits=DesiredLimits(step=0.2))
-    export.with_records(recorded, RolloutOutput(), cluster=None, last_run=None)
+    resources = component(copy_with(wanted("c"), limits=DesiredLimits(step=0.2)))
+    export.newest_desired(find_cluster(exported_resources({"deployment": {"resources": resources}}), "c"))
     return tmp_path / "pulumi"
 
 

@@ -14,6 +14,7 @@ from etcd_cluster.config.namespace import Place
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.stack import export
 from etcd_cluster.stack.previous_output import previous_output
+from etcd_cluster.stack.pulumi_cli import set_deadline
 from etcd_cluster.stack.stack_files import stack_subject
 from etcd_cluster.state.desired import UNDECIDED, Desired
 from etcd_cluster.state.recorded import RolloutOutput
@@ -69,6 +70,7 @@ def _parse_stdin(stdin: str) -> Desired:
     desired = export.parse_desired(stdin)
     previous = RolloutOutput.parse(previous_output())
     previous = replace(previous, cluster_id=previous.cluster_id or desired.known_cluster)
+    set_deadline(desired.limits.step)
     return export.with_records(desired, previous, cluster=None, last_run=desired.last_run)
 
 
