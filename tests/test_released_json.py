@@ -35,30 +35,30 @@ MODELS_IN_OPERATIONS = {  # from 0.4.0 to 0.7.0
 }
 RELEASED_FIX = {"fix": "etcd_cluster.operations.state.fixes:Way"}
 RELEASED_MODELS = {
-    released.FIRST: {
+    released.V0_1_0: {
         "observe": "operations.observation:Observation",
         "status": "operations.status:Status",
         "preflight": "operations.preflight.finding:Finding",
     },
-    released.SECOND: {
+    released.V0_2_0: {
         "observe": "etcd_cluster.operations.state.observed:Observation",
         "status": "etcd_cluster.operations.commands.status:Status",
         "preflight": "etcd_cluster.operations.preflight.finding:Finding",
         "backups": "etcd_cluster.operations.state.backups:Backup",
         "drill": "etcd_cluster.operations.state.backups:Drill",
     },
-    released.THIRD: {
+    released.V0_3_0: {
         "observe": "etcd_cluster.operations.state.observed:Observation",
         "status": "etcd_cluster.operations.commands.status.model:ClusterStatus",
         "preflight": "etcd_cluster.operations.preflight.finding:Finding",
         "backups": "etcd_cluster.operations.state.backups:Backup",
         "drill": "etcd_cluster.operations.state.backups:Drill",
     },
-    released.FOURTH: MODELS_IN_OPERATIONS | RELEASED_FIX,
-    released.FIFTH: MODELS_IN_OPERATIONS | RELEASED_FIX,
-    released.SIXTH: MODELS_IN_OPERATIONS | RELEASED_FIX,
-    released.SEVENTH: MODELS_IN_OPERATIONS | {"fix": "etcd_cluster.operations.state.fixes:FixOption"},
-    released.EIGHTH: {
+    released.V0_4_0: MODELS_IN_OPERATIONS | RELEASED_FIX,
+    released.V0_5_0: MODELS_IN_OPERATIONS | RELEASED_FIX,
+    released.V0_6_0: MODELS_IN_OPERATIONS | RELEASED_FIX,
+    released.V0_7_0: MODELS_IN_OPERATIONS | {"fix": "etcd_cluster.operations.state.fixes:FixOption"},
+    released.V0_8_0: {
         "observe": "etcd_cluster.state.observed:Observation",
         "status": "etcd_cluster.cli.status.model:ClusterStatus",
         "preflight": "etcd_cluster.preflight.finding:Finding",
@@ -66,7 +66,7 @@ RELEASED_MODELS = {
         "drill": "etcd_cluster.state.backups.reports:Drill",
         "fix": "etcd_cluster.advice.fixes:FixOption",
     },
-    released.NINTH: {
+    released.V0_9_0: {
         "observe": "etcd_cluster.state.observed:Observation",
         "status": "etcd_cluster.workflows.status.model:ClusterStatus",
         "preflight": "etcd_cluster.preflight.finding:Finding",
@@ -75,7 +75,7 @@ RELEASED_MODELS = {
         "fix": "etcd_cluster.advice.fixes:FixOption",
     },
 }
-SINCE_SEVENTH = [released.SEVENTH, released.EIGHTH, released.NINTH]
+SINCE_0_7_0 = [released.V0_7_0, released.V0_8_0, released.V0_9_0]
 PRINT_SCHEMAS = """
 import json, pkgutil, sys
 models = {command: pkgutil.resolve_name(name) for command, name in json.load(sys.stdin).items()}
@@ -172,7 +172,7 @@ def current_keys() -> set[str]:
     return printed_keys(released.PROJECT, MODELS | FIX)
 
 
-@pytest.fixture(scope="module", params=[released.SIXTH, *SINCE_SEVENTH], ids=released.VERSIONS.get)
+@pytest.fixture(scope="module", params=[released.V0_6_0, *SINCE_0_7_0], ids=released.VERSIONS.get)
 def release(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
     return released.checkout(tmp_path_factory.mktemp("release"), request.param)
 
@@ -201,7 +201,7 @@ def test_manual_actions_keep_the_names_of_their_tasks(release: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("commit", SINCE_SEVENTH, ids=released.VERSIONS.get)
+@pytest.mark.parametrize("commit", SINCE_0_7_0, ids=released.VERSIONS.get)
 def test_the_schema_for_editors_keeps_its_file_name_and_its_keys(commit: str, tmp_path: Path) -> None:
     def schema_keys(program: Path) -> set[str]:
         name, schema = printed_json(program, PRINT_EDITOR_SCHEMA)

@@ -81,7 +81,7 @@ def test_without_a_topic_all_topics_are_listed_with_their_titles() -> None:
 
 
 def test_every_topic_of_release_0_9_0_still_leads_to_its_text(tmp_path: Path) -> None:
-    release = released.checkout(tmp_path, released.NINTH)
+    release = released.checkout(tmp_path, released.V0_9_0)
     for topic in ["changelog", *(page.stem for page in release.glob("docs/*.md"))]:
         assert topic in PAGES
         assert answer_of("help", topic).text.startswith(PAGES[topic].rstrip())

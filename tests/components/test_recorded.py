@@ -11,7 +11,7 @@ from etcd_cluster.version import VERSION
 from tests.components.recorded import released
 from tests.components.stacks import PREVIOUS, RELEASE, VIRTUAL, existing, host_key, virtual
 from tests.helpers.program import run, run_release
-from tests.helpers.released import EIGHTH, NINTH, SEVENTH, SIXTH, VERSIONS, checkout
+from tests.helpers.released import V0_6_0, V0_7_0, V0_8_0, V0_9_0, VERSIONS, checkout
 
 # Written once, by the program of 39062f2: `released` of its resources. Never write it again.
 GOLDEN = Path(__file__).parent / "golden/recorded.json"
@@ -47,7 +47,7 @@ def test_a_stack_of_the_first_release_keeps_all_its_resources(of: str) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("commit", "settings"),
-    [(SIXTH, {}), (SEVENTH, TIMING), (EIGHTH, TIMING), (NINTH, TIMING)],
+    [(V0_6_0, {}), (V0_7_0, TIMING), (V0_8_0, TIMING), (V0_9_0, TIMING)],
     ids=["0.6.0", "0.7.0", "0.8.0", "0.9.0"],
 )
 def test_vms_of_a_release_keep_their_resources_and_their_reserved_addresses(

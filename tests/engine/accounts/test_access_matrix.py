@@ -12,7 +12,7 @@ from tests.engine.helpers import access
 from tests.engine.helpers.restores import restore
 from tests.engine.helpers.rights import BY_PASSWORD, NOTHING, assert_only_their_rights, by_gateway, by_grpc
 from tests.engine.helpers.stack import PROJECT, Stack
-from tests.helpers.released import THIRD, checkout
+from tests.helpers.released import V0_3_0, checkout
 from tests.helpers.wrapping import one_line
 
 CLIENTS = access.CLIENTS | {"viewer": {"access": {"read": ["/calico/"]}, "gateway": True}}
@@ -71,7 +71,7 @@ def test_a_stack_of_the_third_release_is_told_of_its_open_gateway_and_repaired(
     config["members"]["admin"] = config["members"].pop("m1")
     stack = Stack("matrix-third", tmp_path, config)
     stack.secret("ssh.private_key", machines.key)
-    stack.program = checkout(tmp_path_factory.mktemp("third"), THIRD)
+    stack.program = checkout(tmp_path_factory.mktemp("third"), V0_3_0)
     stack.up()
     machines.run("m2", BY_HAND)
     viewer = stack.program / ".clients" / stack.name / "viewer"

@@ -9,7 +9,7 @@ from tests.engine.conftest import Machines, made
 from tests.engine.helpers import nodes
 from tests.engine.helpers.members import named, set_members, wait_until
 from tests.engine.helpers.stack import PROJECT, Stack
-from tests.helpers.released import EIGHTH, checkout
+from tests.helpers.released import V0_8_0, checkout
 from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
@@ -49,7 +49,7 @@ def test_kubernetes_keeps_writing(machines: Machines, stack: Stack, tmp_path_fac
     set_members(stack, machines, named("m1"))
     stack.configure({"authentication": True, "certificates": {"clients": []}})
     name_client(stack, machines, "first")
-    stack.program = checkout(tmp_path_factory.mktemp("released"), EIGHTH)
+    stack.program = checkout(tmp_path_factory.mktemp("released"), V0_8_0)
     stack.up()
     nodes.init(machines, "m2", stack.output("kubeadm_external_etcd"))
     nodes.join(machines, "m3", through="m2")

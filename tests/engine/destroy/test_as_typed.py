@@ -13,7 +13,7 @@ from tests.engine.helpers.access import BACKUP, NAMES
 from tests.engine.helpers.members import processes
 from tests.engine.helpers.project import Project
 from tests.engine.helpers.stack import PROJECT, Stack
-from tests.helpers.released import NINTH, checkout
+from tests.helpers.released import V0_9_0, checkout
 from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
@@ -31,7 +31,7 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
 
 @pytest.fixture(scope="module")
 def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return checkout(tmp_path_factory.mktemp("released"), NINTH)
+    return checkout(tmp_path_factory.mktemp("released"), V0_9_0)
 
 
 @pytest.fixture

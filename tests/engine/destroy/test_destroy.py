@@ -14,7 +14,7 @@ from tests.engine.helpers import adoption_clusters as former
 from tests.engine.helpers.access import BACKUP
 from tests.engine.helpers.members import listed, named, processes, set_members
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
-from tests.helpers.released import EIGHTH, checkout
+from tests.helpers.released import V0_8_0, checkout
 from tests.helpers.wrapping import one_line
 
 pytestmark = pytest.mark.soak
@@ -32,7 +32,7 @@ def machines(the_lab: None) -> Iterator[Machines]:  # noqa: ARG001
 
 @pytest.fixture(scope="module")
 def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return checkout(tmp_path_factory.mktemp("released"), EIGHTH)
+    return checkout(tmp_path_factory.mktemp("released"), V0_8_0)
 
 
 def new_stack(machines: Machines, folder: Path, name: str = "destroy", **keys: object) -> Stack:

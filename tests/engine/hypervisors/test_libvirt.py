@@ -30,7 +30,7 @@ from tests.engine.helpers.workstations import (
 )
 from tests.helpers import mirror
 from tests.helpers.blocks import printed_blocks
-from tests.helpers.released import SIXTH, VERSIONS, checkout
+from tests.helpers.released import V0_6_0, VERSIONS, checkout
 from tests.helpers.wrapping import one_line
 
 FINDING = "warning: hypervisor "  # a finding that is an error makes the command fail
@@ -309,7 +309,7 @@ def test_the_vm_of_each_release_previews_without_a_replacement(commit: str, tmp_
     preview = stack.pulumi("preview")
     stack.pulumi("destroy", "--yes", "--skip-preview")
     stack.forget()
-    has_reserved_address = [*VERSIONS].index(commit) >= [*VERSIONS].index(SIXTH)
+    has_reserved_address = [*VERSIONS].index(commit) >= [*VERSIONS].index(V0_6_0)
     assert ("old-m1-address create" in preview) == (not has_reserved_address)
     assert re.findall(r"\d+ to (?:replace|delete)", preview) == []
     assert "hypervisor lab" not in preview  # a new VM would get a warning for its name servers

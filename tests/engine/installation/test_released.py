@@ -15,7 +15,7 @@ from tests.engine.helpers.members import etcdctl, ids, named, processes, set_mem
 from tests.engine.helpers.sshd import PROXY
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
 from tests.helpers.company_ca import LAST_CA, root_ca
-from tests.helpers.released import EIGHTH, FIFTH, FOURTH, NINTH, SECOND, SEVENTH, SIXTH, THIRD, VERSIONS, checkout
+from tests.helpers.released import V0_2_0, V0_3_0, V0_4_0, V0_5_0, V0_6_0, V0_7_0, V0_8_0, V0_9_0, VERSIONS, checkout
 from tests.soak.events import DAMAGE
 
 ELSEWHERE = ("/usr/local/bin", "/etc/systemd/system", "/etc/chrony", "/root")
@@ -84,7 +84,7 @@ def second(machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPath
     stack = Stack("released-2", tmp_path, machines.config("test", backup=BACKUP, limits={"quiet": "10s"}))
     stack.secret("ssh.private_key", machines.key)
     set_members(stack, machines, named("m1", "m2", "m3"))
-    stack.program = checkout(tmp_path_factory.mktemp("second"), SECOND)
+    stack.program = checkout(tmp_path_factory.mktemp("0.2.0"), V0_2_0)
     stack.up()
     yield stack
     stack.forget()
@@ -133,7 +133,7 @@ def third(machines: Machines, tmp_path: Path, tmp_path_factory: pytest.TempPathF
     """An empty stack that runs the program of the third release."""
     stack = Stack("released-3", tmp_path, machines.config("test"))
     stack.secret("ssh.private_key", machines.key)
-    stack.program = checkout(tmp_path_factory.mktemp("third"), THIRD)
+    stack.program = checkout(tmp_path_factory.mktemp("0.3.0"), V0_3_0)
     yield stack
     stack.forget()
 
@@ -192,7 +192,7 @@ def test_a_stack_of_the_fourth_release_keeps_its_logins_and_names_and_gets_its_l
     stack.secret("ssh.private_key", machines.key)
     own_keys = {"m1": {"proxy_command": PROXY}, "m2": {"endpoint_name": "etcd2.example.org"}}
     set_members(stack, machines, named(*NAMES) | own_keys)
-    stack.program = checkout(tmp_path_factory.mktemp("fourth"), FOURTH)
+    stack.program = checkout(tmp_path_factory.mktemp("0.4.0"), V0_4_0)
     stack.up()
     assert stack.output("etcd_cluster_version") == "0.4.0"
     certificate = "cat /opt/etcd/ssl/server.crt"
@@ -221,7 +221,7 @@ def test_a_stack_of_the_fifth_release_keeps_its_member_and_the_values_that_a_pre
     with made("released", 1) as machines:
         stack = Stack("released-5", tmp_path, machines.config("test", settings={"quota": "256MiB"}))
         stack.secret("ssh.private_key", machines.key)
-        stack.program = checkout(tmp_path_factory.mktemp("fifth"), FIFTH)
+        stack.program = checkout(tmp_path_factory.mktemp("0.5.0"), V0_5_0)
         stack.up()
         assert stack.output("etcd_cluster_version") == "0.5.0"
         running = processes(machines, "m1")
@@ -249,7 +249,7 @@ def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_it
     with made("released") as machines:
         stack = Stack("released-6", tmp_path, machines.config("test", backup=BACKUP, **keys))
         stack.secret("ssh.private_key", machines.key)
-        stack.program = checkout(tmp_path_factory.mktemp("sixth"), SIXTH)
+        stack.program = checkout(tmp_path_factory.mktemp("0.6.0"), V0_6_0)
         assert "peer-g1.csr" in stack.failed_up()
         for request in (tmp_path / "requests").glob("*.csr"):
             request.with_suffix(".crt").write_text(issuing.sign(request.read_text(), LAST_CA) + issuing.chain)
@@ -277,9 +277,9 @@ def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_it
 @pytest.mark.parametrize(
     ("commit", "updated"),
     [
-        pytest.param(SEVENTH, PAGE_AND_SCRIPTS, marks=pytest.mark.soak, id="0.7.0"),
-        pytest.param(EIGHTH, PAGE_AND_SCRIPTS, marks=pytest.mark.soak, id="0.8.0"),
-        pytest.param(NINTH, PAGE_AND_SCRIPTS - {"test-last-backup"}, id="0.9.0"),
+        pytest.param(V0_7_0, PAGE_AND_SCRIPTS, marks=pytest.mark.soak, id="0.7.0"),
+        pytest.param(V0_8_0, PAGE_AND_SCRIPTS, marks=pytest.mark.soak, id="0.8.0"),
+        pytest.param(V0_9_0, PAGE_AND_SCRIPTS - {"test-last-backup"}, id="0.9.0"),
     ],
 )
 def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_backup(
@@ -316,7 +316,7 @@ def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_bac
 
 @pytest.mark.soak
 @pytest.mark.usefixtures("the_lab")
-@pytest.mark.parametrize("commit", [SEVENTH, EIGHTH, NINTH], ids=VERSIONS.get)
+@pytest.mark.parametrize("commit", [V0_7_0, V0_8_0, V0_9_0], ids=VERSIONS.get)
 def test_destroy_removes_a_cluster_of_a_recent_release_without_an_up(
     commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:

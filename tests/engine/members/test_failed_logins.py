@@ -11,7 +11,7 @@ from tests.engine.conftest import Machines, lab, made
 from tests.engine.helpers.members import etcdctl, named, processes, set_members, voters, wait_until
 from tests.engine.helpers.screens import shown, status
 from tests.engine.helpers.stack import PROJECT, Stack
-from tests.helpers.released import NINTH, checkout
+from tests.helpers.released import V0_9_0, checkout
 from tests.helpers.wrapping import one_line
 from tests.soak.hosts import BREAK_LOGIN, MAKE_READ_ONLY, REPAIR_LOGIN
 
@@ -109,7 +109,7 @@ def test_two_members_whose_hosts_reject_the_key_are_neither_replaced_nor_left_ou
 def test_voters_leave_before_their_uninstall_in_a_replacement_that_the_last_release_began(
     three: Stack, machines: Machines, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
-    three.program = checkout(tmp_path_factory.mktemp("released"), NINTH)
+    three.program = checkout(tmp_path_factory.mktemp("released"), V0_9_0)
     create(three, machines)
     run_on(machines, BREAK_LOGIN["rejects the key"], "m2", "m3")
     move(three, machines, m2="m4", m3="m5")

@@ -6,7 +6,7 @@ import pytest
 
 from tests.engine.conftest import Machines, made
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
-from tests.helpers.released import FIFTH, THIRD, VERSIONS, checkout
+from tests.helpers.released import V0_3_0, V0_5_0, VERSIONS, checkout
 
 
 @pytest.fixture
@@ -46,7 +46,7 @@ def test_a_refresh_in_a_rotation_keeps_what_the_cluster_remembers(stack: Stack) 
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("release", [THIRD, FIFTH], ids=VERSIONS.get)
+@pytest.mark.parametrize("release", [V0_3_0, V0_5_0], ids=VERSIONS.get)
 def test_an_earlier_release_begins_a_rotation_and_a_refresh_keeps_its_phase(
     stack: Stack, release: str, tmp_path_factory: pytest.TempPathFactory
 ) -> None:

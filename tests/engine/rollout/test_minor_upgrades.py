@@ -14,7 +14,7 @@ from tests.engine.helpers.members import plan, set_members, voters
 from tests.engine.helpers.releases import FIRST, LAST, release
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
 from tests.engine.helpers.writes import writing
-from tests.helpers.released import THIRD, checkout
+from tests.helpers.released import V0_3_0, checkout
 from tests.helpers.wrapping import one_line
 
 ETCDCTL = "/opt/etcd/current/settings/etcdctl --endpoints=$(paste -sd, /opt/etcd/endpoints)"
@@ -234,7 +234,7 @@ def test_a_learner_that_0_3_0_has_added_in_a_downgrade_becomes_a_voter(
     lab("release", FIRST)
     with made("ladder", 4) as machines:
         stack = Stack("ladder", tmp_path_factory.mktemp("ladder"), machines.config("ladder", allow=["even_size"]))
-        stack.program = checkout(tmp_path_factory.mktemp("third"), THIRD)
+        stack.program = checkout(tmp_path_factory.mktemp("third"), V0_3_0)
         stack.secret("ssh.private_key", machines.key)
         set_members(stack, machines, {name: {} for name in ("m1", "m2", "m3")})
         stack.up()

@@ -13,7 +13,7 @@ from tests.engine.conftest import VERSION, Machines, made
 from tests.engine.helpers.members import etcdctl, processes, wait_until
 from tests.engine.helpers.stack import PROJECT, Stack, kill_up_at
 from tests.helpers.company_ca import CA, LAST_CA, as_pkcs7, root_ca
-from tests.helpers.released import FIFTH, checkout
+from tests.helpers.released import V0_5_0, checkout
 from tests.helpers.wrapping import one_line
 
 # In every version of Python, this context refuses a partial chain. pip has a copy of urllib3.
@@ -193,7 +193,7 @@ def test_expired_cas_that_are_signed_again_keep_the_data_and_are_reported_until_
 @pytest.mark.soak
 @pytest.mark.parametrize("site", [1], indirect=True)
 def test_a_released_stack_that_has_ignored_the_folder_stays_until_it_rotates(site: Site, tmp_path_factory) -> None:
-    site.stack.program = checkout(tmp_path_factory.mktemp("released"), FIFTH)
+    site.stack.program = checkout(tmp_path_factory.mktemp("released"), V0_5_0)
     site.stack.up()
     before, previous = site.processes, site.files
     site.stack.program = PROJECT
@@ -214,7 +214,7 @@ def test_a_released_stack_that_has_ignored_the_folder_stays_until_it_rotates(sit
 def test_a_released_stack_with_only_the_intermediate_gets_its_chain_without_a_restart(
     site: Site, tmp_path_factory
 ) -> None:
-    site.stack.program = checkout(tmp_path_factory.mktemp("released"), FIFTH)
+    site.stack.program = checkout(tmp_path_factory.mktemp("released"), V0_5_0)
     site.stack.up()
     site.configure(2, revoke_former="now")
     site.stack.up()

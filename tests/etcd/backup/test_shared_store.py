@@ -21,7 +21,7 @@ from tests.etcd.cases import RELEASES
 from tests.etcd.real_store import RealStore
 from tests.etcd.releases import release
 from tests.helpers.generated_observations import confirmed
-from tests.helpers.released import SECOND, THIRD, checkout
+from tests.helpers.released import V0_2_0, V0_3_0, checkout
 from tests.ssh.real_member import PEER_URL, Running, running
 
 pytestmark = pytest.mark.engine
@@ -100,7 +100,7 @@ def restored(host: RealStore, backup: str, previous: tuple[str, ...], members: E
 def released_programs(host: RealStore) -> list[str]:
     """The paths of the program `backup` of 0.2.0 and of 0.3.0."""
     second, third = host.root / "second", host.root / "third"
-    for folder, commit in ((second, SECOND), (third, THIRD)):
+    for folder, commit in ((second, V0_2_0), (third, V0_3_0)):
         folder.mkdir()
         checkout(folder, commit)
     shutil.copy(second / "etcd/checksum.sh", host.root / "current/settings")

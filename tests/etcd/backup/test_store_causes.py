@@ -14,7 +14,7 @@ from etcd_cluster.state.backups.store_causes import CAUSES, cause_named_in, caus
 from tests.etcd.backup_host import Host
 from tests.etcd.drill_host import Drilled
 from tests.etcd.real_store import RESTICS, RealStore, data, flip_a_bit_at
-from tests.helpers.released import EIGHTH, checkout
+from tests.helpers.released import V0_8_0, checkout
 
 KNOWN = {cause.name: cause for cause in CAUSES}
 OPEN = "Fatal: unable to open config file: {}\nIs there a repository at the following location?\ns3:https://s.example/b"
@@ -250,7 +250,7 @@ def test_a_backup_works_again_after_the_advice_for_a_damaged_lock(tmp_path: Path
 def test_each_error_that_a_host_of_the_last_release_prints_gets_its_fix(tmp_path: Path) -> None:
     """The sentences are a stored format: hosts and their records have no other name for a cause."""
     program = "from etcd_cluster.state.backups.store_causes import *; print(causes_table(is_bucket=True), end='')"
-    table = subprocess.check_output([sys.executable, "-c", program], cwd=checkout(tmp_path, EIGHTH), text=True)
+    table = subprocess.check_output([sys.executable, "-c", program], cwd=checkout(tmp_path, V0_8_0), text=True)
     assert table
     for name, _, problem, advice in (line.split("\t") for line in table.splitlines()):
         assert split_advice(f"{problem}: an error. {advice}") == (f"{problem}: an error", KNOWN[name].fix)

@@ -11,7 +11,7 @@ from etcd_cluster.components.hosts.libvirt import cloud_init, seed
 from etcd_cluster.hypervisors.virsh import HypervisorError
 from tests.components.stacks import PREVIOUS, VIRTUAL, virtual
 from tests.helpers.program import Program, run, run_release
-from tests.helpers.released import FOURTH, checkout
+from tests.helpers.released import V0_4_0, checkout
 
 CLOUD_INIT_DISK = "libvirt:index/cloudInitDisk:CloudInitDisk"
 
@@ -78,7 +78,7 @@ def seeds(program: Program) -> list[tuple[str, str]]:
 @pytest.mark.slow
 def test_a_vm_of_the_fourth_release_keeps_its_seed_until_it_gets_a_new_root_disk(tmp_path: Path) -> None:
     config = VIRTUAL | {"members": virtual("m1", "m2", "m3")}
-    fourth = run_release(checkout(tmp_path, FOURTH), config)
+    fourth = run_release(checkout(tmp_path, V0_4_0), config)
     previous, new = seeds(fourth), seeds(run(config))
     assert set(previous).isdisjoint(new)
     assert seeds(run(config, state_of(fourth))) == previous
