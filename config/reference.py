@@ -129,7 +129,7 @@ def _effects_table() -> str:
 def _edit_text(field: FieldInfo, inherited: str = "") -> str:
     """Describe the effect of editing a key. `inherited` is used if the key declares no effect."""
     effects = [effect.value for effect in marks_of(field, Effect)] or [inherited]
-    conditions = [f"refused if {one.words}" for one in marks_of(field, RefusedIf)]
+    conditions = [f"refused if {one.condition}" for one in marks_of(field, RefusedIf)]
     return "; ".join([*effects, *conditions])
 
 

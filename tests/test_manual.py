@@ -62,7 +62,7 @@ def test_the_words_by_which_people_find_their_trouble_are_those_of_the_program()
     source = "".join(path.read_text() for path in (PROJECT / "etcd_cluster").rglob("*.py"))
     quoted = re.findall(r'"([^"]+)"', index)
     assert quoted
-    assert [words for words in quoted if words not in source] == []
+    assert [phrase for phrase in quoted if phrase not in source] == []
 
 
 @pytest.mark.parametrize("name", ["troubleshooting.md", "recovery.md", "recovery-by-hand.md", "keys.md"])

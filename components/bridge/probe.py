@@ -133,7 +133,7 @@ def _has_slow_host(observation: Observation) -> bool:
 def _connection_fix(observation: Observation, desired: Desired) -> Fix:
     if any(host.refused for host in observation.unreachable):  # only a host that answers can refuse
         repair_login = ByHand(
-            task="repair_login", words="make sure that this machine can log in to the hosts"
+            task="repair_login", text="make sure that this machine can log in to the hosts"
         )
         return (fix_option(repair_login, AGAIN),)
     bring_back = bring_back_option(observation, desired)
@@ -142,7 +142,7 @@ def _connection_fix(observation: Observation, desired: Desired) -> Fix:
     has_only_vms = all(member.data_volume for member in desired.members)
     if has_only_vms:
         return (bring_back,)
-    set_address = ByHand(task="set_ssh_address", words="set `ssh_address` or `jump`")
+    set_address = ByHand(task="set_ssh_address", text="set `ssh_address` or `jump`")
     other_address = fix_option(set_address, AGAIN, when="SSH and etcd use different addresses")
     return (
         bring_back,

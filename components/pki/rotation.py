@@ -116,7 +116,7 @@ def check_revocation(spec: ClusterSpec, state: RecordedState, phases: RotationPh
     if refusal := refuse_idle_revocation(phases, authority.generation):
         if not plain_changes(spec, state).previous_text(*REVOKE_FORMER.key):
             raise messages.RefusedRunError(refusal)
-        messages.warn(refusal.words)
+        messages.warn(refusal.message)
     elif phases.now.phase == "done":
         _warn_that_key_stays()
 

@@ -29,7 +29,7 @@ def refuse_lost_file() -> None:
 
 def way_back(applied: Values | None) -> Fix:
     """Return the options that lead to a preview without changes. Old stacks have no `applied`."""
-    copy = ByHand(task="restore_stack_file", words="put it back")
+    copy = ByHand(task="restore_stack_file", text="put it back")
     refresh = Pulumi(arguments=("config", "refresh", "--force"))
     fix = [
         fix_option(copy, PREVIEW, when="you have a copy of the file"),
@@ -40,9 +40,9 @@ def way_back(applied: Values | None) -> Fix:
     plain, secrets = written_values(applied)
     actions: list[Action] = [one for key in plain for one in set_key_actions(key, plain[key])]
     if secrets:
-        words = (
+        text = (
             "set each of these secrets again, with 'pulumi config set --secret --path "
             f"etcd-cluster:KEY': {', '.join(map(key_path, secrets))}"
         )
-        actions.append(ByHand(task="set_secrets", words=words))
+        actions.append(ByHand(task="set_secrets", text=text))
     return (*fix, fix_option(*actions, PREVIEW, when="neither is possible"))

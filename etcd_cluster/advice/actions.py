@@ -19,7 +19,7 @@ from etcd_cluster.common.invocation import (
     typed_command,
     with_cluster_option,
 )
-from etcd_cluster.common.record import Record
+from etcd_cluster.common.record import AliasedRecord, Record, WordsInJson
 from etcd_cluster.common.text_layout import (
     with_commands,
     with_lines,
@@ -336,19 +336,19 @@ class Wait(Record):
         return f"wait until {self.until}"
 
 
-class ByHand(Record):
+class ByHand(AliasedRecord):
     """Perform a task that needs the judgement of a person."""
 
     action: Literal["by_hand"] = "by_hand"
     task: str  # a fixed name for programs
-    words: str  # an imperative
+    text: WordsInJson  # an imperative
     members: tuple[str, ...] = ()
     is_stated: bool = Field(default=False, exclude=True)  # the problem's text says what to do
-    edit: SetKey | None = Field(default=None, exclude=True)  # printed in place of `words`
+    edit: SetKey | None = Field(default=None, exclude=True)  # printed in place of `text`
 
     def __str__(self) -> str:
         """Format this step of a fix as an instruction for the user."""
-        return self.words
+        return self.text
 
 
 AGAIN = Again()

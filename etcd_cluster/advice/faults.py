@@ -23,8 +23,8 @@ class FaultKind(NamedTuple):
     fix: Fix | Callable[[str, Mapping[str, str]], Fix] = ()
 
 
-def _correct(words: str) -> Fix:
-    return (fix_option(ByHand(task="correct", words=words), AGAIN),)
+def _correct(text: str) -> Fix:
+    return (fix_option(ByHand(task="correct", text=text), AGAIN),)
 
 
 def _free_space(member: str, values: Mapping[str, str]) -> Fix:
@@ -45,7 +45,7 @@ _SPACE = "{needed:MiB} in {path}, but only {free:MiB} are free"
 _NO_COPY = "etcd did not start with a copy of the data of {member}"
 _RUN_AGAIN = (fix_option(AGAIN),)
 _RUN_UP = (fix_option(UP),)
-OTHER_SOURCE = (fix_option(ByHand(task="choose_source", words="use another member or backup")),)
+OTHER_SOURCE = (fix_option(ByHand(task="choose_source", text="use another member or backup")),)
 
 KEEP_EXEC = "Also remove noexec from that file system's line in /etc/fstab."
 

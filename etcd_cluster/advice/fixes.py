@@ -142,7 +142,7 @@ SKIP_CLIENT_CHECK = revoke_option(
 )
 AFTER_FAILED_CHANGE = (
     fix_option(
-        ByHand(task="correct_change", words="remove the cause in the configuration or on the host"),
+        ByHand(task="correct_change", text="remove the cause in the configuration or on the host"),
         UP,
     ),
     fix_option(RevertKeys(), UP, when="you want to undo the change"),
@@ -195,9 +195,9 @@ def _naming_members(option: FixOption, repair: Repair) -> FixOption:
             name
             for name, fix in repair.issue_fixes
             for other in fix
-            if any(isinstance(one, ByHand) and one.words == action.words for one in other.actions)
+            if any(isinstance(one, ByHand) and one.text == action.text for one in other.actions)
         )
-        return copy_with(action, words=f"for {', '.join(names)}: {action}", members=tuple(names))
+        return copy_with(action, text=f"for {', '.join(names)}: {action}", members=tuple(names))
 
     actions = (named(one) if isinstance(one, ByHand) else one for one in option.actions)
     return copy_with(option, actions=tuple(actions))

@@ -7,19 +7,19 @@ from pydantic import Field
 
 from etcd_cluster.advice.fixes import Fix
 from etcd_cluster.advice.problems import problem_with_fix
-from etcd_cluster.common.record import Record
+from etcd_cluster.common.record import AliasedRecord, WordsInJson
 from etcd_cluster.common.text_layout import with_lines, with_period
 
 
-class Cause(Record):
+class Cause(AliasedRecord):
     """Why a member is not healthy, and the fix."""
 
-    words: str
+    message: WordsInJson
     fix: Fix = ()  # none: the member waits for others, or the plan repairs it
     evidence: tuple[str, ...] = Field(default=(), exclude_if=not_)
-    # Identifies the cause if `words` contains the state of the unit, which keeps changing.
+    # Identifies the cause if `message` contains the state of the unit, which keeps changing.
     topic: str = Field(default="", exclude=True)
-    alarms: tuple[str, ...] = Field(default=(), exclude=True)  # those that `words` quotes
+    alarms: tuple[str, ...] = Field(default=(), exclude=True)  # those that `message` quotes
 
 
 class HealthIssue(Cause):
@@ -35,7 +35,7 @@ class HealthIssue(Cause):
     @property
     def headline(self) -> str:
         """The member and the reason in one line."""
-        return f"{self.member}: {self.words}"
+        return f"{self.member}: {self.message}"
 
     def __str__(self) -> str:
         """Return the member, the reason, the evidence and the fix."""
@@ -44,11 +44,11 @@ class HealthIssue(Cause):
     @property
     def detail(self) -> str:
         """The reason and the evidence."""
-        return with_period(with_evidence(self.words, self.evidence))
+        return with_period(with_evidence(self.message, self.evidence))
 
 
-def with_evidence(words: str, lines: Collection[str]) -> str:
+def with_evidence(message: str, lines: Collection[str]) -> str:
     """Return why a member is unhealthy, followed by these lines of its journal, if any."""
     if not lines:
-        return words
-    return f"{with_period(words)}\n{with_lines('Evidence from its host', *lines)}".rstrip()
+        return message
+    return f"{with_period(message)}\n{with_lines('Evidence from its host', *lines)}".rstrip()

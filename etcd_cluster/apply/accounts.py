@@ -49,7 +49,7 @@ async def apply_account_step(
 
 async def can_log_in(user: str, observation: Observation, desired: Desired, hosts: Hosts) -> bool:
     """Return whether etcd accepts the user's password from `desired`."""
-    login = ChangeUser(user=user, words="", requests=(f"--user={user} user get -- {user}",))
+    login = ChangeUser(user=user, text="", requests=(f"--user={user} user get -- {user}",))
     try:
         await apply_account_step(login, observation, desired, hosts)
     except ScriptError as error:

@@ -86,7 +86,7 @@ async def _wait_for_backups(
             *(hosts.run(member, Script("is_busy")) for member in observation.reached)
         )
         return tuple(
-            HealthIssue(member=member, words=BUSY)
+            HealthIssue(member=member, message=BUSY)
             for member, output in zip(observation.reached, outputs, strict=True)
             if output
         )
@@ -111,13 +111,13 @@ async def _reboot(name: str, observation: Observation, desired: Desired, hosts: 
             unreachable = now.unreachable[0]
             detail = f" ({unreachable.reason})" if unreachable.refused else ""
             problem = f"its host is not back from the reboot yet{detail}"
-            return (HealthIssue(member=name, words=problem),)
+            return (HealthIssue(member=name, message=problem),)
         if now[name].boot != observation[name].boot:
             return ()
         if now[name].unit.is_started:
             problem = "its host did not reboot, and etcd runs"
-            return (HealthIssue(member=name, words=problem, final=True),)
-        return (HealthIssue(member=name, words="etcd has stopped, and its host shuts down"),)
+            return (HealthIssue(member=name, message=problem, final=True),)
+        return (HealthIssue(member=name, message="etcd has stopped, and its host shuts down"),)
 
     with suppress(UnreachableError):  # the shutdown can close the connection before the script ends
         await hosts.run(name, Script("reboot"))

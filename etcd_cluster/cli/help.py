@@ -33,13 +33,13 @@ MAX_SECTIONS = 20  # the result of a search fits on one screen
 class HelpOptions(CommandOptions):
     """The options of `help`."""
 
-    words: list[str]
+    topic: list[str]
 
     @classmethod
     def add_arguments(cls, parser: ArgumentParser) -> None:
         """Add the topic argument."""
-        topic = "a page, a command, or words to search for; if not set, the pages are listed"
-        parser.add_argument("words", nargs="*", metavar="TOPIC", help=topic)
+        meaning = "a page, a command, or words to search for; if not set, the pages are listed"
+        parser.add_argument("topic", nargs="*", metavar="TOPIC", help=meaning)
 
 
 def show_help(options: HelpOptions, _stdin: str) -> Answer:
@@ -48,7 +48,7 @@ def show_help(options: HelpOptions, _stdin: str) -> Answer:
     Without a topic, list all pages.
     """
     pages = manual_pages()
-    typed = " ".join(options.words)
+    typed = " ".join(options.topic)
     topic = topic_name(typed)
     if not topic:
         return Answer(_topic_list(pages))
@@ -102,13 +102,13 @@ def _page_text(topic: str, path: Path) -> str:
     return "\n".join([page, "", *hints]).rstrip()
 
 
-def _sections_containing(words: str, pages: Mapping[str, Path]) -> list[tuple[str, str]]:
-    """Return the topic and heading of each section that contains `words`, best match first.
+def _sections_containing(query: str, pages: Mapping[str, Path]) -> list[tuple[str, str]]:
+    """Return the topic and heading of each section that contains `query`, best match first.
 
     Case and line breaks are ignored. A match in the heading counts most, then the number of
     matches. The changelog comes last, because it describes earlier releases.
     """
-    phrase = re.compile(r"\s+".join(map(re.escape, words.split())), re.IGNORECASE)
+    phrase = re.compile(r"\s+".join(map(re.escape, query.split())), re.IGNORECASE)
     ranked = []
     for topic, path in pages.items():
         for heading, text in SECTION.findall(path.read_text(encoding="utf-8")):
@@ -118,11 +118,11 @@ def _sections_containing(words: str, pages: Mapping[str, Path]) -> list[tuple[st
     return [(topic, heading) for _, topic, heading in sorted(ranked)]
 
 
-def _section_list(words: str, sections: Sequence[tuple[str, str]]) -> str:
+def _section_list(query: str, sections: Sequence[tuple[str, str]]) -> str:
     shown = sections[:MAX_SECTIONS]
     width = max(len(topic) for topic, _ in shown)
     lines = [f"  {topic:{width}}  {heading}" for topic, heading in shown]
-    title = f"Sections of the manual that contain '{words}' ({len(shown)} of {len(sections)}):"
+    title = f"Sections of the manual that contain '{query}' ({len(shown)} of {len(sections)}):"
     topic = shown[0][0]
     hint = f"To read a section, open its page. For the first one, run '{PROGRAM} help {topic}'."
     return "\n".join([title, "", *lines, "", hint])

@@ -60,7 +60,7 @@ def _answer(
     code = RefusalError.exit_code if isinstance(steps, Refusal) else 0
     if options.json:
         return Answer.of_json(plan_json(steps) | _edits_json(edits), code)
-    planned = [f"refused: {steps.words}"] if isinstance(steps, Refusal) else map(str, steps)
+    planned = [f"refused: {steps.message}"] if isinstance(steps, Refusal) else map(str, steps)
     lines = [*planned, *edits.lines] or [NOTHING_TO_CHANGE]
     return Answer(wrap_text("\n".join([state, *lines])), code)
 

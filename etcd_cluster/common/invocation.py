@@ -61,8 +61,8 @@ def command_line(verb: str, stack: str, *arguments: str) -> str:
 
     `stack` may start with the organization and the project.
     """
-    words = (PROGRAM, verb, *with_cluster_option(arguments), "--stack", typed_name(stack))
-    return quote_arguments(words)
+    command = (PROGRAM, verb, *with_cluster_option(arguments), "--stack", typed_name(stack))
+    return quote_arguments(command)
 
 
 def pulumi_line(*arguments: str, stack: str = "") -> str:

@@ -1,8 +1,11 @@
 """The base class of the immutable records that are read from JSON and written as JSON."""
 
-from typing import Self
+from typing import Annotated, Self
 
-from pydantic import BaseModel, ConfigDict
+from pydantic import BaseModel, ConfigDict, Field
+
+# A text whose released JSON key is `words`. For a field of an `AliasedRecord`.
+WordsInJson = Annotated[str, Field(alias="words")]
 
 
 class Record(BaseModel):
@@ -16,3 +19,9 @@ class Record(BaseModel):
         for derived in copied.__dict__.keys() - type(self).model_fields.keys():
             del copied.__dict__[derived]
         return copied
+
+
+class AliasedRecord(Record):
+    """A record whose JSON uses the aliases of its fields, while Python uses their names."""
+
+    model_config = ConfigDict(validate_by_name=True, serialize_by_alias=True)

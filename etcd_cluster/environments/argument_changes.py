@@ -36,7 +36,7 @@ def argument_changes(
         elif not _is_of_profile(key, running):
             actions.append(RemoveKey(key=parse_key_path(key)))
     if image and any(key.startswith("image.") for key in keys):
-        actions.append(ByHand(task="copy_image", words="copy `image` from the other cluster"))
+        actions.append(ByHand(task="copy_image", text="copy `image` from the other cluster"))
     return actions
 
 
@@ -45,8 +45,8 @@ def _release_changes(other_running: Mapping[str, str]) -> list[Action]:
     actions: list[Action] = [SetKey(key=("release", "version"), value=version)]
     if sha256 := other_running.get(RELEASE_SHA256):
         actions.append(SetKey(key=("release", "sha256"), value=sha256))
-    words = "write the directory, archive or url of this release"
-    return [*actions, ByHand(task="set_release_source", words=words)]
+    text = "write the directory, archive or url of this release"
+    return [*actions, ByHand(task="set_release_source", text=text)]
 
 
 def _is_of_profile(key: str, running: Mapping[str, str]) -> bool:

@@ -251,11 +251,11 @@ def _why_no_period_counts(
     indexes = [index for index, period in enumerate(all_periods) if period.value == change.value]
     if indexes and (revert := _revert_of(all_periods, indexes[-1])):
         previous, _ = format_pair(change.key, revert.value, change.value)
-        words = f"returned from this value to {previous} on {format_time(revert.start)}"
+        event = f"returned from this value to {previous} on {format_time(revert.start)}"
         if timestamp(revert.start) == NOT_YET:
-            words = f"has begun to return from this value to {previous}"
+            event = f"has begun to return from this value to {previous}"
         return (
-            f"{other} {words}; if the value is good, make this change in {other} again{next_steps}"
+            f"{other} {event}; if the value is good, make this change in {other} again{next_steps}"
         )
     running, wanted = format_pair(change.key, all_periods[-1].value, change.value)
     if change.key == RELEASE and is_same_version(running, wanted):

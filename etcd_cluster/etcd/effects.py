@@ -22,7 +22,7 @@ class Effect(Enum):
 class Caution:
     """A warning that the preview prints when the annotated key is edited."""
 
-    words: str
+    message: str
     to: str = ""  # warn only if this is the new value
     if_lower: bool = False  # warn only if the number or size decreases
 
@@ -31,4 +31,4 @@ class Caution:
 class RefusedIf:
     """The condition under which a preview refuses an edit of the key."""
 
-    words: str
+    condition: str

@@ -17,7 +17,7 @@ class Obstacle:
     If neither `first` nor `downgrade` is set, the reason is that members are unhealthy.
     """
 
-    words: str
+    message: str
     first: str = ""  # the minor version whose latest release must be installed first
     downgrade: bool = False  # the user has to ask for the downgrade
 

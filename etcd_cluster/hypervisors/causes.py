@@ -17,7 +17,7 @@ def vm_state(vm: LiveVm) -> VmState:
     """Describe the state of the VM, its storage pool and its network, with the steps to fix it."""
     data = vm.recorded.volumes[-1]
     has_data = data in vm.paths or not vm.is_pool_active
-    causes = [_domain_words(vm, has_data=has_data)]
+    causes = [_describe_domain(vm, has_data=has_data)]
     shared: list[Action] = []
     inactive = {
         "pool": ("storage pool", data.pool, vm.is_pool_active),
@@ -29,12 +29,12 @@ def vm_state(vm: LiveVm) -> VmState:
             shared += [vm.virsh(f"{verb}-start", name), vm.virsh(f"{verb}-autostart", name)]
     actions = tuple(start_actions(vm))
     if vm.deleted_uploads:
-        causes.append(deleted_words(vm.deleted_uploads))
+        causes.append(describe_deleted(vm.deleted_uploads))
     if vm.deleted_uploads and vm.virsh("start", vm.name) in actions:
         shared += [REFRESH, UP]
     has_cause = bool(shared or actions) or vm.current is None
     return VmState(
-        words=", and ".join(causes),
+        description=", and ".join(causes),
         has_data=has_data,
         is_off=vm.current is None or vm.state in {"shut off", "crashed"},
         shared_actions=tuple(shared),
@@ -44,12 +44,12 @@ def vm_state(vm: LiveVm) -> VmState:
     )
 
 
-def deleted_words(volumes: Collection[str]) -> str:
+def describe_deleted(volumes: Collection[str]) -> str:
     """Return a clause that names deleted volumes."""
     return f"a VM cannot start without these deleted volumes: {', '.join(volumes)}"
 
 
-def _domain_words(vm: LiveVm, *, has_data: bool) -> str:
+def _describe_domain(vm: LiveVm, *, has_data: bool) -> str:
     if vm.current is None:
         volume = "is still there" if has_data else "is gone too"
         checked = f", and its data volume {volume}" if vm.is_pool_active else ""
@@ -61,8 +61,8 @@ def _domain_words(vm: LiveVm, *, has_data: bool) -> str:
 def start_actions(vm: LiveVm) -> Iterator[Action]:
     """Yield the steps for the user to start or resume the VM and reconnect it to its network."""
     if vm.state == "paused" and vm.reason == "I/O error":
-        words = f"free up space in the storage pool {vm.recorded.volumes[-1].pool}, or repair it"
-        yield ByHand(task="repair_disk", words=words, members=(vm.recorded.member,))
+        text = f"free up space in the storage pool {vm.recorded.volumes[-1].pool}, or repair it"
+        yield ByHand(task="repair_disk", text=text, members=(vm.recorded.member,))
     if vm.state == "in shutdown":
         yield Wait(until=f"the VM {vm.name} is shut off")
     verbs = {

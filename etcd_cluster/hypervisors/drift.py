@@ -24,13 +24,13 @@ from etcd_cluster.advice.fixes import Action, FixOption, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.common.units import GIB, KIB
-from etcd_cluster.hypervisors.causes import RUNNING, deleted_words, start_actions, vm_state
+from etcd_cluster.hypervisors.causes import RUNNING, describe_deleted, start_actions, vm_state
 from etcd_cluster.hypervisors.live import Disk, LiveVm
 from etcd_cluster.hypervisors.virsh import HypervisorError
 from etcd_cluster.stack.vms import TARGETS, RecordedVolume
 
 CHECK = "domain"  # its name in preflight.skip
-SKIP = ByHand(task="skip_check", words=f"add `{CHECK}` to preflight.skip")
+SKIP = ByHand(task="skip_check", text=f"add `{CHECK}` to preflight.skip")
 ADDED_PARTS = {
     "devices/hostdev": "a device of the hypervisor",
     "devices/filesystem": "a shared file system",
@@ -58,7 +58,7 @@ def unchecked_refusal(member: str, error: HypervisorError) -> RefusalError:
     """Return the refusal to replace a VM whose hypervisor could not be read."""
     return RefusalError(
         f"the VM of {member} was not compared with the state, so it is not replaced: {error}",
-        fix_option(ByHand(task="repair_virsh", words="make virsh work for its hypervisor"), AGAIN),
+        fix_option(ByHand(task="repair_virsh", text="make virsh work for its hypervisor"), AGAIN),
         fix_option(SKIP, AGAIN, when="you are sure that the VM has no snapshot and its own disks"),
     )
 
@@ -141,16 +141,16 @@ def _refuse_orphaned_overlays(vm: LiveVm) -> RefusalError | None:
     overlays = [file for file in vm.pool_volumes if PurePosixPath(file).name.startswith(starts)]
     if not overlays:
         return None
-    words = with_commands(
+    text = with_commands(
         "on the hypervisor, merge each overlay that was not merged before, the newest first",
         "qemu-img commit FILE",
     )
-    words += "Then move it out of the pool"
+    text += "Then move it out of the pool"
     member = vm.recorded.member
     return RefusalError(
         f"the domain of {member} is gone, but its newest writes can be in these overlays of "
         f"snapshots: {', '.join(overlays)}. A new VM would not use them.",
-        fix_option(ByHand(task="merge_overlays", words=words, members=(member,)), AGAIN),
+        fix_option(ByHand(task="merge_overlays", text=text, members=(member,)), AGAIN),
         fix_option(rebuild_action(member), AGAIN, when="all other members are healthy"),
     )
 
@@ -178,13 +178,13 @@ def _refuse_unless_running(vm: LiveVm) -> RefusalError | None:
         fix_options = [fix_option(RevertKeys(), *actions, note="Then make the change again.")]
     if vm.current is not None and vm.state not in RUNNING:
         fix_options.append(fix_option(SKIP, AGAIN, when="it cannot run without this change"))
-    return RefusalError(f"{problem} {state.words}.", *fix_options)
+    return RefusalError(f"{problem} {state.description}.", *fix_options)
 
 
 def refuse_deleted_uploads(volumes: Collection[str]) -> RefusalError:
     """Return the refusal to create a VM while the state lists these volumes, which are gone."""
     note = "After the refresh, Pulumi uploads them again. The members keep their data."
-    return RefusalError(f"{deleted_words(volumes)}.", fix_option(REFRESH, AGAIN, note=note))
+    return RefusalError(f"{describe_deleted(volumes)}.", fix_option(REFRESH, AGAIN, note=note))
 
 
 def refuse_larger_volume(vm: LiveVm, gibibytes: int) -> RefusalError:
@@ -231,7 +231,7 @@ def _manual_changes(vm: LiveVm) -> Iterator[str]:
             yield f"the removal of its {volume.kind} disk"
     for xml in (vm.current, vm.stored):
         yield from _hardware_changes(vm, xml)
-    yield from (words for path, words in ADDED_PARTS.items() if vm.stored.find(path) is not None)
+    yield from (text for path, text in ADDED_PARTS.items() if vm.stored.find(path) is not None)
 
 
 def _hardware_changes(vm: LiveVm, xml: Element) -> Iterator[str]:

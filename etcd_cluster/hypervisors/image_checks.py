@@ -25,7 +25,7 @@ CLOUD_IMAGE = "choose the generic cloud image of your distribution for x86-64"
 class ImageKind(NamedTuple):
     """An image file format, and how to convert it to a qcow2 image that VMs can share."""
 
-    words: str
+    description: str
     fix: str = ""
 
 
@@ -79,7 +79,7 @@ def check_image(spec: ClusterSpec, image: ImageFacts) -> Iterator[Finding]:
     """Yield findings if the VM image has the wrong format, is too large, or may not boot."""
     if image.kind != QCOW2:
         fix = paragraphs([with_period(image.kind.fix), "Then set image.source and image.sha256"])
-        yield error("image", f"the image is {image.kind.words}", fix)
+        yield error("image", f"the image is {image.kind.description}", fix)
     if image.root_disk > spec.machine.root_disk:
         found = f"the image needs a disk of {image.root_disk} GiB, not {spec.machine.root_disk} GiB"
         larger = SetKey(key=("machine", "root_disk"), value=f"{image.root_disk}GiB")

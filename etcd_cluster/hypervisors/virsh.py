@@ -159,7 +159,7 @@ def _connection_cause(uri: str, error: HypervisorError) -> str:
             shlex.join(["ssh", login, "virsh", "--connect", f"qemu://{place.path}", "list"]),
         )
     timeout = "did not answer" if error.is_timeout else ""
-    if reason := next((words for words in NO_ANSWER if words in errors), timeout):
+    if reason := next((message for message in NO_ANSWER if message in errors), timeout):
         return (
             f"is unreachable: {reason}.\nStart the hypervisor, or correct its `uri`. "
             f'If it does not come back, see "If a hypervisor is lost" in {manual_page("vms")}'

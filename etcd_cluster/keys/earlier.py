@@ -25,7 +25,7 @@ def earlier_option(earlier: Sequence[Backup], choice: Sequence[str], stack: str)
     when = "the keys were deleted before this source was made"
     if not earlier:
         return fix_option(
-            ByHand(task="choose_source", words="name an earlier one with --from"), when=when
+            ByHand(task="choose_source", text="name an earlier one with --from"), when=when
         )
     lines = ["--from also takes a time, for the last backup before it. The earlier backups are:"]
     lines += [f"  {one.short_id}  {_minute(one.time)}" for one in earlier[:SHOWN_BACKUPS]]
@@ -48,9 +48,10 @@ def refuse_time(time: datetime, history: Sequence[Backup], others: Sequence[Back
     which = "only backups of another cluster with this name" if last_before else "no backup"
     fix = tuple(
         fix_option(
-            Again(add=("--from", one.short_id)), when=f"you want {words}, of {_minute(one.time)}"
+            Again(add=("--from", one.short_id)),
+            when=f"you want {description}, of {_minute(one.time)}",
         )
-        for words, one in choices.items()
+        for description, one in choices.items()
     )
     return Refusal(problem=f"the backup store has {which} from before {_minute(time)}.", fix=fix)
 

@@ -14,9 +14,9 @@ from etcd_cluster.keys.refusals import NEW_CLAIMS_OPTION
 from etcd_cluster.state.keys import key_lines
 
 Loss = Literal["vanished", "created", "busy", "doomed"]
-STOP_CLIENT = ByHand(task="stop_client", words="stop the client or controller that does this")
+STOP_CLIENT = ByHand(task="stop_client", text="stop the client or controller that does this")
 WITH_OWNERS = ByHand(
-    task="choose_keys", words="restore them with their owners, or from an earlier source"
+    task="choose_keys", text="restore them with their owners, or from an earlier source"
 )
 LOSSES: dict[Loss, tuple[str, FixOption]] = {  # what has happened, and what to do
     "vanished": ("Deleted again", fix_option(STOP_CLIENT, AGAIN)),

@@ -108,7 +108,7 @@ def takeover_seconds(lease: KeyValue) -> int:
 
 def refuse_running_controllers(reason: str) -> Refusal:
     """Refuse to restore keys while kube-controller-manager runs. `reason` describes the race."""
-    stop = ByHand(task="stop_controllers", words=f"stop {EVERYWHERE}\n{STOP}\n")
+    stop = ByHand(task="stop_controllers", text=f"stop {EVERYWHERE}\n{STOP}\n")
     note = f"Pods and API servers keep running. Afterwards, start it:\n{START}"
     return Refusal(
         problem="kube-controller-manager runs, and can delete or replace objects while they are "

@@ -22,7 +22,7 @@ WITH_KUBECTL = "on a machine with access to Kubernetes, run"
 NEW_CLAIMS_OPTION = fix_option(
     ByHand(
         task="delete_claims",
-        words="use kubectl to delete the new claims and the workloads that mount them",
+        text="use kubectl to delete the new claims and the workloads that mount them",
     ),
     Wait(until="the claims are gone, which needs kube-controller-manager"),
     AGAIN,
@@ -44,7 +44,7 @@ class LiveObjects:
 
 def _status_option(desired: Desired) -> FixOption:
     status = Command(arguments=("status",), stack=desired.stack)
-    return fix_option(status, ByHand(task="repair_cluster", words="do what it prints"), AGAIN)
+    return fix_option(status, ByHand(task="repair_cluster", text="do what it prints"), AGAIN)
 
 
 def refuse_without_quorum(observation: Observation, desired: Desired) -> Refusal | None:
@@ -129,8 +129,8 @@ def _namespace_refusals(keys: Collection[bytes], live: LiveObjects) -> Iterator[
     for key in sorted(keys):
         name = printable_key(key.rpartition(b"/")[2])
         if key not in live.containers:
-            words = with_commands(WITH_KUBECTL, f"kubectl create namespace {shlex.quote(name)}")
-            create = ByHand(task="create_namespace", words=words)
+            text = with_commands(WITH_KUBECTL, f"kubectl create namespace {shlex.quote(name)}")
+            create = ByHand(task="create_namespace", text=text)
             yield Refusal(
                 problem=f"the namespace {name} does not exist, but its objects would be listed.",
                 fix=(
@@ -139,7 +139,7 @@ def _namespace_refusals(keys: Collection[bytes], live: LiveObjects) -> Iterator[
                 ),
             )
         elif kubernetes.is_terminating(live.containers[key]):
-            earlier = ByHand(task="choose_source", words="choose an earlier source with --from")
+            earlier = ByHand(task="choose_source", text="choose an earlier source with --from")
             yield Refusal(
                 problem=f"the namespace {name} is terminating, "
                 "so its objects would be deleted again.",
@@ -172,7 +172,7 @@ def _refuse_encryption(
     stored = f"encrypted with {provider}" if provider else "not encrypted"
     make_first = ByHand(
         task="show_encryption_key",
-        words=f"make {provider or 'identity'} the first entry in the EncryptionConfiguration of "
+        text=f"make {provider or 'identity'} the first entry in the EncryptionConfiguration of "
         "all API servers, restart them, create one object of this kind",
     )
     return Refusal(
@@ -198,7 +198,7 @@ def _refuse_version(
     versions = kubernetes.defined_versions(live.containers[form.definition])
     if not form.version or versions is None or form.version in versions:
         return None
-    add_version = ByHand(task="add_version", words=f"add the version {form.version} to {name}")
+    add_version = ByHand(task="add_version", text=f"add the version {form.version} to {name}")
     return Refusal(
         problem=f"{_first_of(form, writes)}: the version is {form.version}, which the "
         f"CustomResourceDefinition {name} does not have. The list of these objects would fail.",

@@ -59,12 +59,12 @@ def refuse_undo(objects: Sequence[CreatedObject], *, is_chosen: bool) -> Refusal
 
 def _kubectl_option(objects: Sequence[CreatedObject]) -> FixOption:
     names = sorted(one.parts.name for one in objects if one.parts.kind == kubernetes.NAMESPACES)
-    words = "delete the objects with 'kubectl delete'"
+    text = "delete the objects with 'kubectl delete'"
     if names:
         command = shlex.join(["kubectl", "delete", "namespace", *map(printable_key, names)])
-        words = with_commands(WITH_KUBECTL, command)
+        text = with_commands(WITH_KUBECTL, command)
     return fix_option(
-        ByHand(task="delete_objects", words=words),
+        ByHand(task="delete_objects", text=text),
         note="With a claim, Kubernetes deletes its volume and the data, unless the reclaim policy "
         "is Retain: see 'kubectl get pv' first.",
     )

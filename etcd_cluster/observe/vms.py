@@ -67,7 +67,9 @@ async def with_vm_states(observation: Observation, desired: Desired) -> Observat
             problem = f"its hypervisor {domains[host.name].hypervisor} cannot be read either"
             return copy_with(host, reason=f"{host.reason}, and {problem}")
         state = causes.vm_state(vm)
-        reason = f"{host.reason}, although {state.words}" if state.alternatives else state.words
+        reason = state.description
+        if state.alternatives:
+            reason = f"{host.reason}, although {reason}"
         return copy_with(host, reason=reason, vm=state, slow=host.slow and bool(state.alternatives))
 
     return copy_with(observation, unreachable=tuple(map(with_state, observation.unreachable)))

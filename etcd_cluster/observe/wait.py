@@ -130,7 +130,7 @@ async def wait_until(
             continue
 
         passing_since = None
-        reasons = {issue.words for issue in issues}
+        reasons = {issue.message for issue in issues}
         if limit_per_issue and reasons != last_reasons:
             began = now
         last_reasons = reasons
@@ -186,7 +186,7 @@ class _Progress:
     ) -> None:
         reasons = {self._reason(issue): issue for issue in issues}
         new_reasons = group_by_text(
-            (issue.member, issue.words)
+            (issue.member, issue.message)
             for reason, issue in reasons.items()
             if reason not in self._printed
         )
@@ -202,5 +202,5 @@ class _Progress:
 
     def _reason(self, issue: HealthIssue) -> tuple[str, str]:
         if self._numbers_count:
-            return issue.member, issue.words
-        return issue.member, NUMBER.sub("", issue.topic or issue.words)
+            return issue.member, issue.message
+        return issue.member, NUMBER.sub("", issue.topic or issue.message)

@@ -58,7 +58,7 @@ def restore_options(observation: Observation, desired: Desired) -> Fix:
     if len(read_only_members(observation)) == len(observation.hosts):  # none can take part
         create = ByHand(
             task="create_from_backup",
-            words=f"create the cluster again from a backup ({RECOVERY_PAGE})",
+            text=f"create the cluster again from a backup ({RECOVERY_PAGE})",
         )
         return (
             *first,
@@ -256,8 +256,10 @@ def refuse_unstarted_voters(observation: Observation, desired: Desired) -> Refus
         note=f"This continues with the data of {source}, and without that voter. {loss}",
         loses_data=not is_alone,
     )
-    stated = [issue for issue in health_issues(observation, desired) if issue.words == cause.words]
-    return refusals.IssueRefusal(problem=cause.words, fix=(restore,), stated=tuple(stated))
+    stated = [
+        issue for issue in health_issues(observation, desired) if issue.message == cause.message
+    ]
+    return refusals.IssueRefusal(problem=cause.message, fix=(restore,), stated=tuple(stated))
 
 
 def install_before_restore(observation: Observation, when: str = "") -> FixOption:

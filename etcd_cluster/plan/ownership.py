@@ -74,8 +74,8 @@ def _after_repairs(theirs: Observation, desired: Desired, move_data: FixOption) 
         fix_options.append(mount_option(unmounted, AGAIN))
     down = names_of(host for host in repairable_voters(theirs) if is_down(host))
     if down and can_repairs_bring_quorum(theirs, desired):
-        words = f"start etcd on {refusals.comma_list(down)}"
-        start = ByHand(task="repair_former", words=words, members=down)
+        text = f"start etcd on {refusals.comma_list(down)}"
+        start = ByHand(task="repair_former", text=text, members=down)
         note = "With quorum, no write is lost. 'journalctl -u etcd' shows why a start fails."
         fix_options.append(fix_option(start, AGAIN, note=note))
     when = "that is not possible" if fix_options else ""

@@ -51,7 +51,7 @@ PREVIOUS_MEMBERS = RevertKeys(keys=(("members",),))
 # store and starts no member.
 KEEP_PASSWORD = ByHand(
     task="set_backup_password",
-    words="set backup.password to the password on the recovery page of that stack",
+    text="set backup.password to the password on the recovery page of that stack",
 )
 JOINS_EMPTY = "The member joins without data."
 
@@ -99,7 +99,7 @@ def set_aside(names: Iterable[str], *paths: str) -> tuple[Action, ...]:
 
 
 def _correct_addresses_option() -> FixOption:
-    correct = ByHand(task="correct_addresses", words="correct the addresses in the configuration")
+    correct = ByHand(task="correct_addresses", text="correct the addresses in the configuration")
     return fix_option(correct, UP, when="these are the wrong hosts")
 
 
@@ -110,7 +110,7 @@ def nothing_to_plan_from(unchecked: Iterable[str]) -> Refusal:
             f"no plan, because the hosts of these members were not checked: {names}.",
             fix_option(AGAIN),
         )
-    add = ByHand(task="add_members", words="add members to the configuration")
+    add = ByHand(task="add_members", text="add members to the configuration")
     return refusal("no plan, because the configuration has no members.", fix_option(add, UP))
 
 
@@ -165,11 +165,11 @@ def foreign_cluster(
 
     `left_out` lists the members of that cluster that are not in the configuration.
     """
-    words = with_commands(
+    text = with_commands(
         "in the project directory, run", pulumi_line("stack", "import", "--file", "COPY")
     )
-    import_copy = ByHand(task="import_state", words=words)
-    destroy = ByHand(task="destroy_other_stack", words="destroy its stack")
+    import_copy = ByHand(task="import_state", text=text)
+    destroy = ByHand(task="destroy_other_stack", text="destroy its stack")
     return refusal(
         "these hosts belong to a cluster that another stack bootstrapped: "
         f"{comma_list(names)}. They are not changed.",
@@ -194,7 +194,7 @@ def _options_without_copy(take_over: Fix, left_out: tuple[str, ...]) -> Fix:
         return _with_condition("you have no copy", take_over)
     names = comma_list(left_out)
     add = ByHand(
-        task="add_former_members", words=f"add {names} to the configuration", members=left_out
+        task="add_former_members", text=f"add {names} to the configuration", members=left_out
     )
     note = (
         "A member of that cluster that is not in the configuration can have newer data, "
@@ -251,7 +251,7 @@ def _save_and_restore(
         copy, restore = from_database(source.name, stack)
         return (OnHost(members=(source.name,), command="systemctl stop etcd"), copy), (restore,)
     save = (
-        ByHand(task="stop_clients", words="stop all clients of the cluster"),
+        ByHand(task="stop_clients", text="stop all clients of the cluster"),
         OnHost(members=(source.name,), command=f"{paths.CHECK}/snapshot {HOST_SNAPSHOT}"),
         CopyFile(member=source.name, path=HOST_SNAPSHOT, to=LOCAL_SNAPSHOT),
     )
@@ -350,7 +350,7 @@ def _start_over_option(holders: Iterable[str]) -> FixOption:
 def two_clusters(memberships: Iterable[str], others: Iterable[str]) -> Refusal:
     """Return the refusal for hosts in several clusters; `others` are those in the wrong one."""
     finish = ByHand(
-        task="finish_restore_by_hand", words=f"restore and start all members ({RECOVERY_PAGE})"
+        task="finish_restore_by_hand", text=f"restore and start all members ({RECOVERY_PAGE})"
     )
     return refusal(
         f"the hosts belong to more than one cluster: {'; '.join(memberships)}.",
@@ -462,13 +462,13 @@ def lasting_alarms(alarms: Iterable[str], stack: str, size: int, *, is_corrupt: 
     """
     reported = "; ".join(alarms)
     if is_corrupt:
-        words = (
+        text = (
             with_commands("on a member, compare the hashes", "etcdctl endpoint hashkv --cluster")
             + with_commands("On the member whose hash differs, run as root", "systemctl stop etcd")
             + with_commands("On another member, run", "etcdctl alarm disarm")
             + "Then add 1 to `rebuild` of the member that you stopped"
         )
-        replace = ByHand(task="rebuild_corrupt_member", words=words)
+        replace = ByHand(task="rebuild_corrupt_member", text=text)
         return refusal(
             f"etcd reports an alarm: {reported}. The data of the members differs.",
             fix_option(replace, UP),

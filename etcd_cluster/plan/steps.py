@@ -227,8 +227,8 @@ class RecordNewMember(Step):
 class ReplaceMember(Step):
     """Describes what Pulumi does to a member before the rollout. Used only in previews."""
 
-    template = "{names} {step.words}"
-    words: str
+    template = "{names} {step.text}"
+    text: str
 
 
 class Refusal(Record):
@@ -241,7 +241,7 @@ class Refusal(Record):
     retryable: bool = False
 
     @property
-    def words(self) -> str:
+    def message(self) -> str:
         """The full message: the problem, the health issues and the fix."""
         return str(self.error())
 
@@ -252,7 +252,7 @@ class Refusal(Record):
 
     def __str__(self) -> str:
         """Return the full message."""
-        return self.words
+        return self.message
 
 
 Plan = tuple[Step, ...]
@@ -268,7 +268,7 @@ def plan_json(steps: Plan | Refusal) -> dict[str, object]:
 def error_json(error: OperationError) -> dict[str, object]:
     """Return an error's message, fix and health issues as JSON values."""
     issues = [
-        issue.model_dump(mode="json", include={"member", "words", "evidence", "fix"})
+        issue.model_dump(mode="json", include={"member", "message", "evidence", "fix"})
         for issue in error.issues
     ]
     fix = [fix_option.model_dump(mode="json") for fix_option in error.fix]

@@ -175,7 +175,7 @@ def _options_to_pass(names: tuple[str, ...], desired: Desired, gathered: Gathere
     # Slow to import, and only a refusal needs them.
     from etcd_cluster.state import observed, unreachable  # noqa: PLC0415
 
-    follow = ByHand(task="repair_findings", words="follow each fix", members=names, is_stated=True)
+    follow = ByHand(task="repair_findings", text="follow each fix", members=names, is_stated=True)
     repair = fix_option(follow, AGAIN)
     silent = [name for name, host in gathered.unreachable.items() if not host.refuses]
     away = sorted(set(names).intersection(silent, desired.preflight.existing))

@@ -43,7 +43,7 @@ def _declared_cautions(edit: Edit, changes: Changes) -> Iterator[str]:
         if caution.to not in {"", edit.after.text} or _is_added_or_removed(edit.place[:2], changes):
             continue
         if not caution.if_lower or _amount(edit.after.text) < _amount(edit.before.text):
-            yield caution.words
+            yield caution.message
 
 
 def _is_added_or_removed(place: Place, changes: Changes) -> bool:

@@ -121,7 +121,7 @@ def _damage_as_error() -> Iterator[None]:
     try:
         yield
     except (struct.error, ValueError, IndexError, KeyError):
-        fix = fix_option(ByHand(task="choose_source", words="choose another backup"))
+        fix = fix_option(ByHand(task="choose_source", text="choose another backup"))
         raise OperationError(DAMAGED, fix) from None
 
 

@@ -25,7 +25,7 @@ WAIT_SECONDS = 3600.0
 class SharedResult(NamedTuple):
     """The cached output of a command for one member, which saves it from connecting to hosts."""
 
-    words: str  # progress lines
+    progress: str
     text: str  # standard output
 
 

@@ -32,7 +32,7 @@ class Confirmation(NamedTuple):
     def action(self, cluster: str) -> ByHand:
         """Return the step of a fix that adds this cluster to the variable."""
         value = ",".join([*self._clusters(), cluster])
-        return ByHand(task=self.task, words=f"set the environment variable {self.variable}={value}")
+        return ByHand(task=self.task, text=f"set the environment variable {self.variable}={value}")
 
     def _clusters(self) -> list[str]:
         return os.environ.get(self.variable, "").lower().replace(",", " ").split()

@@ -16,8 +16,8 @@ from etcd_cluster.stack.passphrase import EXPORT_PASSPHRASE, INCORRECT, MISSING
 from etcd_cluster.stack.pulumi_cli import TIMED_OUT, run_pulumi
 
 
-def _repair(words: str) -> ByHand:
-    return ByHand(task="repair_stack_access", words=words)
+def _repair(text: str) -> ByHand:
+    return ByHand(task="repair_stack_access", text=text)
 
 
 EXPORT = Local(command=EXPORT_PASSPHRASE)

@@ -18,6 +18,6 @@ def version_refusal(stack: str, previous: str) -> RefusalError | None:
         f"This is the earlier version {VERSION}, which may not understand the state of the stack. "
         "Nothing was changed.",
         fix_option(
-            ByHand(task="update_program", words=f"install etcd-cluster {previous} or later"), AGAIN
+            ByHand(task="update_program", text=f"install etcd-cluster {previous} or later"), AGAIN
         ),
     )

@@ -38,7 +38,7 @@ OPEN_WATCHES = (
 DISABLE_AS_ROOT = fix_option(
     ByHand(
         task="disable_auth",
-        words=with_commands("on the host of a member, run", "etcdctl --user root auth disable"),
+        text=with_commands("on the host of a member, run", "etcdctl --user root auth disable"),
     ),
     when="you have the password of etcd's user root",
 )

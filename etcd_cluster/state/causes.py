@@ -65,7 +65,7 @@ def known_cause(host: ObservedHost, observation: Observation) -> Cause | None:
         return None
     if host.defragmenting:
         wait = Wait(until="the defragmentation ends")
-        return Cause(words="etcd is defragmenting its database", fix=(fix_option(wait),))
+        return Cause(message="etcd is defragmenting its database", fix=(fix_option(wait),))
     return (
         mount_cause(host)
         or read_only_cause(host)
@@ -90,7 +90,7 @@ def frozen_cause(host: ObservedHost) -> Cause | None:
     if not host.frozen:
         return None
     restart = OnHost(members=(host.name,), command=RESTART_FROZEN)
-    return Cause(words="etcd is frozen by SIGSTOP", fix=(fix_option(restart),))
+    return Cause(message="etcd is frozen by SIGSTOP", fix=(fix_option(restart),))
 
 
 def unstarted_voters_cause(observation: Observation) -> Cause | None:
@@ -98,7 +98,7 @@ def unstarted_voters_cause(observation: Observation) -> Cause | None:
     if not observation.unstarted_voters:
         return None
     urls = " and ".join(observation.unstarted_voters)
-    return Cause(words=f"etcd has no quorum: a voter was added at {urls}, but never started")
+    return Cause(message=f"etcd has no quorum: a voter was added at {urls}, but never started")
 
 
 def mount_cause(host: ObservedHost) -> Cause | None:
@@ -106,7 +106,7 @@ def mount_cause(host: ObservedHost) -> Cause | None:
     if not host.unmounted:
         return None
     return Cause(
-        words=f"etcd cannot start, because {host.unmounted} is not mounted",
+        message=f"etcd cannot start, because {host.unmounted} is not mounted",
         fix=mount_fix(host.name, host.unmounted, UP),
     )
 
@@ -120,9 +120,9 @@ def read_only_cause(host: ObservedHost) -> Cause | None:
     if host.status or not host.read_only or not is_down:
         return None
     place = host.read_only
-    words = f"repair the file system of {place}, and mount it for writing"
+    text = f"repair the file system of {place}, and mount it for writing"
     problem = f"etcd cannot start, because the file system of {place} is read-only"
-    mount = by_hand_on(host.name, "mount_for_writing", words)
+    mount = by_hand_on(host.name, "mount_for_writing", text)
     return _cause_with_fix(problem, mount, note=KERNEL_LOG)
 
 
@@ -131,7 +131,7 @@ def _noexec_cause(host: ObservedHost) -> Cause | None:
         return None
     problem = f"etcd and etcdctl cannot start, because {host.noexec} is mounted with noexec"
     remount = OnHost(members=(host.name,), command=remount_command(host.noexec))
-    return Cause(words=problem, fix=(fix_option(remount, UP, note=KEEP_EXEC),))
+    return Cause(message=problem, fix=(fix_option(remount, UP, note=KEEP_EXEC),))
 
 
 def damage_cause(host: ObservedHost, observation: Observation) -> Cause | None:
@@ -146,8 +146,8 @@ def damage_cause(host: ObservedHost, observation: Observation) -> Cause | None:
     problem = f"etcd cannot start, because the data of {host.name} is damaged ({error})"
     # Only a restore, or finishing one, helps here. That is not a fix for a single member.
     if not observation.has_quorum or host.has_begun_restore:
-        return Cause(words=problem)
-    return Cause(words=problem, fix=(_rebuild_option(host.name),))
+        return Cause(message=problem)
+    return Cause(message=problem, fix=(_rebuild_option(host.name),))
 
 
 def _rebuild_option(name: str, when: str = "") -> FixOption:
@@ -160,7 +160,7 @@ def _mask_cause(host: ObservedHost) -> Cause | None:
         return None
     unmask = OnHost(members=(host.name,), command="systemctl unmask etcd.service")
     fix = (fix_option(unmask, UP, when="nobody needs it masked"),)
-    return Cause(words="etcd.service is masked", fix=fix)
+    return Cause(message="etcd.service is masked", fix=fix)
 
 
 def failure_cause(host: ObservedHost) -> Cause | None:
@@ -203,8 +203,8 @@ def _access_cause(host: ObservedHost, error: str) -> Cause | None:
 
 
 def _unreadable_cause(host: ObservedHost, files: Sequence[str]) -> Cause:
-    words = f"{_symptom(host)}, because the user etcd cannot open {describe_missing(files)}"
-    return Cause(words=words, fix=(open_files_option(host.name, files),))
+    message = f"{_symptom(host)}, because the user etcd cannot open {describe_missing(files)}"
+    return Cause(message=message, fix=(open_files_option(host.name, files),))
 
 
 def open_files_option(name: str, files: Sequence[str]) -> FixOption:
@@ -226,11 +226,11 @@ def open_files_option(name: str, files: Sequence[str]) -> FixOption:
 
 def _lock_cause(host: ObservedHost, error: str) -> Cause | None:
     if "file already locked" in error:
-        words = with_commands(
+        text = with_commands(
             f"on the host, stop the process that locks a file in {DATA}. To find it, run", "lslocks"
         )
         problem = "etcd cannot start, because another program has locked its data"
-        return _cause_with_fix(problem, by_hand_on(host.name, "free_data", words))
+        return _cause_with_fix(problem, by_hand_on(host.name, "free_data", text))
     return None
 
 
@@ -239,9 +239,9 @@ def _changed_files_cause(host: ObservedHost, inspection: Inspection | None) -> C
     if not inspection or not inspection.changed or not host.is_failing:
         return None
     files = ", ".join(inspection.changed)
-    words = f"{_symptom(host)}, and these files were changed on its host: {files}"
+    message = f"{_symptom(host)}, and these files were changed on its host: {files}"
     fix = changed_files_fix(host.name, inspection)
-    return Cause(words=words, fix=fix, evidence=evidence(host))
+    return Cause(message=message, fix=fix, evidence=evidence(host))
 
 
 def changed_files_fix(name: str, inspection: Inspection) -> Fix:
@@ -274,8 +274,8 @@ def _disk_cause(host: ObservedHost, error: str) -> Cause | None:
         return _cause_with_fix(problem, FreeSpace(member=host.name, path=DATA))
     if f"{DATA}/member/wal/.touch: read-only" in error:  # etcd has already written to its parent
         problem = f"{DATA}/member/wal is a link or a mount, and etcd may write only below {DATA}"
-        words = f"on {host.name}, replace it with the directory that it leads to"
-        return _cause_with_fix(problem, by_hand_on(host.name, "move_log_back", words))
+        text = f"on {host.name}, replace it with the directory that it leads to"
+        return _cause_with_fix(problem, by_hand_on(host.name, "move_log_back", text))
     if "read-only file system" in error:
         mount = by_hand_on(host.name, "mount_for_writing", "mount it for writing")
         return _cause_with_fix(f"etcd exits because {DATA} is read-only", mount, note=KERNEL_LOG)
@@ -287,19 +287,19 @@ def _disk_cause(host: ObservedHost, error: str) -> Cause | None:
 
 def free_inodes_action(name: str) -> ByHand:
     """Return the manual task that frees inodes on the file system with this member's data."""
-    words = with_commands(
+    text = with_commands(
         f"on {name}, delete files that you do not need from that file system, but none in "
         f"{DATA}/member. To find the directories with the most files, run as root",
         f'du --inodes -xS "$(findmnt -no TARGET --target {DATA} | tail -n 1)" | sort -n | tail',
     )
-    return by_hand_on(name, "free_inodes", words)
+    return by_hand_on(name, "free_inodes", text)
 
 
 def _network_cause(host: ObservedHost, error: str) -> Cause | None:
     if port := re.search(r"listen tcp \S*:(\d+): bind: address already in use", error):
         problem = f"etcd cannot start, because another program uses the port {port[1]}"
-        words = with_commands("on the host, stop that program. To find it, run as root", "ss -ltnp")
-        return _cause_with_fix(problem, by_hand_on(host.name, "free_port", words))
+        text = with_commands("on the host, stop that program. To find it, run as root", "ss -ltnp")
+        return _cause_with_fix(problem, by_hand_on(host.name, "free_port", text))
     if address := re.search(r"listen tcp (\S+):\d+: bind: cannot assign requested address", error):
         problem = f"etcd cannot start, because the host does not have the address {address[1]}"
         return _cause_with_fix(problem, by_hand_on(host.name, "add_address", "add the address"))
@@ -308,10 +308,10 @@ def _network_cause(host: ObservedHost, error: str) -> Cause | None:
 
 def _lost_files_cause(host: ObservedHost) -> Cause | None:
     if host.missing and host.data:
-        return Cause(words=f"its host lacks {describe_missing(host.missing)}", fix=INSTALL_AGAIN)
+        return Cause(message=f"its host lacks {describe_missing(host.missing)}", fix=INSTALL_AGAIN)
     if host.current is None and host.identity and host.data and not host.restore:
         problem = f"its host lacks etcd.service, or a part of its file set in {paths.ROOT}"
-        return Cause(words=problem)
+        return Cause(message=problem)
     return None
 
 
@@ -324,7 +324,7 @@ def unknown_cause(host: ObservedHost, observation: Observation) -> Cause:
         error = "its start waits for the units that 'systemctl list-jobs' shows"
     detail = f"; {error}" if error else ""
     return Cause(
-        words=f"etcd does not answer clients ({host.unit}{detail})",
+        message=f"etcd does not answer clients ({host.unit}{detail})",
         fix=_unknown_cause_fix(host, observation),
         topic=f"silent{detail}",
         evidence=tuple(line for line in evidence(host) if line != error),
@@ -377,9 +377,9 @@ def _empty_journal_option(name: str) -> FixOption:
 
 def keep_journal_actions(name: str) -> tuple[Action, ...]:
     """Return the actions after which journald keeps the messages of this member."""
-    words = "make journald keep messages ('Storage=auto' in journald.conf and its drop-ins)"
+    text = "make journald keep messages ('Storage=auto' in journald.conf and its drop-ins)"
     restart = OnHost(members=(name,), command="systemctl restart systemd-journald")
-    return by_hand_on(name, "enable_journal", words), restart
+    return by_hand_on(name, "enable_journal", text), restart
 
 
 def _is_unlisted(host: ObservedHost, observation: Observation) -> bool:
@@ -425,11 +425,11 @@ def _last_attempt(host: ObservedHost) -> str:
     return "" if host.unit.is_running else last_attempt(host)
 
 
-def by_hand_on(name: str, task: str, words: str) -> ByHand:
-    """Return the action in which a person does what `words` says, on this member's host."""
-    return ByHand(task=task, words=words, members=(name,))
+def by_hand_on(name: str, task: str, text: str) -> ByHand:
+    """Return the action in which a person does what `text` says, on this member's host."""
+    return ByHand(task=task, text=text, members=(name,))
 
 
 def _cause_with_fix(problem: str, *actions: Action, note: str = "") -> Cause:
     """Return a cause whose fix is `actions`, followed by `pulumi up`."""
-    return Cause(words=problem, fix=(fix_option(*actions, UP, note=note),))
+    return Cause(message=problem, fix=(fix_option(*actions, UP, note=note),))

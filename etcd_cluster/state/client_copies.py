@@ -11,7 +11,7 @@ from datetime import datetime
 from etcd_cluster.advice.actions import UP, ByHand, SetKey
 from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.advice.problems import problem_with_fix
-from etcd_cluster.common.record import Record
+from etcd_cluster.common.record import AliasedRecord, WordsInJson
 from etcd_cluster.config.spec import KUBERNETES_CLIENT
 from etcd_cluster.state.authorities import Trust
 from etcd_cluster.state.desired import Desired
@@ -27,16 +27,16 @@ ExpiryByGeneration = Mapping[int, datetime]
 ExpiryByClient = Mapping[str, datetime]  # the earliest of these times
 
 
-class ExpiryWarning(Record):
+class ExpiryWarning(AliasedRecord):
     """A warning that a client will be locked out, with the fix."""
 
     client: str
-    words: str
+    message: WordsInJson
     fix: Fix
 
     def __str__(self) -> str:
         """Return the problem, then the fix."""
-        return problem_with_fix(self.words, self.fix)
+        return problem_with_fix(self.message, self.fix)
 
 
 def copies_in_use(
@@ -73,13 +73,13 @@ def old_copies_warning(
     )
     replace = ByHand(
         task="replace_copies",
-        words=f"replace all copies of client.crt and client.key from {clients_folder}/{client}, "
+        text=f"replace all copies of client.crt and client.key from {clients_folder}/{client}, "
         "and of ca.crt if it differs",
     )
     confirm = SetKey(key=("certificates", "copied", client), value=iso_date(current))
     note = ON_API_SERVERS if client == KUBERNETES_CLIENT else ""
     fix = (fix_option(replace, confirm, UP, note=note),)
-    return ExpiryWarning(client=client, words=problem, fix=fix)
+    return ExpiryWarning(client=client, message=problem, fix=fix)
 
 
 def expiry_warnings(desired: Desired, clock: float) -> tuple[ExpiryWarning, ...]:
@@ -110,6 +110,6 @@ def _renewal_warning(client: str, end: datetime, *, has_hosts: bool) -> ExpiryWa
     note = "This renews it on its hosts." if has_hosts else "This renews it, but no copy of it."
     return ExpiryWarning(
         client=client,
-        words=f"the certificate of the client {client} is valid only until {iso_date(end)}",
+        message=f"the certificate of the client {client} is valid only until {iso_date(end)}",
         fix=(fix_option(UP, note=note),),
     )

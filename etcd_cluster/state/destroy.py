@@ -19,7 +19,7 @@ from etcd_cluster.state.recorded import (
 IRREPLACEABLE = {AUTHORITY: "-key", "etcd:hosts:Machine": "-data", "etcd:hosts:Existing": VACATE}
 ADOPT = ByHand(
     task="adopt_in_new_stack",
-    words=f'follow "Adopt a cluster whose state is lost" in {manual_page("adoption")}',
+    text=f'follow "Adopt a cluster whose state is lost" in {manual_page("adoption")}',
 )
 # Commands need the desired state. If the destroy has deleted it, a refused preview records none.
 RECORD_AGAIN = fix_option(

@@ -6,7 +6,7 @@ from pydantic import Field
 
 from etcd_cluster.advice.fixes import Fix
 from etcd_cluster.advice.problems import problem_with_fix
-from etcd_cluster.common.record import Record
+from etcd_cluster.common.record import AliasedRecord, WordsInJson
 
 # Any of these means that the cluster needs attention, and `status` exits with code 4.
 Trouble = Literal[
@@ -40,23 +40,23 @@ Notice = Literal[
 ]
 
 
-class ClusterFinding(Record):
+class ClusterFinding(AliasedRecord):
     """Something that needs attention. Commands only format findings, and never filter them."""
 
     kind: Trouble | Notice
     members: tuple[str, ...] = ()  # none: it is about the cluster, or about a client
-    words: str  # the description, which names the members
-    fix: Fix = ()  # empty if `words` or the plan contains the advice
-    detail: str = Field(default="", exclude=True)  # `words` without the leading member names
+    message: WordsInJson  # it names the members
+    fix: Fix = ()  # empty if `message` or the plan contains the advice
+    detail: str = Field(default="", exclude=True)  # `message` without the leading member names
 
     def __str__(self) -> str:
         """Return the description, followed by the fix."""
-        return problem_with_fix(self.words, self.fix)
+        return problem_with_fix(self.message, self.fix)
 
 
 def member_finding(
     kind: Trouble | Notice, members: tuple[str, ...], detail: str, fix: Fix
 ) -> ClusterFinding:
     """Return a finding whose description is the names of the members, followed by `detail`."""
-    words = f"{', '.join(members)}: {detail}"
-    return ClusterFinding(kind=kind, members=members, words=words, fix=fix, detail=detail)
+    message = f"{', '.join(members)}: {detail}"
+    return ClusterFinding(kind=kind, members=members, message=message, fix=fix, detail=detail)

@@ -75,7 +75,7 @@ def unreachable_issue(
     """Return the health issue of a member whose host was not read."""
     host = next((host for host in observation.unreachable if host.name == target.name), None)
     if host is None:
-        return HealthIssue(member=target.name, words="the host was not checked")
+        return HealthIssue(member=target.name, message="the host was not checked")
     problem = "no access to the host" if host.refused and not host.host_of else host.problem
     if host.vote == "votes":
         problem = f"etcd serves clients, but {problem}"
@@ -85,7 +85,7 @@ def unreachable_issue(
         problem = f"etcd does not vote, and {problem}"
     return HealthIssue(
         member=target.name,
-        words=f"{problem}: {host.reason}",
+        message=f"{problem}: {host.reason}",
         fix=unreachable_fix(observation, desired, [target.name], again=False),
         # A new VM rejects SSH logins only until cloud-init has run.
         final=host.refused and not target.data_volume,
@@ -116,13 +116,13 @@ def disagreements(
                 f"etcd reports leader {status.leader} in term {status.term}; "
                 "other members report another leader or a later term"
             )
-            issues.append(HealthIssue(member=name, words=problem))
+            issues.append(HealthIssue(member=name, message=problem))
         elif status.applied < committed:
             problem = (
                 f"etcd has applied log entry {status.applied}, "
                 f"but entry {committed} was committed before"
             )
-            issues.append(HealthIssue(member=name, words=problem))
+            issues.append(HealthIssue(member=name, message=problem))
     return tuple(issues)
 
 
@@ -134,7 +134,7 @@ def repair_action(issues: Iterable[HealthIssue]) -> Repair | ByHand:
     members = sorted({issue.member for issue in issues})
     return ByHand(
         task="read_journal",
-        words=read_journal_text(", ".join(members)),
+        text=read_journal_text(", ".join(members)),
         members=tuple(members),
     )
 
@@ -198,10 +198,10 @@ def _cause(
 ) -> Cause | None:
     """Return the first reason why the member is not healthy; None if it is."""
     if host.name in unrestored_hosts(observation):
-        return Cause(words="its data is from before the restore of this cluster")
+        return Cause(message="its data is from before the restore of this cluster")
     has_expired = bool(host.expired) and not is_down(host)
     if problem := _certificate_problem(host) or (host.complaint if has_expired else ""):
-        return Cause(words=problem, fix=_renewal_fix(desired) if has_expired else ())
+        return Cause(message=problem, fix=_renewal_fix(desired) if has_expired else ())
     if host.status is None:
         return _silence_cause(host, observation, desired)
     if cause := link_cause(host, observation):
@@ -210,14 +210,14 @@ def _cause(
         return cause
     if errors := lasting_errors(host, desired):
         alarms = tuple(error.strip() for error in errors if is_alarm(error))
-        words = f"etcd reports {'; '.join(errors)}"
-        return Cause(words=words, alarms=alarms, evidence=evidence(host))
+        message = f"etcd reports {'; '.join(errors)}"
+        return Cause(message=message, alarms=alarms, evidence=evidence(host))
     problem = (
         _status_problem(host, host.status)
         or _cluster_problem(host, observation, desired)
         or _version_problem(host, host.status, target)
     )
-    return Cause(words=problem, evidence=evidence(host)) if problem else None
+    return Cause(message=problem, evidence=evidence(host)) if problem else None
 
 
 def _renewal_fix(desired: Desired) -> Fix:

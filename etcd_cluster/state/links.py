@@ -47,7 +47,7 @@ def link_cause(host: ObservedHost, observation: Observation) -> Cause | None:
         link for link in observation.known_broken_links if host.name in {link.source, link.target}
     ]
     problem = f"etcd has no quorum, because {describe_links(own)}"
-    return Cause(words=problem, fix=(fix_option(repair_links_action(own)),))
+    return Cause(message=problem, fix=(fix_option(repair_links_action(own)),))
 
 
 def _can_elect(observation: Observation) -> bool:
@@ -80,15 +80,15 @@ def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
     pairs = broken_pairs(links)
     between = ", and ".join(f"between {first} and {second}" for first, second in pairs)
     [port] = {link.port for link in links}
-    words = f"make firewalls and routes allow TCP port {port} in both directions {between}"
+    text = f"make firewalls and routes allow TCP port {port} in both directions {between}"
     if _strangers(links):
-        words = (
+        text = (
             f"turn off source NAT {between}, or correct the source address of the route. "
             f"The nftables table `{TABLE}` and etcd itself accept only the members' addresses"
         )
     return ByHand(
         task="repair_links",
-        words=words,
+        text=text,
         members=tuple(sorted({name for pair in pairs for name in pair})),
     )
 
@@ -98,12 +98,12 @@ def link_findings(observation: Observation) -> Iterator[ClusterFinding]:
     if not observation.known_broken_links:
         return
     repair = repair_links_action(observation.known_broken_links)
-    words = (
+    message = (
         f"{describe_links(observation.known_broken_links)}. "
         "A member without a link to the leader cannot serve clients."
     )
     yield ClusterFinding(
-        kind="broken_link", members=repair.members, words=words, fix=(fix_option(repair),)
+        kind="broken_link", members=repair.members, message=message, fix=(fix_option(repair),)
     )
 
 
@@ -115,18 +115,18 @@ def client_port_findings(observation: Observation) -> Iterator[ClusterFinding]:
     for name in sorted({link.target for link in closed}):
         sources = ", ".join(link.source for link in closed if link.target == name)
         port = closed[0].port
-        words = (
+        message = (
             f"etcd answers on its own host, but {sources} cannot connect to its port "
             f"{port}. Clients probably cannot connect either"
         )
         repair = ByHand(
             task="open_client_port",
-            words=f"open TCP port {port} in the firewall of {name}, for clients and members",
+            text=f"open TCP port {port} in the firewall of {name}, for clients and members",
             members=(name,),
         )
         note = "With `open_firewall: true`, 'pulumi up' does that in firewalld and ufw."
         fix = (fix_option(repair, note=note),)
-        yield member_finding("client_port", (name,), words, fix)
+        yield member_finding("client_port", (name,), message, fix)
 
 
 def _is_fault_of_route(closed: BrokenLink, observation: Observation) -> bool:
@@ -150,7 +150,7 @@ def lost_packet_findings(observation: Observation, desired: Desired) -> Iterator
     }
     if losses:
         routes = ", ".join(f"{losses[one]}% from {one[0]} to {one[1]}" for one in losses)
-        words = "check the network between these hosts for errors, overload and a wrong MTU"
-        fix = (fix_option(ByHand(task="check_network", words=words)),)
+        text = "check the network between these hosts for errors, overload and a wrong MTU"
+        fix = (fix_option(ByHand(task="check_network", text=text)),)
         members = tuple(sorted({name for route in losses for name in route}))
         yield member_finding("lost_packets", members, f"peer packets are lost: {routes}", fix)

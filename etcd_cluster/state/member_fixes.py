@@ -9,11 +9,11 @@ from etcd_cluster.state.desired import Desired, DesiredMember
 def add_again_action(members: Iterable[str], desired: Desired) -> ByHand:
     """Return the manual task of adding these removed members back to the configuration."""
     names = tuple(sorted(members))
-    words = f"add {', '.join(names)} to the configuration again"
+    text = f"add {', '.join(names)} to the configuration again"
     values = [_values_text(member) for member in desired.departed if member.name in names]
     if values:
-        words += f" ({'; '.join(values)})"
-    return ByHand(task="add_former_members", words=words, members=names)
+        text += f" ({'; '.join(values)})"
+    return ByHand(task="add_former_members", text=text, members=names)
 
 
 def _values_text(member: DesiredMember) -> str:

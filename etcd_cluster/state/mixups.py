@@ -41,7 +41,7 @@ def mixup_fix(names: Iterable[str]) -> Fix:
     """Return the fix for members whose SSH settings lead to another member's host."""
     members = tuple(sorted(names))
     keys = "`address`, `ssh_address`, `port` and `host_key`"
-    words = f"correct {keys} of {', '.join(members)}, so that each member has its own host"
-    correct = ByHand(task="correct_addresses", words=words, members=members)
+    text = f"correct {keys} of {', '.join(members)}, so that each member has its own host"
+    correct = ByHand(task="correct_addresses", text=text, members=members)
     note = "If one host is a clone of another, give it new SSH host keys first."
     return (fix_option(correct, UP, note=note),)

@@ -47,4 +47,4 @@ def lower_mtu_action(losses: Collection[PacketLoss]) -> ByHand:
         "To test packets of SIZE + 28 bytes, run on a host",
         "ping -M do -s SIZE ADDRESS",
     )
-    return ByHand(task="lower_mtu", words=instruction, members=tuple(names))
+    return ByHand(task="lower_mtu", text=instruction, members=tuple(names))

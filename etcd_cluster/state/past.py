@@ -35,7 +35,11 @@ def past_findings(observation: Observation) -> Iterator[ClusterFinding]:
         }
         for kind, cause in causes.items():
             if cause:
-                values = {"kind": kind, "words": f"{host.name}: {cause.words}", "fix": cause.fix}
+                values = {
+                    "kind": kind,
+                    "message": f"{host.name}: {cause.message}",
+                    "fix": cause.fix,
+                }
                 yield ClusterFinding.model_validate(values | {"members": (host.name,)})
     yield from _election_findings(hosts, observation)
 
@@ -50,8 +54,8 @@ def _ends_cause(host: ObservedHost, observation: Observation) -> Cause | None:
     last = next(end for end in reversed(ends) if _end_text(end) == reason)
     ago = duration_text(max(0, host.clock - ends[-1].time))
     often = f"{len(ends)} times in the last hour, last {ago} ago" if ends[1:] else f"{ago} ago"
-    words = f"etcd exited {often}, and systemd restarted it: {reason}"
-    return Cause(words=words, fix=(_end_option(host.name, last),))
+    message = f"etcd exited {often}, and systemd restarted it: {reason}"
+    return Cause(message=message, fix=(_end_option(host.name, last),))
 
 
 def _end_text(end: ProcessEnd) -> str:
@@ -74,11 +78,11 @@ def _end_option(name: str, end: ProcessEnd) -> FixOption:
     if _lacks_memory(end):
         return fix_option(by_hand_on(name, "add_memory", "add memory, or stop other programs"))
     if end.status == "KILL":
-        words = with_commands(
+        text = with_commands(
             "on the host, check whether the kernel reports too little memory", "journalctl --dmesg"
         )
         return fix_option(
-            by_hand_on(name, "find_killer", words), note="If not, a program has killed etcd."
+            by_hand_on(name, "find_killer", text), note="If not, a program has killed etcd."
         )
     return fix_option(by_hand_on(name, "read_journal", read_journal_text("the host")))
 
@@ -92,14 +96,14 @@ def slow_disk_cause(host: ObservedHost, observation: Observation) -> Cause | Non
     )
     if sum(slow) < SLOW_SECONDS:
         return None
-    words = (
+    message = (
         f"its disk is slow: in the last {DISK_MINUTES} minutes, etcd has waited {sum(slow):.0f} s "
         f"for fsync, up to {max(slow):.1f} s at a time. It needs less than 10 ms"
     )
     repair = by_hand_on(
         host.name, "repair_disk", "take other load off the disk, or replace the disk"
     )
-    return Cause(words=words, fix=(fix_option(repair, note=KERNEL_LOG),))
+    return Cause(message=message, fix=(fix_option(repair, note=KERNEL_LOG),))
 
 
 def _election_findings(
@@ -112,10 +116,10 @@ def _election_findings(
     )
     if count < MANY_ELECTIONS:
         return
-    words = (
+    message = (
         f"the cluster has lost its leader {count} times in the last {ELECTION_MINUTES} minutes, "
         "and each election interrupts all writes"
     )
-    check = ByHand(task="check_latency", words="check the disks and the network of the members")
+    check = ByHand(task="check_latency", text="check the disks and the network of the members")
     note = f"See {manual_page('alerts')}."
-    yield ClusterFinding(kind="elections", words=words, fix=(fix_option(check, note=note),))
+    yield ClusterFinding(kind="elections", message=message, fix=(fix_option(check, note=note),))

@@ -57,7 +57,7 @@ class RestoreRecord(Record):
     token: str  # of the restored cluster
     members: str  # with which it is restored: the value of `initial-cluster`
     origin: Origin
-    source: str  # of the snapshot, in words
+    source: str  # the description of the snapshot
     bump: int  # revisions that etcd skips
     revision: int = 0  # of the snapshot
     cluster_id: str  # of the restored cluster, and of this member in it

@@ -38,8 +38,8 @@ def uninstall_by_hand_option(name: str, desired: Desired, when: str) -> FixOptio
     names = (name,)
     actions: list[Action] = [OnHost(members=names, command=STOP_UNITS)]
     if desired.on_leave == "keep_data":
-        actions.append(ByHand(task="keep_data", words=KEEP, members=names))
-    actions.append(ByHand(task="delete_installation", words=DELETE, members=names))
+        actions.append(ByHand(task="keep_data", text=KEEP, members=names))
+    actions.append(ByHand(task="delete_installation", text=DELETE, members=names))
     return fix_option(*actions, when=when)
 
 

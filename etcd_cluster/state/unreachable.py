@@ -70,8 +70,8 @@ def bring_back_option(
     if silent:
         actions.append(BringBack(members=silent))
     if slow:
-        words = f"on {', '.join(slow)}, remove the cause of the delay, such as {USUAL_DELAYS}"
-        actions.append(ByHand(task="speed_up_host", words=words, members=slow))
+        text = f"on {', '.join(slow)}, remove the cause of the delay, such as {USUAL_DELAYS}"
+        actions.append(ByHand(task="speed_up_host", text=text, members=slow))
     if unconfigured := set(reinstalled).intersection(desired.unconfigured):
         actions.append(add_again_action(unconfigured, desired))  # needed to configure their keys
     if reinstalled:

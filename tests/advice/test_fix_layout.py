@@ -17,7 +17,7 @@ from tests.helpers.sources import PROJECT, parse_file, source_files
 
 ACTIONS = get_args(get_args(fixes.Action)[0])
 LONG = " ".join(["a condition with many words"] * 6)
-VALUES = {"members": ("m1", "m2"), "paths": ("/a b",), "arguments": ("status",), "part": "host", "words": LONG}
+VALUES = {"members": ("m1", "m2"), "paths": ("/a b",), "arguments": ("status",), "part": "host", "text": LONG}
 
 
 def example(kind):

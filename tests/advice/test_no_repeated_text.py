@@ -41,7 +41,7 @@ def test_a_wait_prints_no_line_twice_although_the_unit_changes_its_state(capsys:
         for name in ("m1", "m2"):
             seen = changed(seen, name, **DOWN | {"unit": unit, "journal": "info: starting"})
         issues = health_issues(seen, desired)
-        return tuple(issue for issue in issues if str(unit) in issue.words)
+        return tuple(issue for issue in issues if str(unit) in issue.message)
 
     hosts = SimpleNamespace(clock=lambda: next(seconds), sleep=lambda _: asyncio.sleep(0))
     with pytest.raises(NotHealthyError):

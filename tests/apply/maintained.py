@@ -28,9 +28,9 @@ class Maintained(World):
     back_at: dict[str, float] = field(default_factory=dict)
     keys: set[str] = field(default_factory=set)
 
-    def command(self, *words, cut=None):
+    def command(self, *arguments, cut=None):
         self.held, self.cut = set(), None if cut is None else 2 * self.changes + cut
-        return asyncio.run(answer_on(self, self.wanted, *words))
+        return asyncio.run(answer_on(self, self.wanted, *arguments))
 
     def ran(self, script):
         return [name for done, name in self.done if done == script]

@@ -6,14 +6,14 @@ from tests.apply.maintained import Maintained, maintained
 
 
 @pytest.mark.parametrize(
-    ("inspected", "words"),
+    ("inspected", "message"),
     [
         ("changed /etc/systemd/system/etcd.service.d/a.conf", "/etc/systemd/system/etcd.service.d/a.conf"),
         ("edited /opt/etcd/initial.yml", "/opt/etcd/initial.yml"),
     ],
 )
 def test_changed_files_are_reported_once_before_the_first_step(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], inspected: str, words: str
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], inspected: str, message: str
 ) -> None:
     place = maintained()
 
@@ -26,6 +26,6 @@ def test_changed_files_are_reported_once_before_the_first_step(
     capsys.readouterr()
     place.command("reboot")
     before, _, after = capsys.readouterr().err.partition("s  reboot ")
-    assert f"starts etcd on m3, whose files were changed on the host: {words}" in before
+    assert f"starts etcd on m3, whose files were changed on the host: {message}" in before
     assert (before.count("whose files"), after.count("whose files")) == (1, 0)
     assert after

@@ -44,12 +44,12 @@ def test_a_command_that_is_killed_anywhere_is_finished_by_the_next_one(command):
         assert (place.alarm, place.keys, place.sizes) == ("", set(), whole.sizes)
 
 
-@pytest.mark.parametrize("words", [("defrag",), ("free-space",), ("reboot", "m2")])
-def test_nothing_is_done_while_another_member_is_down(words):
+@pytest.mark.parametrize("arguments", [("defrag",), ("free-space",), ("reboot", "m2")])
+def test_nothing_is_done_while_another_member_is_down(arguments):
     place = maintained()
     stop(place, "m3")
     with pytest.raises(RefusalError, match=r"not all members are healthy.*\nm3: etcd does not answer"):
-        place.command(*words)
+        place.command(*arguments)
     assert not place.done
 
 
@@ -146,13 +146,13 @@ def test_a_cluster_that_loses_its_quorum_is_rebooted_with_consent(size):
 
 
 @pytest.mark.parametrize("size", [1, 3])
-@pytest.mark.parametrize("words", [("defrag",), ("free-space",), ("reboot", "--yes")])
-def test_nothing_is_done_while_only_the_process_of_a_member_has_its_data(words, size, monkeypatch):
+@pytest.mark.parametrize("arguments", [("defrag",), ("free-space",), ("reboot", "--yes")])
+def test_nothing_is_done_while_only_the_process_of_a_member_has_its_data(arguments, size, monkeypatch):
     place = maintained(size)
     seen = place._seen
     monkeypatch.setattr(
         place, "_seen", lambda name: seen(name).replace("mark data\nthere\n", "") if name == "m1" else seen(name)
     )
     with pytest.raises(RefusalError, match="the data of m1 is missing on disk"):
-        place.command(*words)
+        place.command(*arguments)
     assert not place.done

@@ -44,8 +44,8 @@ def references() -> Iterator[tuple[Path, str, str]]:
                     yield path, topic, anchor
 
 
-def found_headings(*words: str) -> list[str]:
-    return re.findall(r"^  \S+ +(.+)$", answer_of("help", *words).text, re.MULTILINE)
+def found_headings(*arguments: str) -> list[str]:
+    return re.findall(r"^  \S+ +(.+)$", answer_of("help", *arguments).text, re.MULTILINE)
 
 
 def anchors(page: str) -> set[str]:

@@ -23,7 +23,7 @@ PASSING = (
 class Troubled(World):
     """etcdctl fails with this error several times. The change may be done all the same."""
 
-    words: str = ""
+    error: str = ""
     times: int = 0
     done_first: bool = False
 
@@ -33,22 +33,22 @@ class Troubled(World):
         self.times -= 1
         if self.done_first:
             await super().run(name, script, seconds)
-        raise ScriptError(name, script.name, 1, self.words)
+        raise ScriptError(name, script.name, 1, self.error)
 
 
-def troubled(size: int, words: str, **how) -> Troubled:
+def troubled(size: int, error: str, **how) -> Troubled:
     """A healthy cluster in which the next change fails."""
     before = world(size)
     place = Troubled(wanted=before.wanted, machines=before.machines)
     run(place)
-    place.words, place.times, place.done_first = words, how.get("times", 1), how.get("done_first", False)
+    place.error, place.times, place.done_first = error, how.get("times", 1), how.get("done_first", False)
     return place
 
 
-@pytest.mark.parametrize("words", PASSING)
+@pytest.mark.parametrize("error", PASSING)
 @pytest.mark.parametrize("done_first", [False, True])
-def test_a_change_continues_after_an_election_even_if_its_step_was_done(words: str, done_first: bool) -> None:
-    place = troubled(3, words, done_first=done_first)
+def test_a_change_continues_after_an_election_even_if_its_step_was_done(error: str, done_first: bool) -> None:
+    place = troubled(3, error, done_first=done_first)
     place.wanted = desired(3, file_set("faster"))
     run(place)
     assert {machine.last_good for machine in place.machines.values()} == {file_set("faster").id}

@@ -75,7 +75,7 @@ def test_another_spelling_restarts_no_member(clean, typed):
 
 
 @pytest.mark.parametrize(
-    ("name", "value", "words"),
+    ("name", "value", "message"),
     [
         ("max-lerners", 2, "Did you mean max-learners?"),
         ("max-learners", "two", "is not a whole number"),
@@ -99,10 +99,10 @@ def test_another_spelling_restarts_no_member(clean, typed):
         ("PriorityRequest", True, "choose a release of 3.7"),
     ],
 )
-def test_a_bad_option_is_refused_with_its_cause(name, value, words):
+def test_a_bad_option_is_refused_with_its_cause(name, value, message):
     [error] = errors({name: value})
     assert error.startswith(f"settings.extra.{name}")
-    assert words in error
+    assert message in error
 
 
 def test_all_bad_options_are_named_at_once_without_their_values():

@@ -74,7 +74,7 @@ def kinds(steps: Plan | Refusal) -> list[type]:
     return [type(step) for step in steps]
 
 
-def words(seen: Observation, wanted: Desired) -> str:
+def refusal_message(seen: Observation, wanted: Desired) -> str:
     refusal = plan(seen, wanted)
     assert isinstance(refusal, Refusal), refusal
-    return refusal.words
+    return refusal.message

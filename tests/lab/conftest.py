@@ -74,11 +74,11 @@ class Checkout:
         found = []
         for process in Path("/proc").glob("[0-9]*/cmdline"):
             try:
-                words = process.read_bytes().replace(b"\0", b" ").decode(errors="replace")
+                command_line = process.read_bytes().replace(b"\0", b" ").decode(errors="replace")
             except OSError:
                 continue
-            if str(self.path) in words or f"guest={self.name}" in words:
-                found.append(f"{process.parent.name} {words}")
+            if str(self.path) in command_line or f"guest={self.name}" in command_line:
+                found.append(f"{process.parent.name} {command_line}")
         return found
 
 

@@ -36,7 +36,7 @@ def after(one: Cluster, *, aborts: bool) -> list[Cluster]:
     tokens = {host.restore.token for host in one.hosts if host.restore} | {fresh(one)}
     plans = [restoring(one, token) for token in tokens]
     for refused in (steps for steps in plans if isinstance(steps, Refusal)):
-        assert "--abort" in refused.words or not [*unclear(refused)], report(one, refused, [*unclear(refused)])
+        assert "--abort" in refused.message or not [*unclear(refused)], report(one, refused, [*unclear(refused)])
     if aborts:
         return [state for steps in (*plans, aborting(one)) for state in _after(one, steps)]
     return [_without_way_back(state) for steps in plans for state in _after(one, steps)]

@@ -131,5 +131,5 @@ def report(one: Cluster, steps: Plan | Refusal, faults: list[str]) -> str:
     """The state, its plan, and the errors of the plan as text."""
     hosts = [f"  m{number}: {host}" for number, host in enumerate(one.hosts, 1)]
     rest = one._replace(hosts=())
-    plans = [steps.words] if isinstance(steps, Refusal) else [str(step) for step in steps]
+    plans = [steps.message] if isinstance(steps, Refusal) else [str(step) for step in steps]
     return "\n".join(["; ".join(faults), *hosts, f"  {rest}", "the plan:", *(f"  {line}" for line in plans)])

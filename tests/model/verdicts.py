@@ -34,7 +34,7 @@ def _recorded(one: Cluster, number: int) -> bool:
 
 def unclear(refusal: Refusal) -> Iterator[str]:
     """Missing parts of a refusal: the members concerned, or the fix."""
-    if not re.search(r"\bm\d\b|cluster|member", refusal.words):
-        yield f"it names neither a member nor the cluster: {refusal.words}"
+    if not re.search(r"\bm\d\b|cluster|member", refusal.message):
+        yield f"it names neither a member nor the cluster: {refusal.message}"
     if not refusal.fix:
-        yield f"it has no fix: {refusal.words}"
+        yield f"it has no fix: {refusal.message}"

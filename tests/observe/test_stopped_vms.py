@@ -18,8 +18,8 @@ from tests.helpers.generated_observations import confirmed
 
 HEALTHY, ON_HOSTS = confirmed()
 ON_VMS = copy_with(ON_HOSTS, members=tuple(copy_with(member, data_volume=True) for member in ON_HOSTS.members))
-PAUSED = VmState(words="its VM is paused (I/O error)", has_data=True, actions=(Local(command="virsh resume m2"),))
-RUNNING = VmState(words="its VM is running", has_data=True, alternatives=(fix_option(AGAIN),))
+PAUSED = VmState(description="its VM is paused (I/O error)", has_data=True, actions=(Local(command="virsh resume m2"),))
+RUNNING = VmState(description="its VM is running", has_data=True, alternatives=(fix_option(AGAIN),))
 
 
 @pytest.mark.parametrize(

@@ -24,7 +24,7 @@ NO_MEMBER = changed(alone(), "m1", identity=None)
 NO_HOST = Observation(hosts=())
 M3 = Unreachable(name="m3", reason="the host rejects the key", refused=True)
 M3_OPEN = copy_with(M3, has_open_port=True)
-M3_OFF = copy_with(M3, vm=VmState(words="its VM is shut off", has_data=True, is_off=True))
+M3_OFF = copy_with(M3, vm=VmState(description="its VM is shut off", has_data=True, is_off=True))
 CASES = {
     "a read succeeds": (M3_OPEN, alone(), OPEN, True, "votes"),
     "its port is open, but no read succeeds": (M3_OPEN, WITH_QUORUM, OPEN, False, "unknown"),

@@ -43,20 +43,20 @@ def test_other_changes_are_refused_while_the_database_is_full(quota: int) -> Non
     full = alarmed(confirmed()[0], "memberID:1 alarm:NOSPACE ", db_size=2 * GIB)
     refused = plan(full, copy_with(desired(3, file_set("other")), preflight=DesiredPreflight(quota=quota)))
     assert isinstance(refused, Refusal)
-    assert "etcd-cluster:settings.quota 3GiB" in refused.words
+    assert "etcd-cluster:settings.quota 3GiB" in refused.message
 
 
 def test_a_corrupt_alarm_is_refused_with_any_quota() -> None:
     corrupt = alarmed(confirmed()[0], "memberID:2 alarm:CORRUPT ")
     refused = plan(corrupt, copy_with(desired(3), preflight=DesiredPreflight(quota=4 * GIB)))
     assert isinstance(refused, Refusal)
-    assert "  etcdctl alarm disarm\nThen add 1 to `rebuild`" in refused.words
+    assert "  etcdctl alarm disarm\nThen add 1 to `rebuild`" in refused.message
 
 
 def test_no_member_gets_a_quota_that_one_database_has_reached() -> None:
     seen = with_status(confirmed()[0], "m2", db_size=GIB)
     lower = copy_with(desired(3, file_set("lower")), preflight=DesiredPreflight(quota=GIB))
     for refused in (plan(seen, lower), plan_early_joins(seen, lower, "m1")):
-        assert "With this quota, etcd accepts no writes" in refused.words
+        assert "With this quota, etcd accepts no writes" in refused.message
     assert kinds(plan(seen, copy_with(lower, preflight=DesiredPreflight(quota=2 * GIB))))[-1] is Roll
     assert plan(seen, copy_with(desired(3), preflight=lower.preflight)) == ()

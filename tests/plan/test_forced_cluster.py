@@ -39,7 +39,7 @@ def test_the_option_is_refused(command: str) -> None:
     seen, target = confirmed()
     assert not isinstance(PLANNERS[command](seen, target), Refusal)
     refusal = PLANNERS[command](changed(seen, "m1", forcing_files=(CONFIG,)), target)
-    assert f"force-new-cluster is set on m1 ({CONFIG})" in refusal.words
+    assert f"force-new-cluster is set on m1 ({CONFIG})" in refusal.message
 
 
 def test_the_abort_of_a_restore_refuses_the_option() -> None:

@@ -51,4 +51,4 @@ def test_no_health_check_waits_for_a_frozen_member():
 
 
 def test_a_refusal_beside_a_frozen_member_has_the_command_that_restarts_it():
-    assert RESTART_FROZEN in refuse_stop("m3", FROZEN, WANTED, well("m1", "m3")).words
+    assert RESTART_FROZEN in refuse_stop("m3", FROZEN, WANTED, well("m1", "m3")).message

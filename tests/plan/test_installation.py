@@ -23,7 +23,7 @@ def test_a_member_is_not_removed_before_its_host_can_start_it_again() -> None:
     seen, wanted = confirmed()
     for refused in (plan(reinstalled(seen, "m2"), wanted), plan_joins(reinstalled(seen, "m2"), wanted, "m2")):
         assert isinstance(refused, Refusal)
-        assert f"the host of m2 lacks {RELEASE}" in refused.words
+        assert f"the host of m2 lacks {RELEASE}" in refused.message
         for probe in ("true", "false", ""):
             SUBJECT.set(Subject(read_value=lambda _, value=probe: value))
             assert ("probe true" in fix_text(refused.fix), "If" in fix_text(refused.fix)) == (probe != "true", False)
@@ -39,8 +39,8 @@ def test_without_quorum_the_data_that_are_left_are_restored_before_reinstalled_h
     seen, wanted = confirmed()
     refused = plan(changed(reinstalled(reinstalled(seen, "m2"), "m3"), "m1", entries=None), wanted)
     assert isinstance(refused, Refusal)
-    assert "restore" in refused.words
-    assert "lacks" not in refused.words
+    assert "restore" in refused.message
+    assert "lacks" not in refused.message
 
 
 def test_files_on_a_disk_that_is_not_mounted_are_not_installed_again() -> None:

@@ -7,7 +7,7 @@ from etcd_cluster.state.health import health_issues
 from etcd_cluster.state.observed import BrokenLink
 from etcd_cluster.workflows.status.model import build_status
 from tests.helpers.generated_observations import confirmed
-from tests.helpers.observations import changed, kinds, with_settings, words
+from tests.helpers.observations import changed, kinds, refusal_message, with_settings
 
 HEALTHY, WANTED = confirmed()
 LEADERLESS = changed(changed(changed(HEALTHY, "m1", entries=None), "m2", entries=None), "m3", entries=None)
@@ -31,12 +31,12 @@ def test_no_run_waits_for_a_member_that_is_cut_off_from_the_leader_or_restarts_i
     [issue] = health_issues(seen, WANTED)
     assert issue.headline == "m3: etcd has no quorum, because m3 cannot connect to m1"
     for wanted in (WANTED, with_settings(WANTED, "other")):
-        assert words(seen, wanted).startswith("m3 cannot become healthy: m3 cannot connect to m1.")
+        assert refusal_message(seen, wanted).startswith("m3 cannot become healthy: m3 cannot connect to m1.")
 
 
 def test_links_are_blamed_for_a_missing_leader_only_if_no_election_is_possible():
     assert kinds(plan(cut(LEADERLESS, "m2 m3"), WANTED)) == [WaitHealthy]
-    assert "m1, m2, m3 cannot become healthy" in words(cut(LEADERLESS, "m1 m2", "m1 m3", "m2 m3"), WANTED)
+    assert "m1, m2, m3 cannot become healthy" in refusal_message(cut(LEADERLESS, "m1 m2", "m1 m3", "m2 m3"), WANTED)
 
 
 def test_a_changed_firewall_of_this_program_is_repaired_because_it_may_be_the_cause():

@@ -6,7 +6,7 @@ from etcd_cluster.plan.preview.preview import preview
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.observed import Observation, Unreachable
 from tests.helpers.generated_observations import confirmed
-from tests.helpers.observations import BARE, DOWN, alone, changed, words
+from tests.helpers.observations import BARE, DOWN, alone, changed, refusal_message
 
 MUTE = {"entries": None}
 
@@ -26,7 +26,7 @@ def test_the_command_names_the_member_that_is_left_and_the_lost_ones() -> None:
         "  1. Keep the hosts of m2, m3 switched off until a reinstallation.\n"
     )
     assert "Do not restart etcd on m1 before that." in text
-    assert words(alone(), desired).endswith(text)
+    assert refusal_message(alone(), desired).endswith(text)
 
 
 def test_a_preview_that_cannot_plan_names_the_command_too() -> None:

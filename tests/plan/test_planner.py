@@ -28,7 +28,7 @@ from etcd_cluster.state.observed import Identity, Observation
 from tests.helpers.bounds import bound
 from tests.helpers.desired_states import JOIN, desired, file_set
 from tests.helpers.generated_observations import UNITS, confirmed, situation
-from tests.helpers.observations import changed, words
+from tests.helpers.observations import changed, refusal_message
 from tests.helpers.world import world
 
 
@@ -39,7 +39,7 @@ def test_any_observation_has_a_plan_or_a_refusal_and_no_step_of_it_is_unsafe(num
     seen, wanted = situation(numbers, kind)
     steps = plan(seen, wanted)
     if isinstance(steps, Refusal):
-        assert steps.words.endswith(".") or "\n" in steps.words
+        assert steps.message.endswith(".") or "\n" in steps.message
         return
     for step in steps:
         event(type(step).__name__)
@@ -117,7 +117,7 @@ def test_a_recorded_member_without_its_data_is_never_started() -> None:
     assert isinstance(steps, tuple)
     assert [type(step) for step in steps] == [RemoveMember, ArchiveData, *JOIN]
     alone = changed(seen, "m3", status=None, entries=None)
-    assert "the data of m2 is missing, and without quorum the cluster cannot replace a member" in words(
+    assert "the data of m2 is missing, and without quorum the cluster cannot replace a member" in refusal_message(
         changed(alone, "m1", status=None, entries=None), wanted
     )
 
@@ -141,7 +141,7 @@ def test_a_rebuilt_host_joins_the_running_cluster_and_bootstraps_no_other_one() 
 def test_hosts_of_two_clusters_are_refused() -> None:
     seen, wanted = confirmed()
     other = Identity(cluster_id="c2", member_id="3", token="t1")
-    assert "m3 to c2" in words(changed(seen, "m3", identity=other), wanted)
+    assert "m3 to c2" in refusal_message(changed(seen, "m3", identity=other), wanted)
 
 
 def test_an_alarm_is_refused_with_its_fix() -> None:
@@ -149,7 +149,7 @@ def test_an_alarm_is_refused_with_its_fix() -> None:
     status = seen["m2"].status
     assert status is not None
     raised = copy_with(status, errors=("memberID:2 alarm:NOSPACE ",))
-    assert "free-space --stack s" in words(changed(seen, "m2", status=raised), wanted)
+    assert "free-space --stack s" in refusal_message(changed(seen, "m2", status=raised), wanted)
 
 
 def test_nothing_is_changed_without_quorum() -> None:
@@ -157,7 +157,7 @@ def test_nothing_is_changed_without_quorum() -> None:
     for name in ("m2", "m3"):
         other = file_set("other")
         seen = changed(seen, name, status=None, entries=None, running=other.id, restart=other.restart)
-    assert "only 1 of 3 members are healthy, which is less than a quorum" in words(seen, wanted)
+    assert "only 1 of 3 members are healthy, which is less than a quorum" in refusal_message(seen, wanted)
 
 
 def test_an_unhealthy_member_is_rolled_before_the_healthy_ones() -> None:
@@ -171,7 +171,7 @@ def test_an_unhealthy_member_is_rolled_before_the_healthy_ones() -> None:
 def test_hosts_of_another_stacks_cluster_are_not_changed() -> None:
     seen, wanted = confirmed()
     assert plan(seen, copy_with(wanted, token_prefix="t")) == ()
-    assert "belong to a cluster that another stack bootstrapped: m1, m2, m3" in words(
+    assert "belong to a cluster that another stack bootstrapped: m1, m2, m3" in refusal_message(
         seen, copy_with(wanted, token_prefix="other-")
     )
 

@@ -66,10 +66,10 @@ CASES: dict[str, tuple[dict[str, Any], str, str, str]] = {
 
 @pytest.mark.parametrize("case", CASES)
 def test_each_problem_of_a_host_is_found_and_has_a_fix(case: str) -> None:
-    changed, check, level, words = CASES[case]
+    changed, check, level, message = CASES[case]
     found = [one for one in bad(look(**changed)) if one.host == "m1"]
     assert [(one.check, one.level) for one in found] == [(check, level)]
-    assert words in found[0].found
+    assert message in found[0].found
     assert found[0].fix
 
 

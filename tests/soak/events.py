@@ -87,9 +87,9 @@ def _victim(site: Site, random: Random, among: Iterable[str] | None = None) -> s
     return name
 
 
-def _up(site: Site, words: str, kill_at: Callable[[str], bool] = lambda _: False) -> str:
+def _up(site: Site, description: str, kill_at: Callable[[str], bool] = lambda _: False) -> str:
     site.run(*UP, kill_at=kill_at)
-    return words
+    return description
 
 
 # Faults
@@ -252,8 +252,8 @@ def _change_authentication(site: Site) -> str:
 @event(1.5)
 def authentication_changed(site: Site, random: Random) -> str:
     step = random.choice([0, 0, random.randint(1, 6)])
-    words = _change_authentication(site) + f", and the run is killed in step {step}" * bool(step)
-    return _up(site, words, lambda output: 0 < step <= len(STEP.findall(output)))
+    description = _change_authentication(site) + f", and the run is killed in step {step}" * bool(step)
+    return _up(site, description, lambda output: 0 < step <= len(STEP.findall(output)))
 
 
 @event(1.5)
@@ -321,8 +321,8 @@ def up_killed(site: Site, random: Random) -> str:
     changes = [_change_setting, _change_release, _renew_authorities]
     changes += [lambda site, how=how: how(site, random) for how in (_add_member, _rebuild_member, _remove_member)]
     step, change = random.randint(1, 3), random.choice(changes)
-    words = f"{change(site)}, and the run is killed in step {step}"
-    return _up(site, words, lambda output: len(STEP.findall(output)) >= step)
+    description = f"{change(site)}, and the run is killed in step {step}"
+    return _up(site, description, lambda output: len(STEP.findall(output)) >= step)
 
 
 # Backups and restores

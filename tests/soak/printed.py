@@ -21,7 +21,7 @@ TASKS = {  # those that the administrator of a walk can do
     "keep the features that clients need": "keep_or_give_up",
     "set backup.password to the password on the recovery page of that stack": "set_backup_password",
 }
-ADD_AGAIN = "add_former_members"  # also this one, whose words have names and values
+ADD_AGAIN = "add_former_members"  # also this one, whose text has names and values
 CONFIG = "(?:in the project directory, )?run «pulumi config"
 TEXTS = {
     "again": r"run (?:the command|'pulumi up') again",
@@ -45,7 +45,7 @@ TEXTS = {
     "replace_hosts": rf"write `address` and `host_key` of another host for (?:each of )?{MEMBERS}",
     "write_host_key": r"write the new host key into members\.(?P<member>m\d)\.host_key",
     "copy_file": r"copy (?P<path>\S+) from (?P<member>m\d) to (?P<to>\S+) on this machine",
-    "by_hand": rf"(?P<words>{'|'.join(TASKS)}|add {MEMBERS} to the configuration again(?: \([^)]+\))?)",
+    "by_hand": rf"(?P<text>{'|'.join(TASKS)}|add {MEMBERS} to the configuration again(?: \([^)]+\))?)",
     "wait": r"wait until (?P<until>[^,]+)",
 }
 LISTS = {"members": r"m\d", "paths": PATH, "arguments": r"\S+", "keys": r"`([\w.]+)`"}
@@ -96,7 +96,7 @@ def _actions(sentence: str) -> Actions:
         if found is None:
             return []
         values = {key: _value(key, text) for key, text in found.groupdict("").items()}
-        task = {"task": TASKS.get(found["words"], ADD_AGAIN)} if kind == "by_hand" else {}
+        task = {"task": TASKS.get(found["text"], ADD_AGAIN)} if kind == "by_hand" else {}
         actions.append({"action": kind} | values | task)
         rest = rest[found.end() :]
     return actions

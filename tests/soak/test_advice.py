@@ -58,7 +58,7 @@ ACTIONS = (
     ReplaceHosts(members=BOTH),
     WriteHostKey(member="m1"),
     CopyFile(member="m1", path="/root/etcd.db", to="./etcd.db"),
-    ByHand(task="stop_clients", words="stop all clients of the cluster"),
+    ByHand(task="stop_clients", text="stop all clients of the cluster"),
     Wait(until="that run ends"),
 )
 
@@ -82,7 +82,7 @@ def test_an_action_is_read_from_its_text_at_each_place_of_a_way(action: Action) 
 
 def test_the_steps_of_a_repair_are_read_in_its_place() -> None:
     start = OnHost(members=("m1",), command="systemctl start etcd")
-    down = HealthIssue(member="m1", words="it is down", fix=(fix_option(start), fix_option(UP, when="it is slow")))
+    down = HealthIssue(member="m1", message="it is down", fix=(fix_option(start), fix_option(UP, when="it is slow")))
     assert read(fix_option(repair_action([down]), AGAIN)) == [(start, AGAIN), (UP, AGAIN)]
 
 
@@ -91,7 +91,7 @@ def test_every_text_has_an_example() -> None:
 
 
 def test_no_part_of_a_way_with_a_task_for_a_person_is_followed() -> None:
-    task = ByHand(task="think", words="think about it")
+    task = ByHand(task="think", text="think about it")
     assert read(fix_option(task, UP), fix_option(task, AGAIN, UP, when="you can"), fix_option(UP, task)) == []
 
 

@@ -67,10 +67,10 @@ def ask(sshd: Sshd, use: Callable[[Connections], object], *, patience: float = 0
     asyncio.run(run())
 
 
-def fails(error: type[Exception], words: str, times: int = 1) -> Callable[[Connections], object]:
+def fails(error: type[Exception], message: str, times: int = 1) -> Callable[[Connections], object]:
     async def use(hosts: Connections) -> None:
         for _ in range(times):
-            with pytest.raises(error, match=words):
+            with pytest.raises(error, match=message):
                 await hosts.run("m1", SCRIPT)
 
     return use

@@ -24,13 +24,13 @@ def _rebuilt_twice(_no_subject: None) -> None:
 
 def reason(seen: Observation) -> str:
     found = damage_cause(seen["m3"], seen)
-    return problem_with_fix(found.words, found.fix) if found else ""
+    return problem_with_fix(found.message, found.fix) if found else ""
 
 
 def test_a_damaged_log_leads_to_the_rebuild_of_the_member() -> None:
-    words = reason(crashed(MISMATCH))
-    assert "the data of m3 is damaged (walpb: crc mismatch" in words
-    assert REBUILD in words
+    message = reason(crashed(MISMATCH))
+    assert "the data of m3 is damaged (walpb: crc mismatch" in message
+    assert REBUILD in message
 
 
 def test_the_errors_of_archived_data_count_for_nothing() -> None:
@@ -38,9 +38,9 @@ def test_the_errors_of_archived_data_count_for_nothing() -> None:
 
 
 def test_without_quorum_no_member_can_be_rebuilt() -> None:
-    words = str(plan(crashed(MISMATCH, quorum=False), confirmed()[1]))
-    assert "rebuild" not in words
-    assert "restore --from m1" in words
+    message = str(plan(crashed(MISMATCH, quorum=False), confirmed()[1]))
+    assert "rebuild" not in message
+    assert "restore --from m1" in message
 
 
 @pytest.mark.parametrize(
@@ -85,11 +85,11 @@ def test_the_health_check_does_not_wait_for_a_member_with_damaged_data() -> None
 
 def named(seen: Observation) -> str:
     [issue] = health_issues(seen, confirmed()[1])
-    return issue.words
+    return issue.message
 
 
 @pytest.mark.parametrize(
-    ("journal", "words"),
+    ("journal", "message"),
     [
         ("fatal: failed to commit tx: write /opt/etcd/data/member/snap/db: no space left on device", "is full"),
         ("fatal: discovery failed: open /opt/etcd/data/member/.touch: read-only file system", "is read-only"),
@@ -101,10 +101,10 @@ def named(seen: Observation) -> str:
         ("fatal error: runtime: out of memory", "too little memory"),
     ],
 )
-def test_a_fault_of_the_host_is_named_and_the_plan_tries_a_start(journal: str, words: str) -> None:
+def test_a_fault_of_the_host_is_named_and_the_plan_tries_a_start(journal: str, message: str) -> None:
     seen = crashed(journal)
     [issue] = health_issues(seen, confirmed()[1])
-    assert words in problem_with_fix(issue.words, issue.fix)
+    assert message in problem_with_fix(issue.message, issue.fix)
     assert preview(seen, confirmed()[1]).advice == str(issue.fix[0])
     assert [str(step) for step in plan(seen, confirmed()[1])] == ["restart m3 (unhealthy)"]
 
@@ -149,7 +149,7 @@ def test_after_an_unknown_crash_the_rebuild_is_the_last_way() -> None:
 
 def test_an_empty_journal_is_named_and_nobody_is_sent_to_read_it() -> None:
     [issue] = health_issues(changed(crashed(""), "m3", journal=""), confirmed()[1])
-    assert "the journal is empty" in issue.words
+    assert "the journal is empty" in issue.message
     assert "Storage=auto" in str(issue)
     assert "journalctl" not in str(issue)
 

@@ -145,24 +145,26 @@ def test_the_errors_of_a_running_etcd_prove_no_damage() -> None:
 
 @pytest.mark.parametrize("symptom", ["crashes", "is stopped", "does not finish its start", "does not answer"])
 @pytest.mark.parametrize(
-    ("facts", "words"),
+    ("facts", "message"),
     [
         ({"unreadable": (KEY,)}, f"cannot open {KEY}"),
         ({"changed": ("/opt/etcd/x",)}, "changed on"),
         ({"passing_mount": "/srv"}, "the next boot does not mount"),
     ],
 )
-def test_the_checks_of_a_host_report_once_if_its_member_does_not_answer(symptom: str, facts: dict, words: str) -> None:
+def test_the_checks_of_a_host_report_once_if_its_member_does_not_answer(
+    symptom: str, facts: dict, message: str
+) -> None:
     seen = copy_with(changed(HEALTHY, "m2", **SYMPTOMS[symptom]), inspections={"m2": Inspection(**facts)})
     texts = [str(one) for one in (*health_issues(seen, DESIRED), *findings(seen, DESIRED))]
-    assert sum(words in text for text in texts) == 1, texts
+    assert sum(message in text for text in texts) == 1, texts
 
 
 def test_running_members_get_their_files_back_without_a_restart_even_if_a_change_waits() -> None:
     seen = HEALTHY
     for name in DESIRED.names:
         seen = changed(seen, name, **SILENT, unit=RUNNING, has_wrong_owner=True, wrong_owner_of="/opt/etcd/current/ssl")
-    assert "does not answer clients, because the user etcd does not own" in health_issues(seen, DESIRED)[0].words
+    assert "does not answer clients, because the user etcd does not own" in health_issues(seen, DESIRED)[0].message
     assert status_table(build_status(seen, DESIRED)).count("pulumi up") == 1
     assert plan(seen, with_settings(DESIRED, "other")) == (RepairOwner(members=DESIRED.names),)
 
@@ -190,7 +192,7 @@ def test_a_run_waits_only_if_the_cause_can_go_away(fields, facts, is_stuck, monk
 def test_a_start_that_waits_for_other_units_is_not_repeated() -> None:
     seen = changed(HEALTHY, "m2", **SILENT, unit=copy_with(STOPPED, has_job=True))
     assert [type(step) for step in plan(seen, DESIRED)] == [WaitHealthy]
-    assert "systemctl list-jobs" in health_issues(seen, DESIRED)[0].words
+    assert "systemctl list-jobs" in health_issues(seen, DESIRED)[0].message
 
 
 def test_a_start_without_effect_is_tried_twice() -> None:
@@ -215,8 +217,8 @@ def test_a_restore_is_never_the_first_advice_while_repairs_can_bring_quorum() ->
         for planned in (plan(seen, wanted), plan_early_joins(seen, wanted, "m3")):
             if isinstance(planned, Refusal) and can_repairs_bring_quorum(seen, wanted):
                 refusals += 1
-                assert not planned.fix[0].loses_data, planned.words
-                assert not planned.fix[0].when, planned.words
+                assert not planned.fix[0].loses_data, planned.message
+                assert not planned.fix[0].when, planned.message
     assert refusals > 100
 
 
@@ -240,4 +242,4 @@ def test_a_voter_that_never_started_needs_no_restore_if_the_others_are_enough() 
     for name in ("m1", "m2"):
         seen = changed(seen, name, entries=None, unstarted_voters=(URL,))
     assert str(plan(seen, DESIRED)[0]) == "start m3 (not running)"
-    assert URL in health_issues(seen, DESIRED)[0].words
+    assert URL in health_issues(seen, DESIRED)[0].message

@@ -20,6 +20,6 @@ def test_the_cause_is_named_and_only_damaged_data_get_a_rebuild(minor: str, name
     seen, desired = confirmed()
     failed = DOWN | {"unit": Unit(**recorded["unit"]), "journal": "\n".join(recorded["journal"])}
     [issue] = health_issues(changed(seen, "m2", **failed), desired)
-    assert re.search(FAILED_STARTS[name].in_journal, issue.words), issue.words
+    assert re.search(FAILED_STARTS[name].in_journal, issue.message), issue.message
     assert issue.fix
     assert any(rebuild_action("m2") in fix_option.actions for fix_option in issue.fix) == name.endswith("damaged")

@@ -56,7 +56,7 @@ EXPIRED = ServedCertificate(port="peer", serial="0A", wanted="0A", complaint="ce
 
 
 @pytest.mark.parametrize(
-    ("served", "words", "final"),
+    ("served", "message", "final"),
     [
         (EXPIRED, "the certificate on the peer port is not valid: certificate has expired", True),
         (
@@ -72,12 +72,12 @@ EXPIRED = ServedCertificate(port="peer", serial="0A", wanted="0A", complaint="ce
     ],
 )
 def test_a_wrong_certificate_of_a_healthy_member_is_a_health_issue(
-    served: ServedCertificate, words: str, *, final: bool
+    served: ServedCertificate, message: str, *, final: bool
 ) -> None:
     seen, wanted = confirmed()
     fine = ServedCertificate(port="client", serial="0B", wanted="0B")
     [issue] = health_issues(with_served(seen, "m2", fine, served), wanted)
-    assert issue.headline.startswith(f"m2: {words}")
+    assert issue.headline.startswith(f"m2: {message}")
     assert issue.final == final
     assert health_issues(with_served(seen, "m2", fine), wanted) == ()
 

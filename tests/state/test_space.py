@@ -49,9 +49,9 @@ def test_few_free_inodes_get_a_warning_unless_the_file_system_has_no_limit(inode
     assert status.has_warning == warned
 
 
-@pytest.mark.parametrize(("free", "words"), [(2 << 30, "has no free inodes"), (1 << 20, "is full (1 MiB free)")])
-def test_a_disk_with_free_space_is_not_called_full(free, words):
+@pytest.mark.parametrize(("free", "message"), [(2 << 30, "has no free inodes"), (1 << 20, "is full (1 MiB free)")])
+def test_a_disk_with_free_space_is_not_called_full(free, message):
     seen = changed(crashed("fatal: no space left on device"), "m3", inodes=1000, free_inodes=0, disk_free=free)
     status = build_status(seen, confirmed()[1])
-    assert words in status.members[2].health
+    assert message in status.members[2].health
     assert status_table(status).count("du --inodes") == 1

@@ -154,7 +154,7 @@ def _access_work(world: World, action: fixes.Action) -> list[Work] | None:
         case ByHand(task="correct_access") if _is_denied(world):
             return [partial(_set, world, prefix=DB_PREFIX)]
         case ByHand(task="restart_client") | OnHost():
-            node = world.nodes[action.members[0] if action.members else action.words.split()[-1]]
+            node = world.nodes[action.members[0] if action.members else action.text.split()[-1]]
             has_old_user = any(one.user != user_of(node) for one in node.connections.values())
             return [partial(start, world, node)] if has_old_user else None
         case _:
@@ -172,7 +172,7 @@ def _client_work(world: World, action: fixes.Action) -> list[Work] | None:
         case ByHand(task="allow_kubeadm_config"):
             return [partial(_set, world, update_kubeadm_config=True)]
         case ByHand(task="move_manifest_copies"):
-            return [partial(setattr, world.nodes[action.words.split()[-1]], "has_copy", False)]
+            return [partial(setattr, world.nodes[action.text.split()[-1]], "has_copy", False)]
         case SetKey():
             return [partial(_set, world, switch_to=action.value)]
         case RemoveKey():
@@ -188,11 +188,11 @@ def _remove_client_host(world: World, name: str) -> None:
 
 
 def _again(line: Line, action: Again) -> Line:
-    words = list(line)
-    for option in {*action.remove, *({*action.add} & {*VALUED})} & {*words}:
-        place = words.index(option)
-        del words[place : place + 1 + (option in VALUED)]
-    return (*words, *action.add)
+    arguments = list(line)
+    for option in {*action.remove, *({*action.add} & {*VALUED})} & {*arguments}:
+        place = arguments.index(option)
+        del arguments[place : place + 1 + (option in VALUED)]
+    return (*arguments, *action.add)
 
 
 def _pulumi(world: World, arguments: Line) -> list[Work] | None:
@@ -362,9 +362,9 @@ def _account_task(world: World, action: ByHand) -> list[Work] | None:
     users = world.machines[name].data.users
     match action.task:
         case "grant_root":
-            user = re.search(r"etcdctl user add (\S+)", action.words)[1]
+            user = re.search(r"etcdctl user add (\S+)", action.text)[1]
             requests = [f"user add --no-password {user}", f"user grant-role {user} root"]
-        case "name_clients" if "each of them" not in action.words:
+        case "name_clients" if "each of them" not in action.text:
             requests = []
         case "name_clients":
             is_missing = "other" in users.roles_of and not world.configuration.other_client

@@ -112,7 +112,7 @@ def _advised(world: World, outcome: Outcome) -> list[Work]:
 def _named_repairs(world: World, outcome: Outcome) -> list[Work] | None:
     """Return the repair of the host whose error names a read-only disk, or says in prose how to correct its login."""
     names = re.findall(
-        rf"^(m\d): (?:.*{NOT_WRITABLE}|no access to the host|the host is slow)", outcome.words, re.MULTILINE
+        rf"^(m\d): (?:.*{NOT_WRITABLE}|no access to the host|the host is slow)", outcome.message, re.MULTILINE
     )
     return repairs_of_hosts(world, names)
 

@@ -19,7 +19,7 @@ def with_clients(size: int = 3) -> World:
 def up(world: World) -> str:
     """The progress of a run that succeeds."""
     done = command(world, *UP)
-    assert done.code == 0, done.words
+    assert done.code == 0, done.message
     return done.progress
 
 
@@ -35,4 +35,4 @@ def processes(world: World) -> list[int]:
 
 def status_of(world: World) -> tuple[int, str]:
     done = command(world, "status")
-    return done.code, one_line(done.words)
+    return done.code, one_line(done.message)

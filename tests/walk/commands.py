@@ -46,7 +46,7 @@ class Outcome:
 
     line: Line
     code: int
-    words: str = ""  # the result, or the error
+    message: str = ""  # the result, or the error
     progress: str = ""
     fix: Fix = ()
     repairs: Mapping[str, Fix] = field(default_factory=dict)  # the fix of each unhealthy member
@@ -61,7 +61,7 @@ def command(world: World, *line: str, killed_after: int | None = None) -> Outcom
     if line[0] == "pulumi":
         world.shifts = ()
     ending = f"killed after {killed_after} changes" if outcome.code == KILLED else f"exit code {outcome.code}"
-    error = f": {outcome.words}" if outcome.code and outcome.words else ""
+    error = f": {outcome.message}" if outcome.code and outcome.message else ""
     world.history.append(f"$ {' '.join(line)} -> {ending}{error}")
     if line[:2] == UP:
         _note_switches(before, world)
@@ -135,8 +135,8 @@ def _status(answer: Answer) -> Outcome:
     printed = json.loads(answer.text)
     repairs = {member["name"]: FIX.validate_python(member["fix"]) for member in printed["members"]}
     verdict = printed["verdict"]
-    words = " ".join(filter(None, (verdict[key] for key in ("steps", "refusal", "blind", "advice", "state"))))
-    return Outcome(STATUS, answer.code, words, fix=FIX.validate_python(verdict["fix"]), repairs=repairs)
+    message = " ".join(filter(None, (verdict[key] for key in ("steps", "refusal", "blind", "advice", "state"))))
+    return Outcome(STATUS, answer.code, message, fix=FIX.validate_python(verdict["fix"]), repairs=repairs)
 
 
 def ending(world: World, *line: str) -> tuple[int, str]:

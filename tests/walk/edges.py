@@ -85,8 +85,8 @@ def _passed_preflight(desired, member: str | None, **_: object) -> list[object]:
     return []
 
 
-def _process(*words: str) -> SimpleNamespace:
-    return SimpleNamespace(cmdline=lambda: words, create_time=float, terminal=lambda: None)
+def _process(*arguments: str) -> SimpleNamespace:
+    return SimpleNamespace(cmdline=lambda: arguments, create_time=float, terminal=lambda: None)
 
 
 @contextmanager

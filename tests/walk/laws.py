@@ -54,8 +54,8 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
         destructive_advice_needs_proof,
         *promise_checks(),
     ):
-        for words in law(before, after, outcome):
-            raise BrokenLawError(f"{words}\n{outcome.progress}")
+        for message in law(before, after, outcome):
+            raise BrokenLawError(f"{message}\n{outcome.progress}")
 
 
 def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
@@ -66,7 +66,7 @@ def a_refusal_changes_nothing(before: World, after: World, outcome: "Outcome") -
     """
     has_steps = "  plan: " in outcome.progress or "puts the last backup into the store" in outcome.progress
     has_begun = has_steps or bool(_domains(after) - _domains(before))
-    denies_changes = "nothing was changed" in outcome.words.lower()
+    denies_changes = "nothing was changed" in outcome.message.lower()
     is_refused = denies_changes or (outcome.code == RefusalError.exit_code and not has_begun)
     for name, machine in before.machines.items():
         if after.machines[name].key != machine.key:
@@ -321,7 +321,7 @@ def no_endless_wait(_: World, __: World, outcome: "Outcome") -> Iterator[str]:
     """In the model, everything that ends by itself has ended before a command looks."""
     if (
         outcome.line[0] == "status"
-        and outcome.words.startswith(WaitHealthy.template)
+        and outcome.message.startswith(WaitHealthy.template)
         and outcome.fix == (fix_option(UP),)
     ):
         yield "law 4: the plan is to wait for something that does not end by itself"

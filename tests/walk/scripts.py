@@ -114,9 +114,9 @@ class Shell(accounts.AccountScripts, adoption.AdoptionScripts):
             if self.script.name not in READING:
                 settle(self.world)
 
-    def require(self, condition: object, words: str, code: int = FAILED) -> None:
+    def require(self, condition: object, message: str, code: int = FAILED) -> None:
         if not condition:
-            raise ScriptError(self.name, self.script.name, code, words)
+            raise ScriptError(self.name, self.script.name, code, message)
 
     def check(self, condition: object, kind: str, code: int = FAILED, **values: str) -> None:
         """Like `require`, for a fault that the script itself reports."""

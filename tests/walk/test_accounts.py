@@ -61,7 +61,7 @@ def test_without_the_key_it_stays_on_and_the_tools_go_on_working() -> None:
 def test_the_advice_leads_out_if_a_change_has_failed_because_the_tools_are_locked_out() -> None:
     world = enabled_by_hand()
     add_m4(world)
-    assert "permission denied" in command(world, *UP).words
+    assert "permission denied" in command(world, *UP).message
     assert_leads_out(world)
 
 
@@ -70,7 +70,7 @@ def test_the_advice_leads_out_if_the_tools_are_locked_out_and_quorum_is_lost() -
     delete_data(world, "m1")
     delete_data(world, "m2")
     settle(world)
-    assert "systemctl stop etcd" in command(world, "restore", "--yes", "--from", "m3").words
+    assert "systemctl stop etcd" in command(world, "restore", "--yes", "--from", "m3").message
     assert_leads_out(world)
 
 
@@ -79,7 +79,7 @@ def test_a_restore_deletes_the_users_that_only_the_snapshot_has() -> None:
     assert command(world, "backup").code == 0
     configure(world, authentication=True)
     assert (command(world, *UP).code, "stranger" in users_of(world).roles_of) == (0, True)
-    assert "contradicts `authentication: true`" in command(world, *RESTORE, "--disable-auth").words
+    assert "contradicts `authentication: true`" in command(world, *RESTORE, "--disable-auth").message
     assert command(world, *RESTORE).code == 0
     assert users_of(world).passwords == {"root": "", "admin": "", "app": "", "other": "secret"}
 
@@ -96,20 +96,20 @@ def test_a_restore_after_a_failed_change_gives_rights_to_the_tools_of_the_last_g
 
 
 @pytest.mark.parametrize(
-    ("keys", "words"),
+    ("keys", "message"),
     [
         ({"authentication": None}, "has no key `authentication`"),
         ({"other_client": ""}, "are not in the configuration: other."),
     ],
 )
 def test_a_cluster_with_authentication_is_adopted_if_the_configuration_names_its_clients(
-    keys: dict[str, object], words: str
+    keys: dict[str, object], message: str
 ) -> None:
     world = cluster(authentication=True)
     cluster_id, before = world.stack.cluster_id, users_of(world)
     lose_state(world)
     configure(world, adopt=cluster_id, **keys)
-    assert words in command(world, *UP).words
+    assert message in command(world, *UP).message
     configure(world, authentication=True, other_client="read")
     assert (command(world, *UP).code, users_of(world)) == (0, before)
 
@@ -125,4 +125,4 @@ def test_a_restore_gives_rights_to_the_tools_of_a_member_that_a_refused_run_has_
     configure(world, members=members)
     settle(world)
     restored = command(world, "restore", "--yes", "--from", "m3", "--lost", "m2")
-    assert (restored.code, users_of(world).is_enabled) == (0, True), restored.words
+    assert (restored.code, users_of(world).is_enabled) == (0, True), restored.message

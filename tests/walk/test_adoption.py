@@ -57,7 +57,7 @@ def test_a_member_that_does_not_start_is_given_back_and_the_others_are_not_chang
     world = to_adopt()
     file_sets = [machine.current for machine in world.machines.values()]
     configure(world, settings="refused")
-    assert "was given back to its former etcd, and is healthy again" in command(world, *UP).words
+    assert "was given back to its former etcd, and is healthy again" in command(world, *UP).message
     assert [machine.running for machine in world.machines.values()] == file_sets
     assert_leads_out(world)
 
@@ -102,6 +102,6 @@ def test_an_interrupted_run_after_the_phase_sign_can_be_reverted(*, replace: boo
             break
         configure(world, replace=not replace)
         command(world, *UP, killed_after=1)  # the revert can be interrupted too
-        assert [command(world, *UP).words for _ in range(2)] == ["", ""]
+        assert [command(world, *UP).message for _ in range(2)] == ["", ""]
         assert world.stack.completed.phase == phase
     assert changes > 5

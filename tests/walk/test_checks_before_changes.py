@@ -47,7 +47,7 @@ def test_a_wrong_host_key_changes_neither_a_host_nor_the_state(up) -> None:
 def test_other_members_after_a_failed_first_run_are_no_second_cluster(up) -> None:
     world = after_failed_check()
     configure(world, members=(Declared("m4"),))
-    assert "Add m1, m2, m3 to the configuration again (m1 with the address 192.0.2.1" in command(world, *up).words
+    assert "Add m1, m2, m3 to the configuration again (m1 with the address 192.0.2.1" in command(world, *up).message
     assert world.machines["m4"] == Machine()
     assert_leads_out(world)
 
@@ -55,7 +55,7 @@ def test_other_members_after_a_failed_first_run_are_no_second_cluster(up) -> Non
 def test_the_stack_knows_its_cluster_although_the_first_run_has_failed_at_a_client() -> None:
     world = after_failed_check()
     world.machines = {name: Machine() for name in NAMES}
-    assert "No new, empty cluster" in command(world, *UP, "--skip-preview").words
+    assert "No new, empty cluster" in command(world, *UP, "--skip-preview").message
 
 
 @pytest.mark.parametrize("power", ["silent", "lost"])
@@ -66,7 +66,7 @@ def test_no_cluster_is_bootstrapped_while_a_host_of_a_killed_run_is_unreachable(
         world.machines["m1"] = Machine(power="lost")
     configure(world, members=(Declared("m2"),))
     settle(world)
-    assert "no new one is bootstrapped" in command(world, *UP).words
+    assert "no new one is bootstrapped" in command(world, *UP).message
     assert_leads_out(world)
 
 
@@ -104,7 +104,7 @@ def test_a_healthy_member_is_not_rebuilt_with_settings_that_etcd_refuses() -> No
 def test_the_only_member_is_not_rebuilt() -> None:
     world = cluster(1)
     rebuild_m1(world)
-    assert "etcd-cluster:members.m1.rebuild 0" in command(world, *UP).words
+    assert "etcd-cluster:members.m1.rebuild 0" in command(world, *UP).message
 
 
 def test_a_restore_does_what_a_waiting_rebuild_would_do() -> None:

@@ -109,9 +109,9 @@ def test_a_check_that_fails_brings_the_previous_files_back_and_ends_the_run() ->
     world.nodes["cp1"].is_broken = True
     configure(world, generation=2)
     failed = command(world, *UP)
-    assert "apiserver on cp1: after clients.apiserver.timeout, 2 s: the API server is not ready" in failed.words
-    assert "the log of process 2\nWith the previous files" in failed.words, "the log is from before the rollback"
-    assert "etcd-cluster:clients.apiserver.timeout 120s" in failed.words
+    assert "apiserver on cp1: after clients.apiserver.timeout, 2 s: the API server is not ready" in failed.message
+    assert "the log of process 2\nWith the previous files" in failed.message, "the log is from before the rollback"
+    assert "etcd-cluster:clients.apiserver.timeout 120s" in failed.message
     assert [node.files for node in world.nodes.values()] == [node.files for node in before.nodes.values()]
     assert processes(world)[1:] == processes(before)[1:]
     assert_leads_out(world)
@@ -184,7 +184,7 @@ def test_a_member_cannot_leave_if_an_unreachable_client_knows_no_other(
     configure(world, members=tuple(map(Declared, ("m1", "m2", "m3"))))
     assert "db on db1: the host is unreachable" in up(world)
     change(world)
-    assert "m1 cannot leave: db on db1 knows no other member" in command(world, *UP, *options).words
+    assert "m1 cannot leave: db on db1 knows no other member" in command(world, *UP, *options).message
     assert "m1" in world.serving
     assert_leads_out(world)
 
@@ -207,13 +207,13 @@ def test_an_api_server_of_another_etcd_is_switched_only_to_the_cluster_that_is_n
         assert f"etcd-cluster:clients.apiserver.switch_to {world.stack.cluster_id}" in progress
         assert command(world, *RESTORE, "--again").code == 0
         assert (node.process, node.record) == (0, "")
-    configure(world, switch_to=re.search(r"switch_to (\w+)", command(world, "status").words.replace("\n", " "))[1])
+    configure(world, switch_to=re.search(r"switch_to (\w+)", command(world, "status").message.replace("\n", " "))[1])
     up(world)
     assert working(world) == ["cp1"]
-    assert "clients.apiserver.switch_to is still set" in command(world, "status").words
+    assert "clients.apiserver.switch_to is still set" in command(world, "status").message
     configure(world, switch_to="")
     up(world)
-    assert "switch_to" not in command(world, "status").words
+    assert "switch_to" not in command(world, "status").message
 
 
 def test_the_clients_of_a_lost_stack_do_not_get_its_new_empty_cluster() -> None:
@@ -250,7 +250,7 @@ def test_a_restore_stops_the_api_servers_and_starts_them_without_the_lost_member
     ]
     assert "API servers: apiserver on cp1, apiserver on cp2 stop now" in done.progress
     assert (known_members(world), working(world)) == ({("m1", "m2")}, ALL)
-    assert json.loads(done.words)["api_servers"]["apiserver on cp2"] == {"ready": True, "problem": ""}
+    assert json.loads(done.message)["api_servers"]["apiserver on cp2"] == {"ready": True, "problem": ""}
 
 
 def killed_restore() -> World:
@@ -268,14 +268,14 @@ def test_both_ends_of_a_restore_start_the_api_servers_also_if_they_left_the_conf
     world = killed_restore()
     configure(world, clients=())
     assert command(world, *UP, "--skip-preview").code == 3
-    assert "These API servers are ready again: apiserver on cp1, apiserver on cp2" in command(world, *ending).words
+    assert "These API servers are ready again: apiserver on cp1, apiserver on cp2" in command(world, *ending).message
     assert working(world) == ALL
 
 
 def test_an_api_server_that_the_end_of_a_restore_has_not_reached_is_started_by_the_next_run() -> None:
     world = killed_restore()
     world.nodes["cp2"].power = "silent"
-    assert "These hosts are unreachable: apiserver on cp2" in command(world, "restore").words
+    assert "These hosts are unreachable: apiserver on cp2" in command(world, "restore").message
     world.nodes["cp2"].power = "on"
     assert steps(up(world)) == ["start apiserver on cp2"]
     assert working(world) == ALL
@@ -303,7 +303,7 @@ def test_a_restore_fails_if_no_api_server_becomes_ready() -> None:
     world.nodes["cp1"].is_broken = world.nodes["cp2"].is_broken = True
     done = command(world, *RESTORE)
     assert done.code == 1
-    assert "apiserver on cp1 was started, but is not ready" in done.words
+    assert "apiserver on cp1 was started, but is not ready" in done.message
 
 
 def rotate(world: World) -> None:
@@ -346,7 +346,7 @@ def test_a_member_stays_until_the_new_endpoints_of_a_killed_run_have_passed_thei
     remove_m1(world)
     world = killed_when(lambda later: "m1" not in endpoints(later, later.nodes["db1"]), world)
     configure(world, check="false")
-    assert "has its previous files again" in command(world, *UP).words
+    assert "has its previous files again" in command(world, *UP).message
     assert "m1" in world.serving
 
 
@@ -362,17 +362,17 @@ def with_snapshot_before_m4() -> World:
 def test_status_reports_an_outdated_config_map_and_up_repairs_it_without_a_restart() -> None:
     world = with_snapshot_before_m4()
     before = processes(world)
-    code, words = status_of(world)
-    assert (code, words.count("kubeadm-config: OUTDATED (endpoints with m4)")) == (4, 1)
+    code, message = status_of(world)
+    assert (code, message.count("kubeadm-config: OUTDATED (endpoints with m4)")) == (4, 1)
     up(world)
-    code, words = status_of(world)
-    assert (code, words.count("kubeadm-config: current"), processes(world)) == (0, 1, before)
+    code, message = status_of(world)
+    assert (code, message.count("kubeadm-config: current"), processes(world)) == (0, 1, before)
 
 
 def test_a_restore_gives_the_config_map_of_the_snapshot_the_members_that_are_left() -> None:
     world = with_snapshot_before_m4()
     lose_host(world, "m3")
-    assert "edit configmap" not in command(world, *RESTORE, "--lost", "m3").words
+    assert "edit configmap" not in command(world, *RESTORE, "--lost", "m3").message
     assert members_in(world, kubeadm_config(world)) == ("m1", "m2", "m4")
 
 
@@ -388,9 +388,9 @@ def test_without_the_key_each_command_prints_the_lines_and_none_writes_the_confi
     world = cluster(clients=CLIENT_HOSTS, update_kubeadm_config=False)
     before = kubeadm_config(world)
     add_m4(world)
-    for words in (up(world), command(world, *RESTORE).words, status_of(world)[1]):
-        assert "this ConfigMap is outdated (endpoints with m4)" in words
-        assert f'"{url("m4")}"]' in words
+    for message in (up(world), command(world, *RESTORE).message, status_of(world)[1]):
+        assert "this ConfigMap is outdated (endpoints with m4)" in message
+        assert f'"{url("m4")}"]' in message
     assert (status_of(world)[0], kubeadm_config(world)) == (4, before)
     assert_leads_out(world)
 
@@ -399,8 +399,8 @@ def test_a_config_map_that_was_not_read_is_named_after_a_change_and_after_a_rest
     world = with_clients()
     write_kubeadm_config(world, "")
     add_m4(world)
-    for words in (up(world), command(world, *RESTORE).words):
-        assert words.count("The ConfigMap kubeadm-config was not checked") == 1
+    for message in (up(world), command(world, *RESTORE).message):
+        assert message.count("The ConfigMap kubeadm-config was not checked") == 1
 
 
 @pytest.mark.parametrize(("updates", "code"), [(True, 4), (False, 0)])
@@ -463,8 +463,8 @@ def test_a_copy_of_a_manifest_is_named_by_status_and_before_a_restore_stops_anyt
     world = with_clients()
     world.nodes["cp2"].has_copy = True
     refused = command(world, *RESTORE)
-    for words in (refused.words, status_of(world)[1]):
-        assert "apiserver on cp2: the kubelet can also start the API server from /etc/kubernetes/manifests/" in words
+    for message in (refused.message, status_of(world)[1]):
+        assert "apiserver on cp2: the kubelet can also start the API server from /etc/kubernetes/manifests/" in message
     assert (refused.code, working(world)) == (3, ALL)
     assert "stop now" not in refused.progress
     assert_leads_out(world)
@@ -473,7 +473,7 @@ def test_a_copy_of_a_manifest_is_named_by_status_and_before_a_restore_stops_anyt
 def test_a_copy_that_is_made_during_a_restore_is_named_before_the_data_are_replaced() -> None:
     world = killed_restore()
     world.nodes["cp2"].has_copy, world.nodes["cp2"].is_stopped = True, False
-    assert "kube-apiserver.yaml.bak" in command(world, "restore").words
+    assert "kube-apiserver.yaml.bak" in command(world, "restore").message
     assert_leads_out(world)
 
 
@@ -492,6 +492,6 @@ def test_converge_gives_clients_the_endpoint_of_a_voter_whose_new_host_key_is_no
     world.nodes["db1"].files.clear()
     reinstall_and_write_key(world, "m1")
     settle(world)
-    assert "m1: the host has another SSH host key" in command(world, "converge").words
+    assert "m1: the host has another SSH host key" in command(world, "converge").message
     assert known_members(world) == {("m1", "m2", "m3")}
     assert_leads_out(world)

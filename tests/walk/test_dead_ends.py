@@ -113,7 +113,7 @@ def test_a_member_that_leaves_its_reinstalled_host_without_quorum_is_not_asked_f
         reinstall_and_write_key(world, name)
     settle(world)
     refused = command(world, *UP, "--skip-preview")
-    assert "host_key" not in refused.words
+    assert "host_key" not in refused.message
     assert refused.fix[-1].actions[0].arguments[0] == "restore"
     assert_leads_out(world)
 
@@ -129,7 +129,7 @@ def test_hosts_of_another_stack_are_named_before_their_release() -> None:
     world = cluster()
     configure(world, version="3.5.35")
     world.stack, world.previous = Stack(2), None
-    assert "another stack" in command(world, *UP).words
+    assert "another stack" in command(world, *UP).message
 
 
 def test_an_unreachable_member_that_cannot_leave_is_named_too() -> None:
@@ -152,7 +152,7 @@ def test_a_restore_does_not_ask_for_the_key_of_a_member_that_has_left_the_config
     world.machines["m2"], world.machines["m3"] = Machine(), Machine(key=2)
     world.configuration = world.configuration.without("m3")
     settle(world)
-    assert "host_key" not in command(world, "restore", "--yes", "--from", "m1").words
+    assert "host_key" not in command(world, "restore", "--yes", "--from", "m1").message
     assert_leads_out(world)
 
 
@@ -186,7 +186,7 @@ def test_the_cluster_of_a_lost_stack_is_not_stopped_while_a_host_is_unreachable(
     settle(world)
     write(world)
     world.stack, world.previous = Stack(2), None
-    assert "systemctl" not in command(world, *UP, "--skip-preview").words
+    assert "systemctl" not in command(world, *UP, "--skip-preview").message
     assert_leads_out(world)
 
 
@@ -204,7 +204,7 @@ def test_writes_to_a_cluster_whose_bootstrap_was_interrupted_are_kept() -> None:
     assert world.in_use
     world.machines["m1"] = Machine()
     settle(world)
-    assert "the bootstrap of this cluster was interrupted" in command(world, *UP).words
+    assert "the bootstrap of this cluster was interrupted" in command(world, *UP).message
     assert_leads_out(world)
 
 
@@ -223,7 +223,7 @@ def test_a_quorum_that_needs_a_removed_member_is_not_waited_for(power: str) -> N
     world.machines["m1"].stop()
     remove_m1(world)
     settle(world)
-    assert "no quorum without m1" in command(world, *UP, "--skip-preview").words
+    assert "no quorum without m1" in command(world, *UP, "--skip-preview").message
     assert_leads_out(world)
 
 
@@ -241,7 +241,7 @@ def test_a_rollback_that_fails_because_of_an_alarm_has_the_fix_of_the_alarm() ->
     world.machines["m1"].stop()
     configure(world, generation=2)
     failed = command(world.copy(), *UP)
-    assert "rolled back" in failed.words
+    assert "rolled back" in failed.message
     assert (
         str(failed.fix[0])
         == "In the project directory, run:\n  pulumi config set --path etcd-cluster:settings.quota 3GiB --stack s &&\n"

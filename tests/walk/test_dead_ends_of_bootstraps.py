@@ -57,7 +57,7 @@ def test_the_release_of_the_bootstrap_is_the_previous_one_although_no_run_has_su
 def test_data_of_an_unfinished_bootstrap_are_not_started_with_another_minor_version(version: str) -> None:
     world = killed_when(lambda later: later.serving, new_stack())
     configure(world, version=version)
-    assert "started with etcd 3.6.16" in command(world, *UP, "--skip-preview").words
+    assert "started with etcd 3.6.16" in command(world, *UP, "--skip-preview").message
     assert_leads_out(world)
 
 
@@ -70,7 +70,7 @@ def test_a_database_that_is_full_before_the_members_are_recorded_has_the_fix_of_
 def test_a_member_that_is_recorded_while_its_settings_change_can_be_rolled_back() -> None:
     world = half_recorded_cluster()
     configure(world, settings="refused")
-    assert "is healthy again" in command(world.copy(), *UP).words
+    assert "is healthy again" in command(world.copy(), *UP).message
     assert_leads_out(killed_when(lambda later: len(later.serving) < 3, world))
 
 
@@ -84,7 +84,7 @@ def test_a_member_that_breaks_before_it_is_recorded_costs_no_writes(fault: Calla
 def test_a_cluster_that_serves_before_all_members_have_started_does_not_restart_them_at_once() -> None:
     world = killed_when(lambda later: later.serving, new_stack())
     configure(world, settings="refused")
-    assert "is healthy again" in command(world, *UP).words
+    assert "is healthy again" in command(world, *UP).message
     assert len(world.serving) == 3
 
 
@@ -98,14 +98,14 @@ def test_members_that_serve_are_not_restarted_at_once_while_the_third_host_is_aw
     world = unrecorded_cluster()
     configure(world, settings="refused")
     world.machines["m3"].power = "silent"
-    assert "these hosts are unreachable: m3" in command(world, *UP, "--skip-preview").words
+    assert "these hosts are unreachable: m3" in command(world, *UP, "--skip-preview").message
     assert {"m1", "m2"} <= set(world.serving)
 
 
 def test_a_host_that_is_lost_before_any_member_is_recorded_can_be_replaced() -> None:
     world = unrecorded_cluster()
     lose_host(world, "m2")
-    assert "If the host is lost for good" in command(world.copy(), *UP).words
+    assert "If the host is lost for good" in command(world.copy(), *UP).message
     assert_leads_out(world)
 
 

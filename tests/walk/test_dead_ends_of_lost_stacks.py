@@ -107,7 +107,7 @@ def test_a_stack_is_lost_in_the_middle_of_an_upgrade(is_adopted: bool) -> None:
     world = killed_when(lambda later: later.machines["m2"].last_good.release == "3.7.3", world)
     lose_state(world)
     configure(world, adopt=cluster_id if is_adopted else "")
-    assert "etcd-cluster:adopt " not in command(world.copy(), *UP).words
+    assert "etcd-cluster:adopt " not in command(world.copy(), *UP).message
     assert_leads_out(world)
 
 

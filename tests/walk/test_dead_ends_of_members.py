@@ -49,7 +49,7 @@ def test_a_member_that_votes_does_not_leave_while_the_database_is_full() -> None
     fill_database(world)
     rebuild_m1(world)
     settle(world)
-    assert "has reached its quota" in command(world, *UP, "--skip-preview").words
+    assert "has reached its quota" in command(world, *UP, "--skip-preview").message
     assert world.has_quorum("m1")
 
 
@@ -59,7 +59,7 @@ def test_a_healthy_member_waits_until_the_same_run_has_rebuilt_a_damaged_one() -
     configure(world, members=(Declared("m1", rebuild=1), Declared("m2"), Declared("m3", rebuild=1)))
     settle(world)
     done = command(world, *UP)
-    assert (done.code, world.serving) == (0, ["m1", "m2", "m3"]), done.words
+    assert (done.code, world.serving) == (0, ["m1", "m2", "m3"]), done.message
 
 
 def test_a_learner_does_not_count_for_a_quorum_that_needs_a_removed_member() -> None:
@@ -69,7 +69,7 @@ def test_a_learner_does_not_count_for_a_quorum_that_needs_a_removed_member() -> 
     world.machines["m1"] = Machine(key=2)
     remove_m1(world)
     settle(world)
-    assert "no quorum without m1" in command(world.copy(), *UP).words
+    assert "no quorum without m1" in command(world.copy(), *UP).message
     assert_leads_out(world)
 
 
@@ -97,7 +97,7 @@ def test_the_only_configured_member_is_not_restored_while_the_others_serve() -> 
     damage_data(world, "m1")
     world.configuration = world.configuration.without("m2", "m3")
     settle(world)
-    assert "Add m2, m3 to the configuration again" in command(world.copy(), *UP).words
+    assert "Add m2, m3 to the configuration again" in command(world.copy(), *UP).message
     assert_leads_out(world)
 
 
@@ -110,7 +110,7 @@ def test_a_host_is_not_added_again_while_its_disk_is_not_mounted() -> None:
     world.configuration = world.configuration.with_member(Declared("m1"))
     refused = command(world, *UP)
     assert (refused.code, len(world.cluster_of("m2").entries)) == (3, 3)
-    assert "/opt/etcd/data is not mounted" in refused.words
+    assert "/opt/etcd/data is not mounted" in refused.message
     assert_leads_out(world)
 
 
@@ -174,7 +174,7 @@ def test_a_member_joins_a_paused_upgrade_with_the_release_of_the_others() -> Non
     [upgraded] = [name for name in world.serving if world.machines[name].current.version == "3.6.16"]
     reinstall_and_write_key(world, upgraded)
     settle(world)
-    assert 'release.version was "3.5.35"' in command(world.copy(), *UP).words
+    assert 'release.version was "3.5.35"' in command(world.copy(), *UP).message
     assert_leads_out(world)
 
 

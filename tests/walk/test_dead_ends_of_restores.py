@@ -43,7 +43,7 @@ def restore_killed_when(has_happened: Callable[[World], object], world: World) -
 def test_pulumi_up_does_not_skip_an_unreachable_host_during_an_unfinished_restore() -> None:
     world = restore_killed_when(lambda one: one.machines["m1"].restore.undo == "impossible", cluster_with_backup())
     world.machines["m2"].power = "silent"
-    assert "the restore of c is not finished" in command(world, *UP_WITHOUT_PREVIEW).words
+    assert "the restore of c is not finished" in command(world, *UP_WITHOUT_PREVIEW).message
     assert_leads_out(world)
 
 
@@ -65,10 +65,10 @@ def test_no_second_cluster_is_restored_beside_a_member_that_has_left_only_the_co
     world.machines["m1"].power = "silent"  # otherwise the run is refused before it records m2
     assert command(world, *UP_WITHOUT_PREVIEW).code == 3
     world.machines["m1"].power = "on"
-    assert "Add m1 to the configuration again" in command(world, *STATUS).words
+    assert "Add m1 to the configuration again" in command(world, *STATUS).message
     refused = command(world, *RESTORE)
     assert refused.code == 3
-    assert "add m1 to the configuration again" in refused.words.lower()
+    assert "add m1 to the configuration again" in refused.message.lower()
 
 
 def test_the_last_data_are_restored_from_a_member_that_has_left_only_the_configuration() -> None:
@@ -145,7 +145,7 @@ def test_a_change_that_fails_on_the_damaged_data_of_the_only_member_leads_to_a_r
     damage_data(world, "m1")
     configure(world, settings="faster")
     settle(world)
-    assert "restore --from latest" in command(world.copy(), *UP).words
+    assert "restore --from latest" in command(world.copy(), *UP).message
     assert_leads_out(world)
 
 

@@ -81,9 +81,9 @@ def deny_access(monkeypatch: pytest.MonkeyPatch, names: set[str], **how: bool) -
 def assert_refused_without_a_change(world: World) -> str:
     before = world.copy()
     outcome = command(world, *DESTROY)
-    assert outcome.code == 3, outcome.words
+    assert outcome.code == 3, outcome.message
     assert (world.stack, world.store, world.has_recovery_page) == (before.stack, before.store, False)
-    return outcome.words
+    return outcome.message
 
 
 @pytest.mark.parametrize("backup", [True, False])

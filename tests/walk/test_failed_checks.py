@@ -34,6 +34,6 @@ def test_status_reports_each_probe_that_fails(is_lost: bool, monkeypatch: pytest
     for broken in sorted(probes):
         strict = ["--strict"] if broken[0] in ONLY_WARNINGS else []
         status = command(world, "status", *strict)
-        if status.code != 4 or REASON not in status.words:
+        if status.code != 4 or REASON not in status.message:
             unreported.append(broken)
     assert unreported == []

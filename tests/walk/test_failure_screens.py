@@ -25,7 +25,7 @@ from tests.walk.histories import boot_with_disk, cluster, configure, damage_data
 
 FIX = fix_option(OnHost(members=("m2",), command="the fix"), AGAIN)
 OTHER = fix_option(UP, when="the alternative")
-ISSUE = HealthIssue(member="m2", words="the cause", evidence=("the evidence",), fix=(FIX, OTHER))
+ISSUE = HealthIssue(member="m2", message="the cause", evidence=("the evidence",), fix=(FIX, OTHER))
 KINDS = {
     errors.OperationError: lambda: errors.OperationError("the cause", FIX, OTHER),
     errors.RefusalError: lambda: errors.RefusalError("the cause", FIX, OTHER),
@@ -115,10 +115,10 @@ def test_status_is_suggested_only_for_a_member_whose_cause_is_not_printed(monkey
 
 
 def test_several_members_share_one_fix_that_ends_with_one_run() -> None:
-    memory = fix_option(ByHand(task="add_memory", words="add memory"), UP)
+    memory = fix_option(ByHand(task="add_memory", text="add memory"), UP)
     issues = (
-        HealthIssue(member="m1", words="it is not mounted", fix=mount_fix("m1", "/data", UP)),
-        HealthIssue(member="m2", words="it has no memory", fix=(memory,)),
+        HealthIssue(member="m1", message="it is not mounted", fix=mount_fix("m1", "/data", UP)),
+        HealthIssue(member="m2", message="it has no memory", fix=(memory,)),
     )
     assert str(not_healthy_error("no quorum", issues)).splitlines()[3:] == [
         "To fix this:",

@@ -22,7 +22,7 @@ def test_a_new_stack_installs_nothing_on_a_host_that_is_too_slow_to_show_its_clu
 
     refused = command(world, *UP, "--skip-preview")
 
-    assert "it may belong to another stack" in refused.words
+    assert "it may belong to another stack" in refused.message
     assert_leads_out(world)
 
 

@@ -70,7 +70,7 @@ def refusal(world: World, *line: str) -> str:
     """Return the message of a command that must be refused. `command` checks that it has changed nothing."""
     outcome = command(world, *line)
     assert outcome.code == RefusalError.exit_code, outcome
-    return outcome.words
+    return outcome.message
 
 
 def test_every_command_has_declared_what_it_changes() -> None:
@@ -150,7 +150,7 @@ def with_two_backups() -> tuple[World, str, str]:
     ids = []
     for _ in range(2):
         assert command(world, *UP).code == 0
-        ids.append(json.loads(command(world, "backup", "--json").words)["id"][:8])
+        ids.append(json.loads(command(world, "backup", "--json").message)["id"][:8])
     return world, *ids
 
 
@@ -161,7 +161,7 @@ def test_an_unfinished_restore_is_not_continued_in_place_of_another(options: str
     line = ("restore", "--yes", *options.replace("RIGHT", right).split())
     assert "restore --abort --stack s" in refusal(world, *line)
     assert command(world, "restore", "--abort").code == 0
-    assert f"backup {wrong}" not in (outcome := command(world, *line)).words
+    assert f"backup {wrong}" not in (outcome := command(world, *line)).message
     assert outcome.code == 0
 
 
@@ -172,4 +172,4 @@ def test_an_unfinished_restore_is_finished_and_names_its_source(source: str, is_
     options = ("--from", source, "--again", "--no-checksum", "--disable-auth")
     outcome = command(during_restore(world, *options), "restore", *(options if is_repeated else ()))
     assert outcome.code == 0
-    assert f"The source is {'the data of m2' if source == 'm2' else f'backup {latest}'}" in outcome.words
+    assert f"The source is {'the data of m2' if source == 'm2' else f'backup {latest}'}" in outcome.message

@@ -58,7 +58,7 @@ def test_rights_change() -> None:
 def test_a_restart_waits_even_with_consent_while_the_cluster_accepts_writes() -> None:
     world = without_m3(cluster())
     configure(world, settings="faster")
-    assert "the change waits, because it restarts members" in command(world, *UP).words
+    assert "the change waits, because it restarts members" in command(world, *UP).message
     assert command(world, "converge", "--allow-interruption").code == 3
 
 
@@ -73,7 +73,7 @@ def test_no_phase_of_a_rotation_ends() -> None:
         assert world.stack.completed.phase == after
     previous = world.machines["m1"].last_good
     world = killed_when(lambda later: all(later.machines[name].last_good != previous for name in later.serving), world)
-    assert "cannot finish without m3" in command(without_m3(world), *UP).words
+    assert "cannot finish without m3" in command(without_m3(world), *UP).message
     assert_leads_out(world)
 
 
@@ -81,7 +81,7 @@ def test_free_space_is_offered_with_its_cost_and_ends_the_outage() -> None:
     world = full_without_m3()
     refused = command(world, "free-space")
     assert (refused.code, world.serving) == (3, [])
-    assert "All clients, also readers, may get no answer" in refused.words
+    assert "All clients, also readers, may get no answer" in refused.message
     assert command(world, *STATUS).fix[-1] == refused.fix[-1]
     assert (command(world, *refused.fix[-1].actions[0].arguments).code, world.serving) == (0, ["m1", "m2"])
 

@@ -16,9 +16,9 @@ ALL = list(CLIENT_HOSTS)
 RESTORE = ("restore", "--yes", "--from", "m1")
 
 
-def succeed(world: World, *words: str) -> str:
-    done = command(world, *words)
-    assert done.code == 0, done.words
+def succeed(world: World, *arguments: str) -> str:
+    done = command(world, *arguments)
+    assert done.code == 0, done.message
     return done.progress
 
 
@@ -76,7 +76,7 @@ def test_a_host_that_does_not_find_a_name_stays_as_it_is() -> None:
     before = world.copy().nodes["db1"]
     configure(world, domain="a")
     failed = command(world, *UP)
-    assert "db on db1 was not changed. On this host, m1.a has no address; m2.a" in failed.words
+    assert "db on db1 was not changed. On this host, m1.a has no address; m2.a" in failed.message
     assert world.nodes["db1"] == before
     configure(world, domain="")
     succeed(world, *UP)
@@ -87,7 +87,7 @@ def test_certificates_keep_the_only_names_of_an_unreachable_client() -> None:
     world = by_name()
     world.nodes["db1"].power = "silent"
     configure(world, domain="b")
-    assert "cannot lose m1.a, m2.a, m3.a: db on db1 has no other endpoint" in command(world, *UP).words
+    assert "cannot lose m1.a, m2.a, m3.a: db on db1 has no other endpoint" in command(world, *UP).message
     configure(world, kept_domain="a")
     succeed(world, *UP)
     assert (names(world), working(world)) == ({"m1.a m2.a m3.a", "m1.b m2.b m3.b"}, ALL)
@@ -115,7 +115,7 @@ def test_the_only_member_of_an_unreachable_client_cannot_leave() -> None:
     add_m4(world)
     succeed(world, *UP)
     remove_m1(world)
-    assert "m1 cannot leave: db on db1 knows no other member" in command(world, *UP).words
+    assert "m1 cannot leave: db on db1 knows no other member" in command(world, *UP).message
 
 
 def test_clients_use_the_address_of_a_successor_until_its_name_leads_there(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -128,7 +128,7 @@ def test_clients_use_the_address_of_a_successor_until_its_name_leads_there(monke
     monkeypatch.setattr("tests.walk.client_hosts.ClientShell._names", lambda _: "m1.a closed 192.0.2.1")
     add_m4(world)
     remove_m1(world)
-    assert "m1.a is 192.0.2.1, where port 2379 does not answer" in command(world, *UP).words
+    assert "m1.a is 192.0.2.1, where port 2379 does not answer" in command(world, *UP).message
     assert (world.serving, names(world)) == (["m2", "m3", "m4"], {"m2.a m3.a"})
 
 

@@ -37,7 +37,7 @@ def test_no_member_joins_with_a_paused_change(event) -> None:
     settle(world)
     refused = command(world, *UP)
     assert (refused.code, upgraded(world)) == (3, before)
-    assert "pause_after is 1, but " in refused.words
+    assert "pause_after is 1, but " in refused.message
     assert_leads_out(world)
 
 
@@ -57,7 +57,7 @@ def test_pulumi_does_not_replace_all_vms_in_a_run_that_should_pause(hardware: Ha
     world = cluster(vms=Hardware())
     configure(world, vms=hardware, pause_after=1)
     refused = command(world, *UP)
-    assert (refused.code, "cannot pause between them" in one_line(refused.words)) == (3, True)
+    assert (refused.code, "cannot pause between them" in one_line(refused.message)) == (3, True)
     assert_leads_out(world)
 
 

@@ -182,10 +182,10 @@ def test_up_without_a_preview_refuses_in_time_and_the_edit_can_be_undone(kind: s
     change(world)
     settle(world)
     previewed, before = command(world, *UP), world.copy()
-    assert (previewed.code, kind in builders) == (3, True), previewed.words
+    assert (previewed.code, kind in builders) == (3, True), previewed.message
 
     refused = command(world, *UP, "--skip-preview")
-    assert (refused.code, refused.words) == (3, previewed.words)
+    assert (refused.code, refused.message) == (3, previewed.message)
     assert world.stack == before.stack
     assert [(one.installed, one.current) for one in world.machines.values()] == [
         (one.installed, one.current) for one in before.machines.values()

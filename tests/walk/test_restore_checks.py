@@ -28,7 +28,7 @@ def test_a_cluster_that_takes_writes_gets_no_snapshot_above_its_quota(monkeypatc
     world = cluster()
     snapshots_have(3 * GIB, monkeypatch)
     refused = command(world, *RESTORE)
-    assert (refused.code, LARGER in refused.words) == (3, True)
+    assert (refused.code, LARGER in refused.message) == (3, True)
     configure(world, quota=4)
     command(world, *UP)
     done = command(world, *RESTORE)
@@ -41,7 +41,7 @@ def test_in_a_paused_change_the_quota_of_the_members_that_wait_counts(monkeypatc
     configure(world, quota=4, pause_after=1)
     command(world, *UP)
     refused = command(world, *RESTORE)
-    assert "a quota of 2048 MiB" in refused.words
+    assert "a quota of 2048 MiB" in refused.message
     assert refused.fix[0].actions[:2] == (RemoveKey(key="pause_after"), Pulumi(arguments=("up",)))
     assert command(world, *RESTORE, "--as-configured").code == 0
 
@@ -88,7 +88,7 @@ def test_no_member_stops_if_a_masked_unit_cannot_start_again(monkeypatch: pytest
         observed, "printed", lambda one: printed(one | {"unit": one["unit"].replace("loaded", "masked")})
     )
     refused = command(world, *RESTORE)
-    assert (refused.code, "systemctl unmask" in refused.words) == (3, True)
+    assert (refused.code, "systemctl unmask" in refused.message) == (3, True)
 
 
 def test_expired_certificates_are_renewed_before_a_restore(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -99,7 +99,7 @@ def test_expired_certificates_are_renewed_before_a_restore(monkeypatch: pytest.M
     delete_data(world, "m3")
     settle(world)
     monkeypatch.setattr(observed, "CLOCK", 2 * observed.CLOCK)
-    assert "the certificates of m1, m2, m3 have expired" in command(world, *RESTORE).words
+    assert "the certificates of m1, m2, m3 have expired" in command(world, *RESTORE).message
     configure(world, renewals=1)
     command(world, *UP, "--skip-preview")
     assert command(world, *RESTORE).code == 0
@@ -110,7 +110,7 @@ def test_no_second_cluster_is_restored_while_a_majority_that_is_named_as_lost_st
     for name in ("m2", "m3"):
         world.machines[name].power = "silent"  # only SSH fails
     refused = command(world, *line)
-    assert (refused.code, "still has quorum" in refused.words) == (3, True)
+    assert (refused.code, "still has quorum" in refused.message) == (3, True)
     for name in ("m2", "m3"):
         lose_host(world, name)
     settle(world)

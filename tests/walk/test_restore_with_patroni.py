@@ -64,8 +64,8 @@ def outside(monkeypatch: pytest.MonkeyPatch) -> Outside:
 def assert_needs_option(world: World, reason: str, *options: str) -> None:
     refused = command(world, *RESTORE, *options)
     assert refused.code == 3
-    assert reason in refused.words
-    assert SKIP in refused.words
+    assert reason in refused.message
+    assert SKIP in refused.message
     done = command(world, *RESTORE, *options, SKIP)
     assert done.code == 0
     assert f"Warning: {reason}" in done.progress
@@ -93,7 +93,7 @@ def test_without_members_and_without_its_hosts_patroni_is_not_taken_for_stopped(
     lose_host(world, "m2")
     lose_host(world, "m3")
     settle(world)
-    assert "patronictl pause" not in command(world, *RESTORE, "--lost", "m2,m3").words
+    assert "patronictl pause" not in command(world, *RESTORE, "--lost", "m2,m3").message
     assert_needs_option(world, "Not checked: etcd cannot show all its clients", "--lost", "m2,m3")
 
 
@@ -111,21 +111,21 @@ def test_without_keys_of_patroni_clients_are_only_named(outside: Outside) -> Non
     assert (done.code, outside.closed_at_deletions) == (0, [])
     assert f"db on {HOST}: restart it" in done.progress
     assert "the client at 203.0.113.9 (connected): restart it" in done.progress
-    assert "Patroni" not in done.progress + done.words
+    assert "Patroni" not in done.progress + done.message
 
 
 @pytest.mark.parametrize("prefixes", [(), ("/registry/",)])
 def test_kubernetes_is_named_only_if_it_may_be_a_client(outside: Outside, prefixes: tuple[str, ...]) -> None:
     outside.snapshot = SnapshotClients(kubernetes=prefixes)
     done = command(cluster(3, clients=(HOST,)), *RESTORE)
-    assert ("Kubernetes" in done.progress) == ("Kubernetes" in done.words) == bool(prefixes)
+    assert ("Kubernetes" in done.progress) == ("Kubernetes" in done.message) == bool(prefixes)
 
 
 def test_new_endpoints_do_not_start_patroni() -> None:
     world = cluster(3, clients=(HOST,))
     process = world.nodes[HOST].process
     lose_host(world, "m3")
-    assert f"'pulumi up' updates the endpoints of db on {HOST}" in command(world, *RESTORE, "--lost", "m3").words
+    assert f"'pulumi up' updates the endpoints of db on {HOST}" in command(world, *RESTORE, "--lost", "m3").message
     assert world.nodes[HOST].process == process
 
 
@@ -137,7 +137,7 @@ def test_a_restore_that_is_killed_anywhere_ends_the_locks_only_before_a_port_ope
         outside.closed_at_deletions.clear()
         if command(world, *RESTORE, killed_after=changes).code != KILLED:
             return
-        assert START in one_line(command(world, *RESTORE).words)
+        assert START in one_line(command(world, *RESTORE).message)
         assert set(outside.closed_at_deletions) == {True}
     raise AssertionError("the restore never ends")
 
@@ -149,7 +149,7 @@ def test_a_begun_restore_does_not_go_on_beside_patroni_but_can_be_given_up(outsi
         if world.machines["m1"].closed:
             break
     outside.runs_on = "m1"
-    assert "Patroni runs on m1." in command(world, *RESTORE).words
-    words = one_line(command(world, "restore", "--abort").words)
-    assert START in words
-    assert "These clients must log in again" in words
+    assert "Patroni runs on m1." in command(world, *RESTORE).message
+    message = one_line(command(world, "restore", "--abort").message)
+    assert START in message
+    assert "These clients must log in again" in message

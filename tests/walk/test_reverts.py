@@ -48,12 +48,12 @@ def test_the_revert_ignores_pause_after_and_says_so() -> None:
 
 
 def test_the_last_change_is_not_suspected_if_only_one_member_crashes() -> None:
-    assert "is the cause" not in one_line(command(crashed_after(EDITS["settings"], ("m3",)), *STATUS).words)
+    assert "is the cause" not in one_line(command(crashed_after(EDITS["settings"], ("m3",)), *STATUS).message)
 
 
 def test_a_finished_minor_upgrade_is_not_reverted_but_leads_to_another_patch_release() -> None:
     world = crashed_after({"version": "3.7.2"})
-    assert "Any release of 3.7 can read the data, but no earlier one" in one_line(command(world, *STATUS).words)
+    assert "Any release of 3.7 can read the data, but no earlier one" in one_line(command(world, *STATUS).message)
     assert_leads_out(world.copy())
     configure(world, version="3.6.16")
     assert command(world, *UP).code == 3

@@ -60,7 +60,7 @@ def test_with_a_new_image_a_vm_stops_only_after_the_guard_of_the_one_before(worl
     progress = command(world, *UP, "--skip-preview").progress
     found = re.findall(r"stop m\d$|m\d is a member|m\d and all members", progress, re.MULTILINE)
     turns = [(f"stop {name}", f"{name} is a member", f"{name} and all members") for name in ALL]
-    assert list(dict.fromkeys(found)) == [words for turn in turns for words in turn]
+    assert list(dict.fromkeys(found)) == [message for turn in turns for message in turn]
 
 
 def test_only_the_guard_keeps_a_deleted_vm_from_being_created_before_its_turn(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -85,7 +85,7 @@ def test_without_a_probe_shutdown_keeps_a_vm_that_the_quorum_needs(
     world.machines["m3"].stop()
     settle(world)
     configure(world, vms=RESIZED)
-    assert "m1 cannot be stopped" in command(world, *UP, "--skip-preview").words
+    assert "m1 cannot be stopped" in command(world, *UP, "--skip-preview").message
     monkeypatch.setattr(shutdown, "refuse_stop", lambda *_: None)
     with pytest.raises(BrokenLawError, match="law 3: the cluster served before"):
         command(world, *UP, "--skip-preview", killed_after=3)
@@ -138,7 +138,7 @@ def test_the_only_member_keeps_its_vm_while_it_does_not_answer(power: str) -> No
         machine.stop()
     settle(world)
     configure(world, vms=NEW_IMAGE)
-    assert "m1 cannot leave" in command(world, *UP).words
+    assert "m1 cannot leave" in command(world, *UP).message
     assert world.machines["m1"].identity == identity
     assert_leads_out(world)
 
@@ -155,9 +155,9 @@ def test_the_only_member_keeps_its_vm_if_the_passphrase_was_typed(monkeypatch: p
     settle(world)
     rebuild_m1(world)
     monkeypatch.setattr("etcd_cluster.stack.export.export_stack", export_stack)
-    words = command(world, *UP).words
+    message = command(world, *UP).message
     assert world.machines["m1"].identity == identity
-    assert "m1 cannot leave" in words
+    assert "m1 cannot leave" in message
 
 
 def test_the_only_member_gets_a_new_image_after_its_vm_was_deleted() -> None:
@@ -186,7 +186,7 @@ def test_a_revert_of_an_interrupted_rebuild_says_to_finish_that_change(world: Wo
         if killed.serving == ["m1", "m3"]:
             break
     killed.configuration = previous
-    assert "If you have reverted an interrupted change" in " ".join(command(killed, *UP).words.split())
+    assert "If you have reverted an interrupted change" in " ".join(command(killed, *UP).message.split())
     for configuration in (changed, previous):
         killed.configuration = configuration
         assert command(killed, *UP).code == 0
@@ -209,5 +209,5 @@ def test_a_restore_says_how_lost_vms_come_back(world: World) -> None:
     world.machines |= {"m1": Machine(power="lost"), "m2": Machine(power="lost")}
     settle(world)
     restored = command(world, "restore", "--yes", "--from", "m3", "--lost", "m1,m2")
-    assert "If their VMs are deleted, in the project directory, run:\n  pulumi refresh --stack s\n" in restored.words
+    assert "If their VMs are deleted, in the project directory, run:\n  pulumi refresh --stack s\n" in restored.message
     assert_leads_out(world)

@@ -180,7 +180,7 @@ def test_status_offers_to_start_the_stopped_member_if_the_others_serve_without_l
 
     status = command(world, *STATUS)
 
-    assert "2 of 3 members serving" in status.words
+    assert "2 of 3 members serving" in status.message
     assert [option.actions[0].action for option in status.fix] == ["pulumi", "bring_back"]
 
 
@@ -193,7 +193,7 @@ def test_no_refusal_denies_the_quorum_of_members_without_login(line: tuple[str, 
     refused = command(world, *line)
 
     assert (refused.code, refused.fix[0].actions[0].action) == (REFUSED, "bring_back")
-    assert "without quorum" not in refused.words
+    assert "without quorum" not in refused.message
 
 
 @pytest.mark.parametrize("change", ["a lost host comes back", "a member is removed"])
@@ -240,7 +240,7 @@ def _libvirt(monkeypatch: pytest.MonkeyPatch) -> None:
 
     async def with_vm_states(observation, _):
         def with_state(host):
-            vm = VmState(words="its VM is shut off", has_data=True, is_off=True)
+            vm = VmState(description="its VM is shut off", has_data=True, is_off=True)
             return copy_with(host, vm=vm) if runs[-1].world.machines[host.name].power == "off" else host
 
         return copy_with(observation, unreachable=tuple(map(with_state, observation.unreachable)))
@@ -259,7 +259,7 @@ def test_vms_that_are_shut_off_can_be_replaced_although_the_cluster_has_no_quoru
 
     done = command(world, *UP)
 
-    assert (done.words, world.serving) == ("", ALL)
+    assert (done.message, world.serving) == ("", ALL)
 
 
 def test_an_unread_vm_is_not_deleted_while_it_may_have_the_last_copy() -> None:

@@ -26,8 +26,8 @@ class Case(NamedTuple):
 
 
 def typed_after(first: Event, name: str, world: World, random: Random) -> None:
-    if words := first(world, random):
-        world.history.append(words)
+    if description := first(world, random):
+        world.history.append(description)
     events.type_command(name, world, random)
 
 

@@ -103,8 +103,8 @@ def test_a_gateway_client_that_fails_under_a_new_name_gets_its_password_back(mon
     configure(world, suffix="-b")
     for _ in range(2):
         failed = command(world, *UP)
-        assert (failed.code, world.nodes["db1"].files["password"]) == (1, "of-db"), failed.words
-        assert "It has its previous files again, and works with them" in failed.words
+        assert (failed.code, world.nodes["db1"].files["password"]) == (1, "of-db"), failed.message
+        assert "It has its previous files again, and works with them" in failed.message
 
 
 def test_a_client_that_is_renamed_before_authentication_is_enabled_keeps_working() -> None:
@@ -124,7 +124,7 @@ def test_the_old_user_stays_while_a_host_cannot_get_the_new_name(host: str) -> N
     for _ in range(2):
         refused = command(world, *UP)
         assert (refused.code, working(world)) == (3, ALL)
-        assert "still uses that name, and would be locked out" in refused.words
+        assert "still uses that name, and would be locked out" in refused.message
     assert_leads_out(world)
 
 
@@ -134,7 +134,7 @@ def test_authentication_waits_for_a_host_that_has_missed_a_renaming() -> None:
     configure(world, suffix="-b")
     up(world)
     configure(world, authentication=True)
-    assert "db keeps its access: db-b on db1 still uses that name" in command(world, *UP).words
+    assert "db keeps its access: db-b on db1 still uses that name" in command(world, *UP).message
     assert_leads_out(world)
 
 
@@ -142,10 +142,10 @@ def test_status_reports_an_api_server_that_an_earlier_release_has_left_with_a_de
     world = with_users()
     node = world.nodes["cp1"]
     node.connections = {member: Connection("deleted", one.stops) for member, one in node.connections.items()}
-    code, words = status_of(world)
+    code, message = status_of(world)
     assert code == 4
-    assert "apiserver on cp1: the API server is not ready" in words
-    assert "pkill --exact --ns 1 --nslist net kube-apiserver" in words
+    assert "apiserver on cp1: the API server is not ready" in message
+    assert "pkill --exact --ns 1 --nslist net kube-apiserver" in message
     assert_leads_out(world)
 
 
@@ -154,8 +154,8 @@ def test_a_firewall_rule_that_locks_out_a_client_is_undone() -> None:
     before = world.copy()
     configure(world, networks=WRONG_NETWORKS)
     failed = command(world, *UP)
-    assert "these clients cannot connect to m1: apiserver on cp1, db on db1" in failed.words
-    assert "`client_networks`, so that it includes 198.51.100.1" in failed.words
+    assert "these clients cannot connect to m1: apiserver on cp1, db on db1" in failed.message
+    assert "`client_networks`, so that it includes 198.51.100.1" in failed.message
     assert (failed.code, firewalls(world), working(world)) == (1, firewalls(before), ALL)
     assert_leads_out(world)
 
@@ -169,8 +169,8 @@ def test_the_first_firewall_of_an_adopted_cluster_does_not_lock_out_a_client() -
     configure(world, adopt=cluster_id, networks=WRONG_NETWORKS)
     failed = command(world, *UP)
     assert (failed.code, working(world)) == (1, ALL)
-    assert "these clients cannot connect to m1: apiserver on cp1, db on db1" in failed.words
-    assert "The firewall of m1 accepts clients from any address" in failed.words
+    assert "these clients cannot connect to m1: apiserver on cp1, db on db1" in failed.message
+    assert "The firewall of m1 accepts clients from any address" in failed.message
     assert_leads_out(world)
 
 
@@ -201,7 +201,7 @@ def test_a_rule_that_probably_locks_out_an_unreachable_host_is_undone() -> None:
     world = cluster(clients=("cp2", "db1"))
     world.nodes["db1"].power = "silent"
     configure(world, networks=WRONG_NETWORKS)
-    assert "probably lock out these unreachable clients: db on db1" in command(world, *UP).words
+    assert "probably lock out these unreachable clients: db on db1" in command(world, *UP).message
     configure(world, networks=NETWORKS)
     up(world)
     assert working(world) == ["cp2", "db1"]
@@ -218,13 +218,13 @@ def test_a_revoked_permission_fails_the_run_once_and_is_not_given_back() -> None
     world = with_users()
     configure(world, prefix="/bd/")
     failed = command(world, *UP)
-    assert "these clients stopped working: db on db1" in failed.words
+    assert "these clients stopped working: db on db1" in failed.message
     assert failed.fix[0].actions[0] == RevertKeys()
-    assert "also to anyone who has stolen the key" in failed.words
+    assert "also to anyone who has stolen the key" in failed.message
     assert (failed.code, working(world)) == (1, ["cp1", "cp2"])
     assert "c needs attention" in up(world)
-    code, words = status_of(world)
-    assert (code, words.count("db on db1: its check failed when a run last tried it")) == (4, 1)
+    code, message = status_of(world)
+    assert (code, message.count("db on db1: its check failed when a run last tried it")) == (4, 1)
     assert_leads_out(world)
 
 
@@ -259,7 +259,7 @@ def test_a_revocation_reaches_the_other_hosts_before_it_fails_for_a_broken_one(h
     world.nodes[host].is_broken = True
     configure(world, generation=2, revoke=True)
     failed = command(world, *UP)
-    assert f"on {host} does not work. It keeps its new files" in failed.words
+    assert f"on {host} does not work. It keeps its new files" in failed.message
     assert (failed.code, signers(world)) == (1, ["1g2"] * 3)
     assert working(world) == [name for name in ALL if name != host]
     assert status_of(world)[0] == 4
@@ -287,7 +287,7 @@ def test_a_broken_client_does_not_get_its_expired_certificate_back(host: str, mo
     failed, second = command(world, *UP), command(world, *UP)
     assert [node.files["client.crt"].split()[1] for node in world.nodes.values()] == ["2"] * 3
     assert (failed.code, second.code, status_of(world)[0]) == (1, 0, 4)
-    assert "It keeps its new files, because its previous certificate has expired" in failed.words
+    assert "It keeps its new files, because its previous certificate has expired" in failed.message
 
 
 @pytest.mark.parametrize("host", ["cp1", "db1"])
@@ -306,7 +306,7 @@ def test_an_interrupted_update_does_not_bring_unusable_files_back(
     world = killed_when(lambda later: later.nodes[host].previous, world)
     failed = command(world, *UP)
     assert world.nodes[host].files["client.crt"] != unusable
-    assert (failed.code, failed.words.count("It keeps its new files")) == (1, 1)
+    assert (failed.code, failed.message.count("It keeps its new files")) == (1, 1)
     up(world)
 
 
@@ -358,7 +358,7 @@ def test_a_revocation_that_has_begun_cannot_be_reverted(ending: str) -> None:
         up(world)
     configure(world, generation=1, revoke=False, pause_after=0)
     refused = command(world, *UP)
-    assert (refused.code, refused.words.count("would accept a stolen key again")) == (3, 1)
+    assert (refused.code, refused.message.count("would accept a stolen key again")) == (3, 1)
     assert_leads_out(world)
     configure(world, generation=2)
     up(world)

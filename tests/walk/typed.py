@@ -27,8 +27,8 @@ CONSENT = "--yes"  # nobody can answer a question
 def example(name: str, member: str) -> Line:
     """Return the command's example for this member, without the stack."""
     text = load_command(name).example.replace("--stack production", "")
-    words = [member if re.fullmatch(r"m\d", word) else word for word in shlex.split(text)]
-    return (name, *dict.fromkeys([*words, *{CONSENT}.intersection(switches(name))]))
+    arguments = [member if re.fullmatch(r"m\d", word) else word for word in shlex.split(text)]
+    return (name, *dict.fromkeys([*arguments, *{CONSENT}.intersection(switches(name))]))
 
 
 @cache

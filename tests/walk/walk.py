@@ -75,8 +75,8 @@ def _happen(world: World, random: Random, events: Mapping[Event, int]) -> None:
     length = len(world.history)
     for _ in range(DRAWS):
         [event] = random.choices(list(events), list(events.values()))
-        if words := event(world, random):
-            world.history.append(words)
+        if description := event(world, random):
+            world.history.append(description)
         if len(world.history) > length:
             break
     settle(world)

@@ -12,7 +12,7 @@ from etcd_cluster.advice.actions import REFRESH, UP
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.engine import messages
-from etcd_cluster.hypervisors.causes import deleted_words
+from etcd_cluster.hypervisors.causes import describe_deleted
 from etcd_cluster.hypervisors.facts import parsing_virsh
 from etcd_cluster.hypervisors.virsh import virsh
 from etcd_cluster.local.processes import run_detached
@@ -46,7 +46,7 @@ async def check_volumes(uri: str, private: Sequence[str], shared: Sequence[str] 
     found = {volume.findtext("key"): volume for volume in document}
     # If libvirt finds no volume at all, its pool or the connection is down.
     if found and (deleted := [volume for volume in shared if volume not in found]):
-        messages.warn(f"{deleted_words(deleted)}.\n{fix_option(REFRESH, UP)}")
+        messages.warn(f"{describe_deleted(deleted)}.\n{fix_option(REFRESH, UP)}")
     own = (volume for key, volume in found.items() if key not in shared)
     if exposed := sorted(one.findtext("target/path", "") for one in own if _is_exposed(one)):
         await _make_private(uri, exposed)

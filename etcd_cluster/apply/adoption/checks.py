@@ -19,7 +19,7 @@ from etcd_cluster.state.observed import Observation
 SNAPSHOT = "before-adoption.db"
 REPLACE_MEMBER = ByHand(
     task="replace_former_member",
-    words="remove the member with the other checksum, and add it again without data",
+    text="remove the member with the other checksum, and add it again without data",
 )
 
 

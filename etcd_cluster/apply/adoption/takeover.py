@@ -34,7 +34,7 @@ LOCKED = 75  # exit code: another run holds the host's lock, so nothing was chan
 STOP_SECONDS = 90  # a kubelet reads its manifests every 20 s, and gives a pod 30 s to exit
 REQUEST_SECONDS = 3
 REMOVE_CAUSE = fix_option(
-    ByHand(task="correct_change", words="remove the cause in the configuration or on the host"), UP
+    ByHand(task="correct_change", text="remove the cause in the configuration or on the host"), UP
 )
 
 
@@ -108,10 +108,10 @@ def _issues_after_takeover(
     if issues:
         return issues
     if is_former_running(observation[name], former):
-        return (HealthIssue(member=name, words="its former etcd still runs"),)
+        return (HealthIssue(member=name, message="its former etcd still runs"),)
     status = observation.statuses[name]
     if (status.cluster_id, status.member_id) != (former.cluster_id, former.member_id):
-        return (HealthIssue(member=name, words="it has another ID than before", final=True),)
+        return (HealthIssue(member=name, message="it has another ID than before", final=True),)
     return ()
 
 
@@ -160,8 +160,8 @@ async def _fail_after_giving_back(
         await _give_back(name, former, desired, hosts)
     except NotHealthyError as error:
         reasons = "".join(f"{issue.headline}\n" for issue in error.issues)
-        words = f"on {name}, find the cause in the log of the former etcd, and remove it"
-        repair = ByHand(task="repair_former", words=words, members=(name,))
+        text = f"on {name}, find the cause in the log of the former etcd, and remove it"
+        repair = ByHand(task="repair_former", text=text, members=(name,))
         others = fix_option(
             UP, when="that is not possible", note="Its refusal lists the other options."
         )

@@ -37,7 +37,7 @@ async def require_names(
     entries = ", ".join(f"{member.endpoint_name} to {member.address}" for member in faults)
     resolve = ByHand(
         task="resolve_names",
-        words=f"make {target.host.name} resolve {entries}, with DNS or /etc/hosts",
+        text=f"make {target.host.name} resolve {entries}, with DNS or /etc/hosts",
         members=tuple(member.name for member in faults),
     )
     raise ClientUpdateError(

@@ -181,7 +181,7 @@ class _ClientChange:
         if errors := await checks.try_files(self.target, self.step.endpoints, self.hosts):
             reach = ByHand(
                 task="reach_members",
-                words=f"make sure that {self.target.host.name} can reach the client port of the "
+                text=f"make sure that {self.target.host.name} can reach the client port of the "
                 "members, that client_networks has its address, and that its clock is right",
             )
             raise ClientUpdateError(
@@ -275,7 +275,7 @@ class _ClientChange:
         fix_options = list(repair_options(self.target, self.desired))
         if not self.target.is_kubeadm:
             correct = ByHand(
-                task="correct_client", words=f"correct {key_path(client_key(client.name))}"
+                task="correct_client", text=f"correct {key_path(client_key(client.name))}"
             )
             fix_options.append(
                 fix_option(correct, UP, when="its owner, reload, check or timeout is wrong")
@@ -283,7 +283,7 @@ class _ClientChange:
         elif self.step.reload and client.timeout < RESTART_SECONDS:
             edit = SetKey(key=client_key(client.name, "timeout"), value=f"{RESTART_SECONDS}s")
             wait_longer = ByHand(
-                task="correct_client", words=f"increase {key_path(edit.key)}", edit=edit
+                task="correct_client", text=f"increase {key_path(edit.key)}", edit=edit
             )
             fix_options.append(
                 fix_option(wait_longer, UP, when="the restart has only taken longer")

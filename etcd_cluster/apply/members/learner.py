@@ -39,7 +39,7 @@ async def promote_learner(
                 raise
             reason = await _refusal_reason(error, name, through, hosts)
             restarts = await _count_restarts(name, desired, hosts)
-            return (HealthIssue(member=name, words=reason, restarts=restarts),)
+            return (HealthIssue(member=name, message=reason, restarts=restarts),)
         is_promoted = True
         return ()
 

@@ -74,7 +74,7 @@ def _storage_issues(
     minor: str, observation: Observation, desired: Desired
 ) -> tuple[HealthIssue, ...]:
     return health_issues(observation, desired) or tuple(
-        HealthIssue(member=name, words=f"its storage version is not {minor} yet")
+        HealthIssue(member=name, message=f"its storage version is not {minor} yet")
         for name, version in _storage_versions(observation).items()
         if version != minor
     )
@@ -84,7 +84,7 @@ def _version_change_issues(
     minor: str, observation: Observation, desired: Desired
 ) -> tuple[HealthIssue, ...]:
     return _storage_issues(minor, observation, desired) or tuple(
-        HealthIssue(member=name, words="its downgrade is still enabled")
+        HealthIssue(member=name, message="its downgrade is still enabled")
         for name, status in observation.statuses.items()
         if status.downgrade
     )

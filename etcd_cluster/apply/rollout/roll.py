@@ -79,7 +79,7 @@ def _issues_after_switch(
     """Return the cluster's health issues or, if none, an issue if `target` needs a restart."""
     issues = health_issues(observation, desired)
     if not issues and is_restart_needed(observation[target.name], target):
-        return (HealthIssue(member=target.name, words="it still runs its previous file set"),)
+        return (HealthIssue(member=target.name, message="it still runs its previous file set"),)
     return issues
 
 

@@ -57,9 +57,7 @@ async def _refuse_v2_data(names: list[str], hosts: Hosts) -> None:
         raise RefusalError(
             f"{error.name}: etcd 3.6 cannot read the data of this member: {error.stderr}\n"
             "No member was upgraded.",
-            fix_option(
-                ByHand(task="remove_v2_data", words=REMOVE_V2, members=(error.name,)), AGAIN
-            ),
+            fix_option(ByHand(task="remove_v2_data", text=REMOVE_V2, members=(error.name,)), AGAIN),
             fix_option(RevertKeys(keys=(("release",),)), UP, when="you still need this data"),
         ) from None
 
@@ -102,7 +100,7 @@ async def _raft_snapshot_issues(
                 f"its newest raft snapshot is of entry {log.snapshot_index}, "
                 f"but entry {needed_index} or later is needed"
             )
-            issues.append(HealthIssue(member=name, words=problem))
+            issues.append(HealthIssue(member=name, message=problem))
     return tuple(issues)
 
 

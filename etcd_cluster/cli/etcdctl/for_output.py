@@ -43,5 +43,5 @@ COMMAND = Subcommand(
     options=RunEtcdctlOptions,
     action=run_etcdctl,
     stack_option=None,
-    split_arguments=lambda words: (words[:1], words[2:] if words[1:2] == ["--"] else words[1:]),
+    split_arguments=lambda typed: (typed[:1], typed[2:] if typed[1:2] == ["--"] else typed[1:]),
 )

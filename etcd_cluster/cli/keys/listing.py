@@ -24,11 +24,13 @@ async def list_keys(options: KeyOptions, desired: Desired, hosts: Hosts) -> Answ
     async with open_source(options, desired, hosts) as source:
         comparison = await compare_keys(options, source, desired)
     if options.json:
-        return Answer.of_json(_comparison_json(source.words, comparison))
+        return Answer.of_json(_comparison_json(source.description, comparison))
     sample = comparison.differences[:SAMPLE_LINES]
     lines = [f"{one.state}  {printable_key(one.key)}" for one in sample]
     lines += more_lines(len(comparison.differences) - len(sample), "--json lists all")
-    lines.append(summary_table(f"{desired.cluster}, compared with {source.words}:", comparison))
+    lines.append(
+        summary_table(f"{desired.cluster}, compared with {source.description}:", comparison)
+    )
     totals = comparison.totals
     summary = (
         f"{count_text(sum(totals.values()), 'key')}: {totals['missing']} missing, "

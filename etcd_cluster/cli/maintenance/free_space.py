@@ -32,7 +32,7 @@ from etcd_cluster.state.space import NEAR_QUOTA, database_sizes
 from etcd_cluster.workflows.maintenance.space import SpaceResult, shrink_databases, try_read_usage
 
 ROWS = 10  # the number of prefixes in the table. The JSON lists all of them
-DELETE_KEYS = ByHand(task="delete_keys", words="delete keys that you do not need")
+DELETE_KEYS = ByHand(task="delete_keys", text="delete keys that you do not need")
 
 
 @dataclass(frozen=True, kw_only=True)

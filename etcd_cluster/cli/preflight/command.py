@@ -46,8 +46,8 @@ def show_findings(options: PreflightOptions, stdin: str) -> Answer:
         find_results = partial(_find_shared_results, options, stdin)
         result = shared_result(question, stdin, options.member, find_results)
         if result is not None:
-            if result.words:
-                print_progress(result.words)
+            if result.progress:
+                print_progress(result.progress)
             return Answer(result.text)
     return _check_hosts(options, stdin)
 

@@ -105,7 +105,7 @@ def status_notes(status: ClusterStatus) -> list[str]:
 
 
 def _health_notes(status: ClusterStatus) -> list[str]:
-    in_refusal = {(issue.member, issue.words) for issue in status.preview.issues}
+    in_refusal = {(issue.member, issue.message) for issue in status.preview.issues}
     findings = [
         (member.name, with_evidence(member.health, member.evidence))
         for member in status.members

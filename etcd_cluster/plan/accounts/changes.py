@@ -36,8 +36,8 @@ def plan_renewal(user: DesiredUser) -> GiveRights:
     """Plan to delete and recreate a user, because etcd cannot add or remove a user's password."""
     requests = [f"user delete -- {user.name}", _add_user(user)]
     requests += [f"user grant-role -- {user.name} {role}" for role in _desired_roles(user)]
-    words = f"set the password of {user.name}"
-    return GiveRights(user=user.name, words=words, requests=tuple(requests))
+    text = f"set the password of {user.name}"
+    return GiveRights(user=user.name, text=text, requests=tuple(requests))
 
 
 def plan_passwords(
@@ -49,13 +49,13 @@ def plan_passwords(
     exists at all times.
     """
     changes = [
-        ChangePassword(user=name, words=f"set the password of {name}", requests=_passwd(name))
+        ChangePassword(user=name, text=f"set the password of {name}", requests=_passwd(name))
         for name in observed.wrong_passwords
         if name not in observed.passwordless
     ]
     # Clients of an adopted cluster may need these passwords while they use former certificates.
     drops = [
-        DropPassword(user=name, words=f"remove the password of {name}", requests=_passwd(name))
+        DropPassword(user=name, text=f"remove the password of {name}", requests=_passwd(name))
         for name in (() if desired.adopt else observed.stray_passwords)
     ]
     return [*drops, *changes]
@@ -110,8 +110,8 @@ def _plan_grant(accounts: Accounts, user: DesiredUser) -> GiveRights | None:
         return None
     rights = "all permissions" if user.has_all else _rights_text(wanted if new_roles else missing)
     reason = "for the tools on the hosts" if user.name == ROOT else ""
-    words = f"give {user.name} {rights}"
-    return GiveRights(user=user.name, words=words, requests=tuple(requests), reason=reason)
+    text = f"give {user.name} {rights}"
+    return GiveRights(user=user.name, text=text, requests=tuple(requests), reason=reason)
 
 
 def _plan_revocation(accounts: Accounts, user: DesiredUser) -> TakeRights | None:
@@ -135,8 +135,8 @@ def _plan_revocation(accounts: Accounts, user: DesiredUser) -> TakeRights | None
             texts.append(_role_text(accounts, other))
     if not requests:
         return None
-    words = f"revoke from {user.name} {', and '.join(texts)}"
-    return TakeRights(user=user.name, words=words, requests=tuple(requests))
+    text = f"revoke from {user.name} {', and '.join(texts)}"
+    return TakeRights(user=user.name, text=text, requests=tuple(requests))
 
 
 def plan_deletion(accounts: Accounts, name: str) -> TakeRights:
@@ -144,12 +144,12 @@ def plan_deletion(accounts: Accounts, name: str) -> TakeRights:
     requests = [f"user delete -- {name}"] if name in accounts.users else []
     if own_role(name) in accounts.roles:
         requests.append(f"role delete -- {own_role(name)}")
-    words = f"delete the user {name}"
+    text = f"delete the user {name}"
     if accounts.is_root(name):
-        words += ", with all permissions"
+        text += ", with all permissions"
     elif permissions := accounts.permissions(name):
-        words += f", with {_rights_text(permissions)}"
-    return TakeRights(user=name, words=words, requests=tuple(requests))
+        text += f", with {_rights_text(permissions)}"
+    return TakeRights(user=name, text=text, requests=tuple(requests))
 
 
 def _with_write(permission: Permission) -> Permission:

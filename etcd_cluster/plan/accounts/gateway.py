@@ -64,8 +64,8 @@ def refuse_gateway(observed: ObservedAccounts, desired: Desired) -> Refusal | No
         fix_option(*removals, UP, when="the gateway can wait until the phase 'sign'"),
     ]
     if not desired.known_cluster:
-        words = "give each member a server certificate with its own name as the common name"
-        rename = ByHand(task="rename_certificates", words=words)
+        text = "give each member a server certificate with its own name as the common name"
+        rename = ByHand(task="rename_certificates", text=text)
         fix_options.append(fix_option(rename, UP, when="no member is taken over yet"))
     return refusal(
         f"the gateway is not turned on: its clients would get the permissions of "
@@ -81,11 +81,13 @@ def gateway_findings(
 ) -> Iterator[ClusterFinding]:
     """Yield a finding if etcd's HTTP gateway gives all its clients the permissions of a user."""
     if names := open_users(observed, desired):
-        words = (
+        message = (
             f"every client of the gateway has the permissions of {comma_list(names)} "
             f"without a password, because a server certificate has this common name ({PAGE})"
         )
-        yield ClusterFinding(kind="open_gateway", words=words, fix=gateway_fix(observed, desired))
+        yield ClusterFinding(
+            kind="open_gateway", message=message, fix=gateway_fix(observed, desired)
+        )
 
 
 def gateway_fix(observed: ObservedAccounts | None, desired: Desired) -> Fix:
@@ -111,9 +113,9 @@ def _release_options(needed: list[str], desired: Desired) -> Iterator[FixOption]
     """
     if _configured_names(desired).isdisjoint(needed):
         commands = [f"etcdctl role add {shlex.quote(own_role(name))}" for name in needed]
-        words = with_commands("on a member, run as etcd's root user", *commands)
+        text = with_commands("on a member, run as etcd's root user", *commands)
         yield fix_option(
-            ByHand(task="release_users", words=words),
+            ByHand(task="release_users", text=text),
             UP,
             when="no client uses a certificate with this common name",
             note="That run deletes the user.",

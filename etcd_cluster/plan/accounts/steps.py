@@ -13,9 +13,9 @@ class AccountStep(Step):
 class ChangeUser(AccountStep):
     """Changes one user and its role. After an interruption, the next plan does the rest."""
 
-    template = "{step.words}"
+    template = "{step.text}"
     user: str
-    words: str
+    text: str
     requests: tuple[str, ...]  # the arguments of etcdctl, for change_accounts.sh
 
 
@@ -42,12 +42,12 @@ class ChangePassword(ChangeUser):
     @property
     def action(self) -> str:
         """The description of the step, without the reason."""
-        return ", then ".join([self.words, *map(str, self.updates)])
+        return ", then ".join([self.text, *map(str, self.updates)])
 
     @property
     def texts(self) -> tuple[str, ...]:
         """The entries of the step in a printed plan: one for the password and one per host."""
-        *others, last = (self.words, *map(str, self.updates))
+        *others, last = (self.text, *map(str, self.updates))
         return (*others, f"{last} ({self.reason})" if self.reason else last)
 
 

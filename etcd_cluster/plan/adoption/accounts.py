@@ -24,7 +24,7 @@ def refuse_former_accounts(
     """Return a refusal if the configuration does not match the users of the cluster to adopt."""
     is_enabled = any(former.has_authentication for former in formers.values())
     if is_enabled and desired.authentication is None:
-        name_clients = ByHand(task="name_clients", words="write each client with its `access`")
+        name_clients = ByHand(task="name_clients", text="write each client with its `access`")
         return refusal(
             "authentication is enabled in this cluster, "
             f"but the configuration has no key `authentication` ({PAGE}).",
@@ -87,10 +87,8 @@ def _refuse_unnamed(
         return None
     if invalid := [name for name in names if not re.fullmatch(CLIENT_NAME, name)]:
         return _refuse_names(invalid)
-    write = ByHand(
-        task="name_clients", words="write each of them into `clients`, with its `access`"
-    )
-    delete = ByHand(task="delete_users", words="delete that user with 'etcdctl user delete'")
+    write = ByHand(task="name_clients", text="write each of them into `clients`, with its `access`")
+    delete = ByHand(task="delete_users", text="delete that user with 'etcdctl user delete'")
     return refusal(
         f"the cluster has users that are not in the configuration: {comma_list(names)}. "
         "They would get no new certificates, and a restore would delete them.",
@@ -102,7 +100,7 @@ def _refuse_unnamed(
 def _refuse_names(names: list[str]) -> Refusal:
     rename = ByHand(
         task="rename_users",
-        words="give their clients users with such names, "
+        text="give their clients users with such names, "
         "and delete these users with 'etcdctl user delete'",
     )
     return refusal(
@@ -116,7 +114,7 @@ def _refuse_passwords(observed: ObservedAccounts) -> Refusal | None:
     if not observed.wrong_passwords:
         return None
     keys = comma_list(key_path(("clients", name, "password")) for name in observed.wrong_passwords)
-    write = ByHand(task="write_passwords", words=f"set {keys} to the current password, as a secret")
+    write = ByHand(task="write_passwords", text=f"set {keys} to the current password, as a secret")
     return refusal(
         f"the adoption would change the password of {comma_list(observed.wrong_passwords)}, "
         "and so lock out a client.",

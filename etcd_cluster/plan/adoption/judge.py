@@ -57,10 +57,10 @@ def refuse_member_names(formers: Iterable[FormerEtcd]) -> Refusal | None:
     invalid = sorted(name for name in names if not is_member_name(name))
     if not invalid:
         return None
-    words = f"write a host name into the option `name` of etcd, {ONE_AT_A_TIME}"
+    text = f"write a host name into the option `name` of etcd, {ONE_AT_A_TIME}"
     return refusal(
         f"members of this program cannot have these names: {comma_list(invalid)}.",
-        fix_option(ByHand(task="rename_members", words=words), AGAIN),
+        fix_option(ByHand(task="rename_members", text=text), AGAIN),
     )
 
 
@@ -109,7 +109,7 @@ def _refuse_tls(spec: ClusterSpec, name: str, former: FormerEtcd) -> Refusal | N
 
 def _refuse_lost_backups(spec: ClusterSpec, backups: FormerBackups) -> Refusal | None:
     if spec.backup is None:
-        write = ByHand(task="write_backup", words="write `backup` with this store")
+        write = ByHand(task="write_backup", text="write `backup` with this store")
         return refusal(
             f"the hosts make backups into {backups.store}. Without `backup` in the configuration, "
             "this run would stop them, and delete their password from the hosts.",

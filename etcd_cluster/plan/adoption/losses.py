@@ -42,8 +42,8 @@ class Loss(NamedTuple):
         return f"  - {self.name}: {self.meaning}. {indent(advice, ITEM_MARGIN).strip()}"
 
 
-def _by_hand(words: str) -> ByHand:
-    return ByHand(task="keep_feature", words=words)
+def _by_hand(text: str) -> ByHand:
+    return ByHand(task="keep_feature", text=text)
 
 
 GATEWAY = Loss(
@@ -90,7 +90,7 @@ def _refuse(spec: ClusterSpec, found: Iterable[Loss]) -> Refusal | None:
         "clients may use these features of the cluster, but the configuration does not keep them:",
         *map(str, losses.values()),
     ]
-    decide = ByHand(task="keep_or_give_up", words="keep the features that clients need")
+    decide = ByHand(task="keep_or_give_up", text="keep the features that clients need")
     waive = set_key_actions(("adopt_without",), [*waived, *losses])[len(waived) :]
     return refusal(
         "\n".join(lines),

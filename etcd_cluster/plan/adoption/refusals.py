@@ -41,7 +41,7 @@ from etcd_cluster.state.unreachable import bring_back_option
 
 PAGE = manual_page("adoption")
 BY_RESTORE = fix_option(
-    ByHand(task="create_other_stack", words="create another stack without `adopt`"),
+    ByHand(task="create_other_stack", text="create another stack without `adopt`"),
     UP,
     when="that is not possible",
     note=f"Restore a snapshot in its cluster ({manual_page('recovery')}). "
@@ -49,12 +49,12 @@ BY_RESTORE = fix_option(
     loses_data=True,
 )
 WRONG_HOSTS = fix_option(
-    ByHand(task="correct_addresses", words="correct the addresses in the configuration"),
+    ByHand(task="correct_addresses", text="correct the addresses in the configuration"),
     UP,
     when="these are the wrong hosts",
 )
 OTHER_MEMBERS = fix_option(
-    ByHand(task="write_members", words="write all its members into the configuration"),
+    ByHand(task="write_members", text="write all its members into the configuration"),
     UP,
     when="the cluster still runs on other hosts",
 )
@@ -86,7 +86,7 @@ def refuse_other_etcd(observation: Observation, desired: Desired) -> Refusal | N
     )
     stop = ByHand(
         task="stop_other_etcd",
-        words="stop it, and make sure that nothing starts it again",
+        text="stop it, and make sure that nothing starts it again",
         members=tuple(formers),
     )
     others = (
@@ -104,7 +104,7 @@ def refuse_other_etcd(observation: Observation, desired: Desired) -> Refusal | N
         problem += f"This configuration adopts the cluster while it runs ({PAGE}):\n{lines}\n"
     if obstacles:
         return refusal(f"{problem}But {obstacles.problem}", *obstacles.fix, *others)
-    write = ByHand(task="write_adoption", words="write these lines into the configuration")
+    write = ByHand(task="write_adoption", text="write these lines into the configuration")
     return refusal(problem, fix_option(write, UP, when="you want to adopt that cluster"), *others)
 
 
@@ -190,7 +190,7 @@ def _refuse_begun_restore(observation: Observation) -> Refusal | None:
     names = [host.name for host in observation.hosts if host.has_begun_restore]
     if not names:
         return None
-    end = ByHand(task="end_former_restore", words="finish or abort it with that stack")
+    end = ByHand(task="end_former_restore", text="finish or abort it with that stack")
     problem = f"another stack has started a restore on {comma_list(names)}."
     return refusal(problem, fix_option(end, AGAIN), BY_RESTORE)
 
@@ -213,8 +213,8 @@ def _options_without(observation: Observation, names: tuple[str, ...], *, when: 
     """Return the option to adopt the cluster without these members, if the rest has quorum."""
     if not any(host.has_quorum for host in observation.hosts if host.name not in names):
         return ()
-    words = f"remove {comma_list(names)} from the cluster with 'etcdctl member remove'"
-    remove = ByHand(task="remove_former_members", words=words, members=names)
+    text = f"remove {comma_list(names)} from the cluster with 'etcdctl member remove'"
+    remove = ByHand(task="remove_former_members", text=text, members=names)
     note = "Add members again after the phase 'sign'."
     return (fix_option(remove, RemoveMembers(members=names), UP, when=when, note=note),)
 
@@ -222,7 +222,7 @@ def _options_without(observation: Observation, names: tuple[str, ...], *, when: 
 def _refuse_nothing(observation: Observation, desired: Desired, formers: Formers) -> Refusal | None:
     if formers or observation.identities:
         return None
-    start = ByHand(task="start_former", words="start its members, or correct `ports`")
+    start = ByHand(task="start_former", text="start its members, or correct `ports`")
     return refusal(
         f"the cluster {desired.adopt} cannot be adopted, because no etcd listens on the port "
         f"{desired.peer_port} of {comma_list(desired.names)}.",
@@ -265,7 +265,7 @@ def refuse_obstacles(
         return None
     lines = group_by_text((name, obstacle.problem) for name, obstacle in obstacles)
     tasks = {obstacle.instruction: obstacle.task for _, obstacle in obstacles}
-    actions = [ByHand(task=task, words=words) for words, task in tasks.items()]
+    actions = [ByHand(task=task, text=text) for text, task in tasks.items()]
     problem = "\n".join(["the cluster cannot be adopted as it runs:", *lines, ""])
     silent = tuple(name for name, one in obstacles if one.task == "repair_former")
     without = _options_without(observation, silent, when="it cannot be repaired") if silent else ()
@@ -282,7 +282,7 @@ def _refuse_stopped(observation: Observation, desired: Desired, formers: Formers
         listed_entry(observation, desired, name) for name in names
     ):
         return None  # it is no member at all
-    start = ByHand(task="start_former", words=f"start etcd on {comma_list(names)}", members=names)
+    start = ByHand(task="start_former", text=f"start etcd on {comma_list(names)}", members=names)
     return refusal(
         f"etcd does not run on {comma_list(names)}. Only a healthy cluster is adopted.",
         fix_option(start, AGAIN),
@@ -301,10 +301,10 @@ def _refuse_other_members(desired: Desired, formers: Formers) -> Refusal | None:
         for name, peer_urls, client_urls in former.members
     )
     lines = "\n".join(members_lines(former, desired))
-    write = ByHand(task="write_members", words="write these members into the configuration")
+    write = ByHand(task="write_members", text="write these members into the configuration")
     update = ByHand(
         task="update_urls",
-        words="give each member one peer URL with its address and the same port "
+        text="give each member one peer URL with its address and the same port "
         "('etcdctl member update')",
     )
     return refusal(
@@ -331,7 +331,7 @@ def _refuse_two_minors(versions: Mapping[str, str]) -> Refusal | None:
         return None
     running = "; ".join(group_by_text(versions.items()))
     finish = ByHand(
-        task="finish_former_upgrade", words="finish the upgrade, with the tool that started it"
+        task="finish_former_upgrade", text="finish the upgrade, with the tool that started it"
     )
     problem = f"the members run different minor versions of etcd ({running})."
     return refusal(problem, fix_option(finish, AGAIN), BY_RESTORE)
@@ -345,7 +345,7 @@ def refuse_release(desired: Desired, formers: Formers) -> Refusal | None:
         minor = look.minor_for_takeover(former.version)
         runs = f"{name} runs etcd {running}"
         if running < Version(3, 4, 0):
-            upgrade = ByHand(task="upgrade_former", words="upgrade the cluster to etcd 3.4")
+            upgrade = ByHand(task="upgrade_former", text="upgrade the cluster to etcd 3.4")
             return refusal(
                 f"{runs}, which is too old to adopt.", fix_option(upgrade, AGAIN), BY_RESTORE
             )
@@ -361,7 +361,7 @@ def refuse_release(desired: Desired, formers: Formers) -> Refusal | None:
 
 def _refuse_unhealthy(observation: Observation, desired: Desired) -> Refusal | None:
     issues = health_issues(observation, desired)
-    problems = [(issue.member, issue.words) for issue in issues]
+    problems = [(issue.member, issue.message) for issue in issues]
     for name, status in observation.statuses.items():
         # The normal plan tolerates problems that it can repair, but a takeover repairs nothing.
         reported = [*status.errors, *(["a downgrade"] if status.downgrade else [])]
@@ -371,7 +371,7 @@ def _refuse_unhealthy(observation: Observation, desired: Desired) -> Refusal | N
         return None
     repair = ByHand(
         task="repair_former",
-        words="repair the cluster until all members are healthy voters, and it has no alarm",
+        text="repair the cluster until all members are healthy voters, and it has no alarm",
     )
     lines = ["only a healthy cluster is adopted:", *group_by_text(problems), ""]
     names = tuple(sorted({name for name, _ in problems}))

@@ -124,19 +124,19 @@ def config_problem(node: ComparedConfig) -> ClientProblem | None:
     """Return the problem if kubeadm's ConfigMap needs manual editing or repair, else None."""
     client = node.target.client
     if client.update_kubeadm_config and node.config.problem:
-        words = f"this ConfigMap cannot be read on {node.target.host.name}: {node.config.problem}"
-        return ClientProblem(name=kubeadm.CONFIG_MAP, words=words, fix=config_fix(node.target))
+        message = f"this ConfigMap cannot be read on {node.target.host.name}: {node.config.problem}"
+        return ClientProblem(name=kubeadm.CONFIG_MAP, message=message, fix=config_fix(node.target))
     if client.update_kubeadm_config or node.is_early or not node.difference:
         return None
     enable = SetKey(key=client_key(client.name, "update_kubeadm_config"), value="true")
     allow = ByHand(
-        task="allow_kubeadm_config", words=f"set {key_path(enable.key)} to true", edit=enable
+        task="allow_kubeadm_config", text=f"set {key_path(enable.key)} to true", edit=enable
     )
-    edit = ByHand(task="edit_kubeadm_config", words=_edit_text(node.endpoints, node.paths))
+    edit = ByHand(task="edit_kubeadm_config", text=_edit_text(node.endpoints, node.paths))
     return ClientProblem(
         name=kubeadm.CONFIG_MAP,
         kind="by_hand",
-        words=f"this ConfigMap is outdated ({node.difference}), "
+        message=f"this ConfigMap is outdated ({node.difference}), "
         "and 'kubeadm upgrade' and 'kubeadm join' write manifests from it",
         fix=(fix_option(allow, UP), fix_option(edit, when="you keep it current yourself")),
     )
@@ -150,7 +150,7 @@ def config_problems(observation: Observation, desired: Desired) -> list[ClientPr
 def config_fix(target: ClientTarget) -> Fix:
     """Return the fix options for a node that cannot access the kubeadm-config ConfigMap."""
     repair = ByHand(
-        task="repair_node", words=f"on {target.host.name}, remove the cause of this error"
+        task="repair_node", text=f"on {target.host.name}, remove the cause of this error"
     )
     remove = RemoveKey(key=client_key(target.client.name, "update_kubeadm_config"))
     return fix_option(repair, UP), fix_option(

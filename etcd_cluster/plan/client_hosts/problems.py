@@ -45,17 +45,17 @@ class ClientProblem(Record):
     # `waits`: the host is updated after a repair. `by_hand`: the user maintains its files.
     # `foreign`: it does not use this cluster.
     kind: Literal["waits", "by_hand", "foreign"] = "waits"
-    words: str
+    message: str
     fix: Fix
 
     @property
     def headline(self) -> str:
         """The client host's name and its problem, as a sentence."""
-        return with_period(f"{self.name}: {self.words}")
+        return with_period(f"{self.name}: {self.message}")
 
     def __str__(self) -> str:
         """Return the client host's name, its problem and the fix as one message."""
-        return problem_with_fix(f"{self.name}: {self.words}", self.fix)
+        return problem_with_fix(f"{self.name}: {self.message}", self.fix)
 
 
 def remove_host_option(target: ClientTarget, when: str = "the host is gone for good") -> FixOption:
@@ -72,19 +72,19 @@ def unreachable_client(target: ClientTarget, reason: str) -> ClientProblem:
     """Return the problem for an unreachable client host."""
     return ClientProblem(
         name=target.name,
-        words=f"the host is unreachable, so its files and endpoints were not checked: {reason}",
+        message=f"the host is unreachable, so its files and endpoints were not checked: {reason}",
         fix=(fix_option(repair_action(target, "host"), UP), remove_host_option(target)),
     )
 
 
 def unreadable_client(target: ClientTarget, reason: str) -> ClientProblem:
     """Return the problem for a client host whose files cannot be read because of `reason`."""
-    return ClientProblem(name=target.name, words=reason, fix=_repair_by_hand(target))
+    return ClientProblem(name=target.name, message=reason, fix=_repair_by_hand(target))
 
 
 def _repair_by_hand(target: ClientTarget) -> Fix:
     repair = ByHand(
-        task="repair_node", words=f"on {target.host.name}, remove the cause of this error"
+        task="repair_node", text=f"on {target.host.name}, remove the cause of this error"
     )
     return fix_option(repair, UP), remove_host_option(target, "you keep its files current yourself")
 
@@ -105,7 +105,7 @@ def other_etcd(
     return ClientProblem(
         name=target.name,
         kind="foreign",
-        words=f"it uses another etcd{endpoints}, and trusts no CA of this stack. "
+        message=f"it uses another etcd{endpoints}, and trusts no CA of this stack. "
         "So it is not changed",
         fix=(*fix_options, remove_host_option(target, "it must keep its etcd")),
     )
@@ -117,7 +117,7 @@ def second_cluster(target: ClientTarget) -> ClientProblem:
     return ClientProblem(
         name=target.name,
         kind="by_hand",
-        words=f"it has the flag {kubeadm.OVERRIDES}, so it uses its files for another etcd too. "
+        message=f"it has the flag {kubeadm.OVERRIDES}, so it uses its files for another etcd too. "
         "It is not changed",
         fix=(fix_option(RemoveKey(key=target.key), UP, note=note),),
     )
@@ -127,7 +127,7 @@ def unusable_node(target: ClientTarget, problem: str) -> ClientProblem:
     """Return the problem for a node whose API server cannot be changed or checked."""
     return ClientProblem(
         name=target.name,
-        words=f"{problem}, so the API server is not changed",
+        message=f"{problem}, so the API server is not changed",
         fix=_repair_by_hand(target),
     )
 
@@ -136,13 +136,13 @@ def not_mounted(target: ClientTarget) -> ClientProblem:
     """Return the problem for an API server whose pod does not mount the etcd client files."""
     mount = ByHand(
         task="mount_in_pod",
-        words=f"add a hostPath volume for the directory {kubeadm.PKI} to {kubeadm.MANIFEST} on "
+        text=f"add a hostPath volume for the directory {kubeadm.PKI} to {kubeadm.MANIFEST} on "
         f"{target.host.name}, and mount it at the same path",
     )
     note = "Below that directory, no link and no other mount may lead elsewhere."
     return ClientProblem(
         name=target.name,
-        words=f"the pod of the API server does not mount the files for etcd in {kubeadm.PKI}, "
+        message=f"the pod of the API server does not mount the files for etcd in {kubeadm.PKI}, "
         "so the API server is not changed",
         fix=(
             fix_option(mount, UP, note=note),
@@ -156,7 +156,7 @@ def manifest_copies(target: ClientTarget, host: ObservedClientHost) -> ClientPro
     note = "The API server can restart then, so do this on one node at a time."
     return ClientProblem(
         name=target.name,
-        words=f"{_copies_text(host)}, so no run can change its flags or stop it",
+        message=f"{_copies_text(host)}, so no run can change its flags or stop it",
         fix=(fix_option(_move_copies_action(target, host), UP, note=note),),
     )
 
@@ -175,17 +175,17 @@ def _copies_text(host: ObservedClientHost) -> str:
 
 
 def _move_copies_action(target: ClientTarget, host: ObservedClientHost) -> ByHand:
-    words = f"move each such file out of {kubeadm.MANIFESTS} on {target.host.name}"
+    text = f"move each such file out of {kubeadm.MANIFESTS} on {target.host.name}"
     if host.api_server is None:
-        words = f"rename the file that must stay to {kubeadm.MANIFEST} on {target.host.name}"
-    return ByHand(task="move_manifest_copies", words=words)
+        text = f"rename the file that must stay to {kubeadm.MANIFEST} on {target.host.name}"
+    return ByHand(task="move_manifest_copies", text=text)
 
 
 def no_kubelet(target: ClientTarget) -> ClientProblem:
     """Return the problem for a node that has no running kubelet to restart the API server."""
     return ClientProblem(
         name=target.name,
-        words="the unit kubelet does not run, so the API server cannot be restarted",
+        message="the unit kubelet does not run, so the API server cannot be restarted",
         fix=(fix_option(repair_action(target, "kubelet"), UP), remove_host_option(target)),
     )
 
@@ -193,7 +193,7 @@ def no_kubelet(target: ClientTarget) -> ClientProblem:
 def not_working(target: ClientTarget, reason: str, desired: Desired) -> ClientProblem:
     """Return the problem for a client that fails for `reason`, although its files are current."""
     fix = (*repair_options(target, desired), remove_host_option(target, NO_LONGER_NEEDED))
-    return ClientProblem(name=target.name, words=reason, fix=fix)
+    return ClientProblem(name=target.name, message=reason, fix=fix)
 
 
 def repair_options(target: ClientTarget, desired: Desired) -> Iterator[FixOption]:
@@ -201,7 +201,7 @@ def repair_options(target: ClientTarget, desired: Desired) -> Iterator[FixOption
     if _is_outside_networks(target, desired):
         yield allow_host_option(target, desired)
     access = key_path(client_key(target.client.name, "access"))
-    grant = ByHand(task="correct_access", words=f"correct {access}")
+    grant = ByHand(task="correct_access", text=f"correct {access}")
     if desired.authentication:
         yield fix_option(_restart_action(target), UP, when=IS_DENIED)
         yield fix_option(grant, UP, when="it is still denied after a restart")
@@ -212,10 +212,10 @@ def repair_options(target: ClientTarget, desired: Desired) -> Iterator[FixOption
 
 def allow_host_option(target: ClientTarget, desired: Desired) -> FixOption:
     """Return the fix option for a client host that the members' firewalls block."""
-    words = f"allow {target.host.name} in `client_networks`, and in the members' own firewalls"
+    text = f"allow {target.host.name} in `client_networks`, and in the members' own firewalls"
     if _is_outside_networks(target, desired):
-        words = f"correct `client_networks`, so that it includes {target.host.login.address}"
-    return fix_option(ByHand(task="allow_client", words=words), UP)
+        text = f"correct `client_networks`, so that it includes {target.host.login.address}"
+    return fix_option(ByHand(task="allow_client", text=text), UP)
 
 
 def _is_outside_networks(target: ClientTarget, desired: Desired) -> bool:
@@ -229,14 +229,14 @@ def _restart_action(target: ClientTarget) -> Action:
     """Return the action after which the client connects with its current certificate."""
     if target.is_kubeadm:  # the kubelet starts it again
         return OnHost(members=(target.host.name,), command=END_API_SERVER)
-    return ByHand(task="restart_client", words=f"restart {target.name}")
+    return ByHand(task="restart_client", text=f"restart {target.name}")
 
 
 def changed_files(target: ClientTarget) -> ClientProblem:
     """Return the problem for a client host whose files were edited, so that a reload may fail."""
     return ClientProblem(
         name=target.name,
-        words="its files were changed on the host, and this step cannot repair them",
+        message="its files were changed on the host, and this step cannot repair them",
         fix=(),
     )
 
@@ -251,7 +251,7 @@ def last_ready(
     removals = [RemoveKey(key=other.key) for other, _ in others]
     return ClientProblem(
         name=target.name,
-        words="it needs a restart for its CAs, name or endpoints, "
+        message="it needs a restart for its CAs, name or endpoints, "
         "but it is the last API server that is ready",
         fix=(
             fix_option(*repairs, UP),
@@ -274,7 +274,7 @@ def refuse_lock_out(leaving: Collection[str], problem: ClientProblem) -> Refusal
 
 def refuse_lost_names(names: Collection[str], problem: ClientProblem) -> Refusal:
     """Return the refusal to drop DNS names from certificates while a client has no others."""
-    keep = ByHand(task="keep_names", words="add each of these names to `names` of its member")
+    keep = ByHand(task="keep_names", text="add each of these names to `names` of its member")
     return refusal(
         f"the certificates cannot lose {comma_list(names)}: {problem.name} has no other endpoint, "
         f"and cannot get new ones now.\n{problem.headline}",

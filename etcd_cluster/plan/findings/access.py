@@ -11,7 +11,7 @@ from etcd_cluster.state.finding import ClusterFinding
 from etcd_cluster.state.observed import Observation
 
 NEW_FILES = fix_option(
-    ByHand(task="copy_client_files", words="give it its current files, and restart it"),
+    ByHand(task="copy_client_files", text="give it its current files, and restart it"),
     note=f"See {manual_page('certificates')}.",
 )
 UNMANAGED = (
@@ -23,15 +23,15 @@ UNMANAGED = (
 def access_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
     """Yield findings for rejected clients, denied certificates and unmanaged authentication."""
     for client in observation.rejected:
-        words = f"this client cannot connect: {client}"
-        yield ClusterFinding(kind="rejected_client", words=words, fix=(NEW_FILES,))
+        message = f"this client cannot connect: {client}"
+        yield ClusterFinding(kind="rejected_client", message=message, fix=(NEW_FILES,))
     is_managed = desired.authentication is not None  # then the plan has the fix
     if denied := denied_users(observation, desired):
         fix = () if is_managed else UNLOCK
-        yield ClusterFinding(kind="denied", words=denial_text(denied), fix=fix)
+        yield ClusterFinding(kind="denied", message=denial_text(denied), fix=fix)
     observed = observation.authentication
     if observed and not is_managed and (observed.is_enabled or observed.is_denied):
-        yield ClusterFinding(kind="authentication", words=UNMANAGED)
+        yield ClusterFinding(kind="authentication", message=UNMANAGED)
 
 
 def denied_users(observation: Observation, desired: Desired) -> tuple[str, ...]:

@@ -29,7 +29,7 @@ def due_certificates(observation: Observation, desired: Desired) -> Iterator[Clu
         yield ClusterFinding(
             kind="due",
             members=tuple(ends),
-            words=f"certificates of {', '.join(ends)} are due for renewal: "
+            message=f"certificates of {', '.join(ends)} are due for renewal: "
             f"the first one is valid only until {iso_date(min(ends.values()))}",
             fix=(replace_former if desired.adopt else fix_option(UP),),
         )
@@ -40,7 +40,7 @@ def due_certificates(observation: Observation, desired: Desired) -> Iterator[Clu
             rotate = fix_option(UP, note="Repeat it until the rotation reaches the phase 'done'.")
         yield ClusterFinding(
             kind="due",
-            words=f"a CA is valid only until {iso_date(min(ends.values()))}, "
+            message=f"a CA is valid only until {iso_date(min(ends.values()))}, "
             f"and all its certificates expire with it ({manual_page('certificates')})",
             fix=(replace_former if desired.adopt else rotate,),
         )

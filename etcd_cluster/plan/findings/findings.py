@@ -63,14 +63,14 @@ def is_trouble(finding: ClusterFinding) -> bool:
 
 
 def _notices(kind: Notice, texts: Iterable[str]) -> Iterator[ClusterFinding]:
-    return (ClusterFinding(kind=kind, words=text) for text in texts)
+    return (ClusterFinding(kind=kind, message=text) for text in texts)
 
 
 def _destroy_findings(desired: Desired) -> Iterator[ClusterFinding]:
     if desired.last_run and (stage := desired.last_run.destroy):
-        words = destroy_problem(desired.cluster, stage)
+        message = destroy_problem(desired.cluster, stage)
         fix = options_to_end_destroy(stage)
-        yield ClusterFinding(kind="unfinished_destroy", words=words, fix=fix)
+        yield ClusterFinding(kind="unfinished_destroy", message=message, fix=fix)
 
 
 def _backup_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
@@ -78,12 +78,12 @@ def _backup_findings(observation: Observation, desired: Desired) -> Iterator[Clu
     if backups and backups.warnings:
         heading = f"the backups of {desired.cluster} need attention:"
         lines = [f"  - {warning}" for warning in backups.warnings]
-        yield ClusterFinding(kind="backups", words=paragraphs([heading, *lines]))
+        yield ClusterFinding(kind="backups", message=paragraphs([heading, *lines]))
 
 
 def _client_findings(observation: Observation, desired: Desired) -> Iterator[ClusterFinding]:
     for expiry in expiry_warnings(desired, observation.clock):
-        yield ClusterFinding(kind="expiring", words=expiry.words, fix=expiry.fix)
+        yield ClusterFinding(kind="expiring", message=expiry.message, fix=expiry.fix)
     for problem in client_warnings(observation, desired):
-        words = f"{problem.name}: {problem.words}"
-        yield ClusterFinding(kind="client_host", words=words, fix=problem.fix)
+        message = f"{problem.name}: {problem.message}"
+        yield ClusterFinding(kind="client_host", message=message, fix=problem.fix)

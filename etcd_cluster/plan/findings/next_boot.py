@@ -23,19 +23,19 @@ def changed_files(observation: Observation) -> Iterator[ClusterFinding]:
         if not host or not inspection.changed or not (host.status or host in installed):
             continue
         files_were = "these files were" if len(inspection.changed) > 1 else "this file was"
-        words = f"{files_were} changed on the host: {', '.join(inspection.changed)}"
+        message = f"{files_were} changed on the host: {', '.join(inspection.changed)}"
         fix = changed_files_fix(name, inspection)
         if not is_fix_of_cause(fix, host, observation):
-            yield member_finding("changed_files", (name,), words, fix)
+            yield member_finding("changed_files", (name,), message, fix)
 
 
 def boot_findings(observation: Observation) -> Iterator[ClusterFinding]:
     """Yield findings for members that would not serve after a reboot."""
     for host in installed_members(observation):
         if inspection := observation.inspections.get(host.name):
-            for kind, words, fix in _problems(host, inspection):
+            for kind, message, fix in _problems(host, inspection):
                 if not is_fix_of_cause(fix, host, observation):
-                    yield member_finding(kind, (host.name,), words, fix)
+                    yield member_finding(kind, (host.name,), message, fix)
 
 
 def _problems(
@@ -46,22 +46,22 @@ def _problems(
         yield "disabled", f"the next boot does not start {units}", (fix_option(UP),)
     files = (host.wrong_owner_of,) if host.has_wrong_owner else inspection.unreadable
     if files and not host.noexec:  # that has its own cause and fix
-        words = f"etcd cannot start again: the user etcd cannot open {describe_missing(files)}"
-        yield "unreadable_files", words, (_access_option(host, inspection),)
+        message = f"etcd cannot start again: the user etcd cannot open {describe_missing(files)}"
+        yield "unreadable_files", message, (_access_option(host, inspection),)
     if place := inspection.passing_mount:
-        words = f"its data is on {place}, which the next boot does not mount"
+        message = f"its data is on {place}, which the next boot does not mount"
         add = ByHand(
-            task="add_to_fstab", words=f"write this mount into {FSTAB}", members=(host.name,)
+            task="add_to_fstab", text=f"write this mount into {FSTAB}", members=(host.name,)
         )
-        yield "passing_mount", words, (fix_option(add, note=f"See {manual_page('disk')}."),)
+        yield "passing_mount", message, (fix_option(add, note=f"See {manual_page('disk')}."),)
     if inspection.passing_ports:
         ports = " and ".join(map(str, inspection.passing_ports))
-        words = f"firewalld opens port {ports} only until the next boot or reload"
+        message = f"firewalld opens port {ports} only until the next boot or reload"
         keep = OnHost(members=(host.name,), command="firewall-cmd --runtime-to-permanent")
         leave_to_us = fix_option(SetKey(key=("open_firewall",), value="true"), UP)
         yield (
             "passing_rule",
-            words,
+            message,
             (leave_to_us, fix_option(keep, when="you keep the rules yourself")),
         )
 

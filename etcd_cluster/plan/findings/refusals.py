@@ -20,7 +20,7 @@ DROP_INS = f"{paths.UNIT}.d/"
 def refuse_findings(problem: str, found: Iterable[ClusterFinding]) -> Refusal | None:
     """Return a refusal that asks to repair these findings, or None if none concerns a member."""
     issues = [
-        HealthIssue(member=name, words=finding.detail or finding.words, fix=finding.fix)
+        HealthIssue(member=name, message=finding.detail or finding.message, fix=finding.fix)
         for finding in found
         for name in finding.members
     ]
@@ -31,7 +31,9 @@ def is_reported(finding: ClusterFinding, issues: Collection[HealthIssue], fix: F
     """Return whether an error message with these `issues` and `fix` already states `finding`."""
     if finding.kind == "client_host":  # its fix is specific to the host
         return bool(finding.fix) and all(option in fix for option in finding.fix)
-    same = [one for one in issues if one.words == finding.detail or one.headline == finding.words]
+    same = [
+        one for one in issues if one.message == finding.detail or one.headline == finding.message
+    ]
     return bool(finding.members) and {issue.member for issue in same}.issuperset(finding.members)
 
 

@@ -29,18 +29,18 @@ WAIT = fix_option(Wait(until="the next check"), when="the host was only busy")
 
 def unchecked_findings(observation: Observation) -> Iterator[ClusterFinding]:
     """Yield a finding for each check that could not run on reachable hosts, grouped by reason."""
-    names_by_words = defaultdict(list)
+    names_by_message = defaultdict(list)
     for name, probe, reason in sorted(_failures(observation)):
         if name not in observation.why_unreachable:  # then its health issue has the reason
-            names_by_words[f"{SUBJECTS[probe]} were not checked: {reason}"].append(name)
-    for words, names in names_by_words.items():
+            names_by_message[f"{SUBJECTS[probe]} were not checked: {reason}"].append(name)
+    for message, names in names_by_message.items():
         members = tuple(names)
         repair = ByHand(
             task="repair_probe",
-            words="on the host, remove the cause of this error",
+            text="on the host, remove the cause of this error",
             members=members,
         )
-        yield member_finding("not_checked", members, words, (fix_option(repair), WAIT))
+        yield member_finding("not_checked", members, message, (fix_option(repair), WAIT))
 
 
 def _failures(observation: Observation) -> Iterator[tuple[str, Probe, str]]:

@@ -132,5 +132,5 @@ def _issues_by_member(observation: Observation, desired: Desired) -> dict[str, H
     issues = [*health_issues(observation, voters), *health_issues(observation, others)]
     by_member = {issue.member: issue for issue in issues}
     for name in running_without_data(observation, others):
-        by_member.setdefault(name, HealthIssue(member=name, words=RUNS_WITHOUT_DATA))
+        by_member.setdefault(name, HealthIssue(member=name, message=RUNS_WITHOUT_DATA))
     return by_member

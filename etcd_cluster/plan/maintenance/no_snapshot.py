@@ -22,10 +22,10 @@ def without_snapshot_fix(observation: Observation) -> Fix:
     first = (names[0],)
     room = size_text(min(host.disk_free for host in observation.hosts) // 2)
     # All members have the same data, but only the one that got the request updates this value.
-    words = f"check that the smallest IN USE is below {room}. If it is not, free up space first"
+    text = f"check that the smallest IN USE is below {room}. If it is not, free up space first"
     actions: list[Action] = [
         OnHost(members=first, command=f"{paths.CHECK}/compact && {paths.CHECK}/status"),
-        ByHand(task="compare_size_in_use", words=words),
+        ByHand(task="compare_size_in_use", text=text),
         *(OnHost(members=(name,), command=f"{paths.CHECK}/defrag") for name in names),
     ]
     if cluster_alarms(observation):

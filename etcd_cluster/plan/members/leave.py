@@ -209,5 +209,5 @@ def _issues_before_leave(
     for peer_url in observation.failed:
         entry = find_entry(observation.member_list, peer_url)
         member = entry.name if entry and entry.name else peer_url
-        issues.append(HealthIssue(member=member, words="etcd does not answer"))
+        issues.append(HealthIssue(member=member, message="etcd does not answer"))
     return issues

@@ -112,7 +112,7 @@ def lost_without_quorum(
         "and without quorum the cluster cannot replace a member. "
         "Starting etcd without its data could lose acknowledged writes."
     )
-    mount = ByHand(task="find_data", words="mount it at /opt/etcd/data", members=members)
+    mount = ByHand(task="find_data", text="mount it at /opt/etcd/data", members=members)
     find_data = fix_option(mount, AGAIN, when="the data is on a volume that is not mounted")
     return _without_quorum(problem, issues, find_data, *restore)
 
@@ -173,7 +173,7 @@ def leaving_a_weak_cluster(
         "other members are missing or unhealthy, and the cluster could lose its quorum."
     )
     missing = [
-        HealthIssue(member=other, words="the member is not in the cluster at the moment")
+        HealthIssue(member=other, message="the member is not in the cluster at the moment")
         for other in sorted(absent)
     ]
     # Pulumi starts all replacements of a run at once, so the absent members may join shortly.
@@ -184,7 +184,7 @@ def leaving_a_weak_cluster(
 def leaving_last(member: DesiredMember) -> Refusal:
     """Return the refusal to remove a member when no other voting member responds."""
     name = member.name
-    snapshot = ByHand(task="take_snapshot", words="take a snapshot")
+    snapshot = ByHand(task="take_snapshot", text="take a snapshot")
     return refusal(
         f"{name} cannot leave: no other voting member answers, "
         f"and without {name} the cluster and its data are lost.",

@@ -23,6 +23,6 @@ def refuse_taken_port(observation: Observation, desired: Desired) -> Refusal | N
     return refusal(
         f"ports.metrics is {desired.metrics_port}, but this port is used by {comma_list(holders)}.",
         fix_option(
-            ByHand(task="choose_metrics_port", words="write a free port into ports.metrics"), UP
+            ByHand(task="choose_metrics_port", text="write a free port into ports.metrics"), UP
         ),
     )

@@ -143,7 +143,7 @@ def _preview_refusal(state: str, refusal: Refusal) -> Preview:
     stated = refusal.stated if isinstance(refusal, IssueRefusal) else ()
     return Preview(
         state=state,
-        refusal=refusal.words,
+        refusal=refusal.message,
         issues=(*stated, *refusal.issues),
         fix=refusal.fix,
     )
@@ -275,7 +275,7 @@ def _describe_replacements(
             changes.append((name, "joins when its machine is created"))
         elif entry and name in observation.reached and matches_entry(observation[name], entry):
             changes.append((name, "leaves, and joins again without data"))
-    return [ReplaceMember(members=(name,), words=words) for name, words in changes]
+    return [ReplaceMember(members=(name,), text=text) for name, text in changes]
 
 
 def _moving_members(

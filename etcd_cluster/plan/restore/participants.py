@@ -285,5 +285,5 @@ def _refuse_too_few(
         status = Command(arguments=("status",), stack=desired.stack)
         note = "It shows how the cluster can continue with the restored data."
         return refusal(problem, fix_option(forget, status, note=note))
-    words = f"restore the snapshot by hand, as {BY_HAND_PAGE} describes"
-    return refusal(problem, fix_option(ByHand(task="restore_by_hand", words=words)))
+    text = f"restore the snapshot by hand, as {BY_HAND_PAGE} describes"
+    return refusal(problem, fix_option(ByHand(task="restore_by_hand", text=text)))

@@ -20,11 +20,11 @@ SKIP_CHECK = "--skip-patroni-check"
 # These keys decide which host may become the primary. Patroni recreates them.
 ROLE_KEYS = ("leader", "sync", "failover", "failsafe")
 PAUSE = ByHand(
-    task="pause_patroni", words=with_commands("on one Patroni host, run", "patronictl pause --wait")
+    task="pause_patroni", text=with_commands("on one Patroni host, run", "patronictl pause --wait")
 )
 STOP = ByHand(
     task="stop_patroni",
-    words=with_commands("on every Patroni host (replicas first), run", "systemctl stop patroni"),
+    text=with_commands("on every Patroni host (replicas first), run", "systemctl stop patroni"),
 )
 
 

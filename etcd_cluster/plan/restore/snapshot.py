@@ -30,7 +30,7 @@ def refuse_later_data(snapshot_minor: str, desired: Desired, *, has_quorum: bool
         f"and this cluster runs etcd {comma_list(versions)}, which cannot read it.",
         fix_option(change, UP, AGAIN) if has_quorum else upload_option(change),
         fix_option(
-            ByHand(task="choose_backup", words="name an earlier backup with --from"),
+            ByHand(task="choose_backup", text="name an earlier backup with --from"),
             when="the release has to stay",
         ),
     )

@@ -34,7 +34,7 @@ def refuse_release(observation: Observation, desired: Desired) -> Refusal | None
         )
         if obstacle:
             fix = _options_around(obstacle, wanted, running.values())
-            return refusals.release_change(str(wanted), obstacle.words, *fix)
+            return refusals.release_change(str(wanted), obstacle.message, *fix)
     return _refuse_full_disk(observation, desired, running.values())
 
 

@@ -94,7 +94,7 @@ def _refusal_text(refusal: Refusal) -> str:
     for fix_option in refusal.fix:
         actions = tuple(UP if action == AGAIN else action for action in fix_option.actions)
         fix_options.append(copy_with(fix_option, actions=actions))
-    return copy_with(refusal, fix=tuple(fix_options)).words
+    return copy_with(refusal, fix=tuple(fix_options)).message
 
 
 def _vm_rows(config: Keys) -> list[tuple[str, str, str]]:

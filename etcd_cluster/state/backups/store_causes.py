@@ -43,12 +43,12 @@ def _one_line(option: FixOption) -> str:
     return f"{text} {option.note}" if option.note else text
 
 
-def _by_hand(task: str, words: str, when: str = "", note: str = "") -> FixOption:
-    return fix_option(ByHand(task=task, words=words), when=when, note=note)
+def _by_hand(task: str, text: str, when: str = "", note: str = "") -> FixOption:
+    return fix_option(ByHand(task=task, text=text), when=when, note=note)
 
 
 def _set_key(key: str, value: str, when: str = "", note: str = "") -> FixOption:
-    correct = ByHand(task=f"correct_backup_{key}", words=f"set backup.{key} to {value}")
+    correct = ByHand(task=f"correct_backup_{key}", text=f"set backup.{key} to {value}")
     return fix_option(correct, UP, when=when, note=note)
 
 
@@ -75,7 +75,7 @@ ON_ONE_LINE: dict[Action, str] = {
 }
 # `config` and keys/ are the oldest files, so such a rule deletes them first.
 EXPIRED = fix_option(
-    ByHand(task="remove_expiry_rule", words="remove that rule or job"),
+    ByHand(task="remove_expiry_rule", text="remove that rule or job"),
     *NO_COPY.actions,
     when="a lifecycle rule or a cleanup job deletes old files in the store",
     note="It destroys all backups, also at a new path.",

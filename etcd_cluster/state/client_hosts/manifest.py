@@ -16,7 +16,7 @@ from etcd_cluster.etcd import kubeadm
 CONTAINER = "kube-apiserver"
 FLAGS = (kubeadm.SERVERS, *kubeadm.FILE_FLAGS)
 
-Word = tuple[yaml.ScalarNode, yaml.SequenceNode]  # a command-line argument and its list
+Argument = tuple[yaml.ScalarNode, yaml.SequenceNode]  # a command-line argument and its list
 # Mount path in the pod -> real path on the host, or None if that path differs on the host.
 Mounts = Mapping[str, str | None]
 
@@ -27,7 +27,7 @@ class ManifestError(ValueError):
 
 def etcd_flags(manifest: str) -> dict[str, str]:
     """Return the manifest's --etcd-* flags. Raise ManifestError if they cannot be edited."""
-    flags = parse_flags([word.value for word, _ in _words(manifest)])
+    flags = parse_flags([argument.value for argument, _ in _arguments(manifest)])
     if not flags.get(kubeadm.SERVERS):
         raise ManifestError(f"has no flag {kubeadm.SERVERS}=URL in the container {CONTAINER}")
     for flag in FLAGS:
@@ -39,8 +39,8 @@ def etcd_flags(manifest: str) -> dict[str, str]:
 def parse_flags(argv: list[str]) -> dict[str, str]:
     """Parse the --etcd-* flags, joining repeated --etcd-servers as the API server does."""
     flags: dict[str, str] = {}
-    for word in argv:
-        flag, _, value = word.partition("=")
+    for argument in argv:
+        flag, _, value = argument.partition("=")
         if flag == kubeadm.SERVERS and flag in flags:
             flags[flag] += f",{value}"
         elif flag.startswith("--etcd-"):
@@ -53,28 +53,29 @@ def with_flags(manifest: str, flags: Mapping[str, str]) -> str:
     present = etcd_flags(manifest)
     missing = [f"{flag}={value}" for flag, value in flags.items() if flag not in present]
     # Edit from the end, so that the offsets of earlier arguments stay valid.
-    for word, sequence in sorted(_words(manifest), key=lambda both: -both[0].start_mark.index):
-        flag = word.value.partition("=")[0]
-        texts = [word.value]
+    last_first = sorted(_arguments(manifest), key=lambda both: -both[0].start_mark.index)
+    for argument, sequence in last_first:
+        flag = argument.value.partition("=")[0]
+        texts = [argument.value]
         if flag in flags and flags[flag] != present[flag]:
             texts = [f"{flag}={flags[flag]}"]
         if flag == kubeadm.SERVERS:
             texts += missing
             missing = []
-        if texts != [word.value]:
-            manifest = _with_words(manifest, word, sequence, texts)
+        if texts != [argument.value]:
+            manifest = _with_arguments(manifest, argument, sequence, texts)
     return manifest
 
 
-def _with_words(
-    manifest: str, word: yaml.ScalarNode, sequence: yaml.SequenceNode, texts: list[str]
+def _with_arguments(
+    manifest: str, argument: yaml.ScalarNode, sequence: yaml.SequenceNode, texts: list[str]
 ) -> str:
-    """Return the manifest with the argument `word` replaced by `texts`."""
-    start = word.start_mark.index
-    end = word.end_mark.index
-    if word.style in {"|", ">"}:  # such a word ends after its line break
+    """Return the manifest with `argument` replaced by `texts`."""
+    start = argument.start_mark.index
+    end = argument.end_mark.index
+    if argument.style in {"|", ">"}:  # such an argument ends after its line break
         end = len(manifest[:end].rstrip())
-    if word.style or sequence.flow_style:
+    if argument.style or sequence.flow_style:
         texts = list(map(json.dumps, texts))
     line_end = "\r\n" if "\r\n" in manifest else "\n"
     separator = f"{line_end}{' ' * sequence.start_mark.column}- "
@@ -147,13 +148,13 @@ def _container(spec: yaml.Node | None) -> yaml.Node | None:
     return next((one for one in containers if _text(one, "name") == CONTAINER), None)
 
 
-def _words(manifest: str) -> Iterator[Word]:
+def _arguments(manifest: str) -> Iterator[Argument]:
     container = _container(_spec(manifest))
-    yield from _words_in(_child(container, "command"))
-    yield from _words_in(_child(container, "args"))
+    yield from _arguments_in(_child(container, "command"))
+    yield from _arguments_in(_child(container, "args"))
 
 
-def _words_in(sequence: yaml.Node | None) -> Iterator[Word]:
+def _arguments_in(sequence: yaml.Node | None) -> Iterator[Argument]:
     if isinstance(sequence, yaml.SequenceNode):
         yield from ((one, sequence) for one in sequence.value if isinstance(one, yaml.ScalarNode))
 

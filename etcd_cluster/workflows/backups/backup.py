@@ -28,10 +28,10 @@ async def make_backup(
     """Make a backup on `member`, or on a healthy one. Return its JSON, and the observation."""
     observation, names = await observe_with_backups(desired, hosts)
     if is_store_read_only(observation):
-        words = "set a backup.store that no other cluster uses, and remove backup.read_only"
+        text = "set a backup.store that no other cluster uses, and remove backup.read_only"
         raise RefusalError(
             f"{desired.cluster} makes no backups, because backup.read_only is set",
-            fix_option(ByHand(task="configure_backups", words=words), UP, AGAIN),
+            fix_option(ByHand(task="configure_backups", text=text), UP, AGAIN),
         )
     name = _choose_member(member, names, observation, desired)
     print_progress(f"{name} makes a backup")

@@ -87,7 +87,7 @@ def _no_backups_error(desired: Desired, observation: Observation) -> OperationEr
         problem = f"no host of {desired.cluster} can be reached: {observation.unreachable_text}"
         return OperationError(problem, bring_back_option(observation, desired))
     configure = ByHand(
-        task="configure_backups", words="set etcd-cluster:backup in the configuration"
+        task="configure_backups", text="set etcd-cluster:backup in the configuration"
     )
     if not observation.unreachable:
         return RefusalError(f"{desired.cluster} has no backups", fix_option(configure, UP))

@@ -18,7 +18,7 @@ from etcd_cluster.stack.deletions import HOSTS_LOST
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.subject import is_in_program
 
-REPAIR = ByHand(task="repair_login", words="fix the SSH access to these hosts")
+REPAIR = ByHand(task="repair_login", text="fix the SSH access to these hosts")
 
 
 async def connect_and_check_logins(desired: Desired) -> None:

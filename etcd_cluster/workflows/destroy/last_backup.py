@@ -33,8 +33,8 @@ from etcd_cluster.workflows.destroy.check_logins import check_logins
 
 WAIVER = "ETCD_CLUSTER_DESTROY_WITHOUT_BACKUP"
 YES = {"yes", "y", "true", "on", "1"}
-WAIVE = ByHand(task="waive_last_backup", words=f"set the environment variable {WAIVER}=yes")
-REPAIR = ByHand(task="repair_last_backup", words="fix the cause")
+WAIVE = ByHand(task="waive_last_backup", text=f"set the environment variable {WAIVER}=yes")
+REPAIR = ByHand(task="repair_last_backup", text="fix the cause")
 
 
 async def save_last_backup(desired: Desired, hosts: Hosts, *, is_required: bool) -> None:

@@ -85,7 +85,7 @@ async def _chosen_ranges(
                 Command(arguments=arguments, stack=desired.stack),
                 when="you want to see all that is missing",
             )
-            raise RefusalError(f"{source.words} has {problem}.", earlier, listing)
+            raise RefusalError(f"{source.description} has {problem}.", earlier, listing)
     return merged_ranges([*named.values(), *ranges])
 
 

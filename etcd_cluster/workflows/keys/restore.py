@@ -116,7 +116,7 @@ def _compacted_error(
 ) -> OperationError:
     take_back = Command(arguments=("restore-keys", "--undo", str(undo.path)), stack=desired.stack)
     return OperationError(
-        f"{desired.cluster} has compacted {source.words} after "
+        f"{desired.cluster} has compacted {source.description} after "
         f"{count_text(len(writer.written), 'key')} had been written. "
         "Other keys can still be missing.",
         fix_option(Again(add=("--from", LATEST)), when="a backup has them"),
@@ -132,7 +132,7 @@ def _proposal_lines(
     desired: Desired,
 ) -> Iterator[str]:
     stack = desired.stack.rpartition("/")[2]
-    title = f"Keys for {desired.cluster} in the stack {stack}, from {source.words}:"
+    title = f"Keys for {desired.cluster} in the stack {stack}, from {source.description}:"
     yield summary_table(title, comparison)
     yield ""
     yield from key_lines([one.key for one in writes], SAMPLE_LINES, "`keys --json` lists all")

@@ -45,7 +45,7 @@ Confirm = Callable[[str, Session], Awaitable[bool]]
 class OpenSource:
     """Access to the etcd keys of a backup or earlier revision, and to the live keys."""
 
-    words: str
+    description: str
     keys: KeyStore
     live: KeyStore
     observation: Observation
@@ -124,7 +124,10 @@ async def open_source(
             try:
                 await keys.at_current_revision()
                 yield OpenSource(
-                    words=f"revision {keys.revision}", keys=keys, live=live, observation=observation
+                    description=f"revision {keys.revision}",
+                    keys=keys,
+                    live=live,
+                    observation=observation,
                 )
             except NoRevisionError:
                 raise _no_revision_error(keys.revision, observation, desired) from None
@@ -143,7 +146,7 @@ async def _start_sandbox(
         )
     is_backup = selection.time or ID.fullmatch(selection.source.strip().lower())
     if is_backup and not members_with_backups(observation):
-        other = ByHand(task="choose_source", words="name a file, or a revision such as rev:4711")
+        other = ByHand(task="choose_source", text="name a file, or a revision such as rev:4711")
         raise RefusalError(f"{desired.cluster} has no backups.", fix_option(other))
     hosts = live.hosts
     async with kept_open(live.session):
@@ -158,7 +161,7 @@ async def _start_sandbox(
     # Pin the revision: later ones lack the keys whose leases expire in the sandbox.
     keys = await replace(live, place="sandbox").at_current_revision()
     return OpenSource(
-        words=source.words,
+        description=source.description,
         keys=keys,
         live=live,
         observation=observation,

@@ -122,13 +122,13 @@ def _stage_issue(host: ObservedHost, desired: Desired) -> HealthIssue:
     same for a crashed etcd and one without quorum, or repeated crashes would prolong the wait.
     """
     if host.installed and host.current is not None:
-        words = "etcd does not answer, or has no quorum"
-        return issue_of(host, Cause(words=words, evidence=evidence(host)))
+        message = "etcd does not answer, or has no quorum"
+        return issue_of(host, Cause(message=message, evidence=evidence(host)))
     state = "installed, but has not been started" if host.installed else "not installed"
     # Other resources install and start etcd. Until then, its journal is empty.
     longer = RaiseKey(key=("limits", "step"), value=f"{2 * desired.limits.step:.0f}s")
     fix = (fix_option(longer, when="the run has no other error"),)
-    return HealthIssue(member=host.name, words=f"etcd is {state} yet", fix=fix)
+    return HealthIssue(member=host.name, message=f"etcd is {state} yet", fix=fix)
 
 
 def _member_list_issues(
@@ -140,14 +140,14 @@ def _member_list_issues(
     """
     voters = {entry.client_url: entry.name for entry in entries if not entry.learner}
     if own_url not in voters:
-        return (HealthIssue(member=name, words="the member is not a voter"),)
+        return (HealthIssue(member=name, message="the member is not a voter"),)
     issues = [
-        HealthIssue(member=entry.name or entry.peer_url, words="the member is a learner")
+        HealthIssue(member=entry.name or entry.peer_url, message="the member is a learner")
         for entry in entries
         if entry.learner
     ]
     for url in sorted(voters.keys() - accepted_urls):
-        issues.append(HealthIssue(member=voters[url], words="the member is not healthy"))
+        issues.append(HealthIssue(member=voters[url], message="the member is not healthy"))
     return tuple(issues)
 
 
@@ -162,7 +162,7 @@ async def _with_data_size(
     def with_size(issue: HealthIssue) -> HealthIssue:
         if issue.member != name:
             return issue
-        return copy_with(issue, words=issue.words + size)
+        return copy_with(issue, message=issue.message + size)
 
     return tuple(map(with_size, issues))
 

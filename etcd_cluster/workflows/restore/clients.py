@@ -82,7 +82,7 @@ def _local_programs_refusal(programs: set[tuple[str, str]]) -> RefusalError:
     places = sorted(f"{program} on the host of {name}" for program, name in programs)
     members = tuple(sorted({name for _, name in programs}))
     stop = ByHand(
-        task="stop_clients", words="stop this process, or close its SSH tunnel", members=members
+        task="stop_clients", text="stop this process, or close its SSH tunnel", members=members
     )
     note = "For an API server, use the address of the member in --etcd-servers."
     return RefusalError(

@@ -193,7 +193,7 @@ def _other_file_set_options(
     """
     if untried:
         yield fix_option(
-            ByHand(task="correct_configuration", words="correct the configuration"),
+            ByHand(task="correct_configuration", text="correct the configuration"),
             UP_WITHOUT_PREVIEW,
             when="the cause is the configured file set, "
             f"with which {comma_list(untried)} never became healthy",

@@ -72,7 +72,7 @@ async def prepare_restore(
     )
     if is_restored(observation, source.sha256) and not request.again:
         source.close()
-        return await confirm_earlier_restore(source.words, desired, observation, hosts)
+        return await confirm_earlier_restore(source.description, desired, observation, hosts)
     async with _abandoned_on_error(source, desired, hosts):
         await deliver_snapshot(source, desired.names, hosts, RESTORED)
         contents = await read_on_host(desired.members[0].name, RESTORED, hosts)
@@ -198,7 +198,7 @@ def describe_snapshot(
     return Snapshot(
         token="-".join(filter(None, token_parts)),
         origin=Origin(former=previous_ids, sha256=source.sha256, lost=request.lost),
-        source=source.words,
+        source=source.description,
         bump=skipped_revisions(highest_revision, source.revision, len(previous_ids)),
         minor=contents.minor,
         auth_switch=contents.auth_switch if _starts_without_authentication(request, desired) else 0,

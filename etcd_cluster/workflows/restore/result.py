@@ -26,7 +26,7 @@ class RestoreResult:
     members: tuple[str, ...]
     previous: str  # the path of the previous data on each host
     lost: tuple[str, ...]
-    source: str = ""  # of the snapshot, in words
+    source: str = ""  # the description of the snapshot
     reinstalled: tuple[str, ...] = ()
     # Members with their last good file set, which is not the configured one.
     kept: tuple[str, ...] = ()

@@ -66,7 +66,7 @@ def open_snapshot(path: Path, limit: SizeLimit, *, no_checksum: bool = False) ->
 
 def another_source(what: str = "another file, a backup or a member", when: str = "") -> FixOption:
     """Return the fix that tells the user to choose another snapshot or backup with --from."""
-    return fix_option(ByHand(task="choose_source", words=f"name {what} with --from"), when=when)
+    return fix_option(ByHand(task="choose_source", text=f"name {what} with --from"), when=when)
 
 
 def _unpack_file(file: IO[bytes], path: Path, limit: SizeLimit, files: ExitStack) -> IO[bytes]:
@@ -211,7 +211,7 @@ def _write_temporary_file(parts: Iterable[bytes], files: ExitStack) -> IO[bytes]
 
 
 def _temporary_file_error(error: OSError) -> OperationError:
-    elsewhere = ByHand(task="set_tmpdir", words="set TMPDIR to a directory with enough free space")
+    elsewhere = ByHand(task="set_tmpdir", text="set TMPDIR to a directory with enough free space")
     return OperationError(
         f"a temporary copy of the snapshot cannot be written on this machine: {error.strerror}.",
         fix_option(elsewhere, AGAIN),
@@ -219,12 +219,12 @@ def _temporary_file_error(error: OSError) -> OperationError:
 
 
 def _unpack_by_hand(when: str = "") -> FixOption:
-    words = "unpack the file yourself, and name the snapshot with --from"
-    return fix_option(ByHand(task="unpack", words=words), when=when)
+    text = "unpack the file yourself, and name the snapshot with --from"
+    return fix_option(ByHand(task="unpack", text=text), when=when)
 
 
 def _damage_fix() -> Fix:
-    copy = ByHand(task="copy_file", words="copy the file again")
+    copy = ByHand(task="copy_file", text="copy the file again")
     return fix_option(copy, AGAIN, when="the original is intact"), another_source(
         when="it is damaged too"
     )

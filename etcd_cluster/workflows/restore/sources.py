@@ -41,7 +41,7 @@ from etcd_cluster.workflows.restore.snapshot_file import (
 
 ID = re.compile(f"{LATEST}|[0-9a-f]{{1,64}}")  # of a backup
 _CORRECT_OR_CHOOSE = (
-    fix_option(ByHand(task="correct", words="correct this"), AGAIN),
+    fix_option(ByHand(task="correct", text="correct this"), AGAIN),
     another_source(when="the backup is damaged"),
 )
 
@@ -50,7 +50,7 @@ _CORRECT_OR_CHOOSE = (
 class SnapshotSource:
     """A selected snapshot that has not been copied to the hosts yet."""
 
-    words: str
+    description: str
     sha256: str
     revision: int = 0  # of the snapshot; 0 if it is not known yet
     newest: int = 0  # the highest revision of all backups in the store
@@ -100,7 +100,7 @@ async def deliver_snapshot(
     source: SnapshotSource, names: Iterable[str], hosts: Hosts, path: str
 ) -> None:
     """Copy the snapshot to `path` on these members' hosts. The first error cancels all copies."""
-    print_progress(f"copying to the hosts: {source.words}")
+    print_progress(f"copying to the hosts: {source.description}")
     tasks = [asyncio.create_task(_deliver_to_host(source, name, path, hosts)) for name in names]
     try:
         await asyncio.gather(*tasks)
@@ -163,8 +163,9 @@ async def _from_store(
     else:
         backup = _backup_by_id(typed, backups, desired)
     history = dict.fromkeys(histories.history_of(backup))
+    time = _time_text(backup.time)
     return SnapshotSource(
-        words=f"backup {backup.short_id}, which {backup.member} made at {_time_text(backup.time)}",
+        description=f"backup {backup.short_id}, which {backup.member} made at {time}",
         sha256=backup.sha256,
         revision=backup.revision or 0,
         newest=max(other.revision or 0 for other in backups),
@@ -276,8 +277,8 @@ async def _from_member(
     saved = replace(_from_file(path, SizeLimit()), member=name)
     live, copy = member_source_names(name)
     if host.status:
-        return replace(saved, words=live, revision=host.status.revision)
-    return replace(saved, words=copy, rescued=True)
+        return replace(saved, description=live, revision=host.status.revision)
+    return replace(saved, description=copy, rescued=True)
 
 
 def member_source_names(name: str) -> tuple[str, str]:
@@ -290,7 +291,9 @@ def _from_file(path: Path, limit: SizeLimit, *, no_checksum: bool = False) -> Sn
     file = open_snapshot(path, limit, no_checksum=no_checksum)
     kind = "a file without a checksum" if file.was_sealed else "a file"
     description = f"{path}, {kind} that was last changed at {_time_text(changed_at)}"
-    return SnapshotSource(words=description, sha256=file.sha256, file=file, rescued=file.was_sealed)
+    return SnapshotSource(
+        description=description, sha256=file.sha256, file=file, rescued=file.was_sealed
+    )
 
 
 def _size_limit(observation: Observation) -> SizeLimit:
@@ -349,10 +352,10 @@ def _options_after_failed_save(name: str, observation: Observation, desired: Des
 
 
 def _list_backups_option(
-    desired: Desired, words: str = "name one of them with --from", when: str = ""
+    desired: Desired, text: str = "name one of them with --from", when: str = ""
 ) -> FixOption:
     listing = Command(arguments=("backups",), stack=desired.stack)
-    return fix_option(listing, ByHand(task="choose_source", words=words), when=when)
+    return fix_option(listing, ByHand(task="choose_source", text=text), when=when)
 
 
 def _time_text(time: datetime) -> str:

@@ -94,6 +94,6 @@ def _lost_members(
         raise InvalidInputError(
             f"--lost: {desired.cluster} has no member {', '.join(sorted(unknown))}. "
             f"Its members are {', '.join(sorted(names))}",
-            fix_option(ByHand(task="correct_option", words="correct --lost"), AGAIN),
+            fix_option(ByHand(task="correct_option", text="correct --lost"), AGAIN),
         )
     return lost

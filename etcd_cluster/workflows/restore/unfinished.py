@@ -58,4 +58,4 @@ async def _why_other_snapshot(
     except OperationError as error:
         return f"It was not compared with {typed}: {error.problem}"
     source.close()
-    return "" if source.sha256 == begun.origin.sha256 else f"That is not {source.words}."
+    return "" if source.sha256 == begun.origin.sha256 else f"That is not {source.description}."

@@ -72,7 +72,9 @@ async def with_previous_clients(
     observation = await observe_with_clients(desired, hosts)
     if waiting := hosts_without_files(observation, desired):
         warn(postponed_text(desired.cluster, map(str, waiting)))
-        return replace(result, refused=[f"{one.name}: {one.words}" for one in waiting], accepted=[])
+        return replace(
+            result, refused=[f"{one.name}: {one.message}" for one in waiting], accepted=[]
+        )
     trials = await _try_members(observation, desired, rotation.quiet, hosts)
     refused = obstacles(trials, rotation.generation)
     accepted = sorted(accepted_clients(trials))

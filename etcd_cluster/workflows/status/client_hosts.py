@@ -99,7 +99,7 @@ def _config_status(node: ComparedConfig, *, is_only: bool) -> KubeadmConfigStatu
         current=None if node.config.problem else not node.difference,
         reason=node.config.problem or node.difference,
         endpoints=node.config.endpoints,
-        problem=problem.words if problem else "",
+        problem=problem.message if problem else "",
         fix=problem.fix if problem else (),
     )
 
@@ -124,7 +124,7 @@ def _host_status(
         host=target.host.name,
         address=target.host.login.address,
         expires=last.expires if last else None,
-        problem=problem.words if problem else "",
+        problem=problem.message if problem else "",
         fix=problem.fix if problem else (),
         is_unreadable=host.is_unreadable,
     )

@@ -243,7 +243,7 @@ def _member_status(
     member = MemberStatus(
         name=target.name,
         host=_host_address(target),
-        health=issue.words if issue else HEALTHY,
+        health=issue.message if issue else HEALTHY,
         evidence=issue.evidence if issue else (),
         alarms_in_health=issue.alarms if issue else (),
         fix=issue.fix if issue else next(iter(own), ()),

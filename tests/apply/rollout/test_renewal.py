@@ -7,7 +7,7 @@ from etcd_cluster.plan.steps import RenewCertificates
 from etcd_cluster.state.observed import Observation, ServedCertificate
 from tests.helpers.desired_states import desired, file_set
 from tests.helpers.generated_observations import UNITS, confirmed
-from tests.helpers.observations import changed, words
+from tests.helpers.observations import changed, refusal_message
 from tests.helpers.runs import run
 from tests.helpers.world import world
 
@@ -66,7 +66,7 @@ def test_without_quorum_only_certificates_of_running_members_are_changed() -> No
         steps = plan(those, renewed)
         assert isinstance(steps, tuple)
         assert [(type(step), step.members) for step in steps] == [(RenewCertificates, names)]
-    assert "only 0 of 3 members are healthy, which is less than a quorum" in words(
+    assert "only 0 of 3 members are healthy, which is less than a quorum" in refusal_message(
         seen, desired(3, file_set("faster", credentials="renewed"))
     )
 
@@ -90,6 +90,6 @@ def test_expired_certificates_are_renewed_before_a_pending_restart(expired: str,
 
 
 def test_expired_certificates_that_the_desired_state_has_too_lead_to_a_renewal_and_to_no_restore() -> None:
-    refusal = words(with_expired("CA"), desired(3, file_set("faster")))
+    refusal = refusal_message(with_expired("CA"), desired(3, file_set("faster")))
     assert "It renews the certificates" in refusal
     assert "restore" not in refusal

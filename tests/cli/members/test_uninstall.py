@@ -240,7 +240,7 @@ def warnings_after(place: Place, program: str, argument: str) -> str:
 
 
 @pytest.mark.parametrize(
-    ("program", "argument", "words"),
+    ("program", "argument", "message"),
     [
         ("rm", "/etcdctl", "remove the link /usr/local/bin/etcdctl by hand"),
         ("mv", "/hosts.new", "remove the etcd-cluster block in /etc/hosts by hand"),
@@ -248,8 +248,10 @@ def warnings_after(place: Place, program: str, argument: str) -> str:
         ("systemctl", "daemon-reload", "etcd-firewall.service"),
     ],
 )
-def test_a_failed_part_is_named_and_all_others_are_done(place: Place, program: str, argument: str, words: str) -> None:
-    assert words in warnings_after(place, program, argument)
+def test_a_failed_part_is_named_and_all_others_are_done(
+    place: Place, program: str, argument: str, message: str
+) -> None:
+    assert message in warnings_after(place, program, argument)
     assert [path.name for path in place.root.iterdir()] == ["data"]
 
 

@@ -189,7 +189,7 @@ def test_revisions_go_forward_but_do_not_double_with_each_restore() -> None:
             )
             for one in seen.hosts
         )
-        source = SnapshotSource(words="", sha256="aa", revision=revision - 100)
+        source = SnapshotSource(description="", sha256="aa", revision=revision - 100)
         planned = prepare.describe_snapshot(asked, desired, Observation(hosts=hosts), source, SnapshotContents())
         assert source.revision + planned.bump >= revision + LEAST_BUMP
         revision = source.revision + planned.bump
@@ -211,7 +211,7 @@ def test_the_question_names_what_is_lost(known: dict[str, int], lost: str) -> No
     seen, desired = confirmed()
     asked = options_of("restore", "--stack", "prod")
     snapshot = prepare.describe_snapshot(
-        asked, desired, seen, SnapshotSource(words="a backup", sha256="aa"), SnapshotContents()
+        asked, desired, seen, SnapshotSource(description="a backup", sha256="aa"), SnapshotContents()
     )
     proposal = Proposal(
         cluster="c",

@@ -109,13 +109,13 @@ def edited(tmp_path: Path) -> Iterator[World]:
 def test_table_json_and_page_have_the_edits_until_they_are_applied(edited: World, tmp_path: Path) -> None:
     table = command(edited, "status", "--html", "page.html")
     assert table.code == 0
-    for text in (table.words, (tmp_path / "page.html").read_text()):
+    for text in (table.message, (tmp_path / "page.html").read_text()):
         assert WAIT in text
         assert "nothing to change" not in text
         assert "matches the configuration" not in text
     assert json.loads(run_command(*STATUS, "--stack", "s").text)["edits"] == ["members.m4"]
     command(edited, *UP)
-    assert command(edited, "status").words.endswith("plan: nothing to change")
+    assert command(edited, "status").message.endswith("plan: nothing to change")
 
 
 def test_strict_fails_while_an_edit_waits_or_the_configuration_cannot_be_read(
@@ -134,7 +134,7 @@ def test_strict_fails_while_an_edit_waits_or_the_configuration_cannot_be_read(
 def test_a_repair_is_still_shown_beside_the_edits(edited: World) -> None:
     edited.machines["m3"].stop()
     table = command(edited, "status")
-    assert (table.code, "plan: start m3" in table.words, WAIT in table.words) == (4, True, True)
+    assert (table.code, "plan: start m3" in table.message, WAIT in table.message) == (4, True, True)
 
 
 @pytest.mark.usefixtures("edited")
@@ -150,14 +150,14 @@ def test_the_first_table_of_watch_has_the_edits(monkeypatch: pytest.MonkeyPatch)
 
 
 def test_plan_does_not_say_nothing_to_change_while_an_edit_waits(edited: World) -> None:
-    printed = command(edited, "plan").words
+    printed = command(edited, "plan").message
     assert (WAIT in printed, "nothing to change" in printed) == (True, False)
     assert json.loads(run_command("plan", "--json", "--stack", "s").text)["edits"] == ["members.m4"]
 
 
 def test_status_names_a_mistyped_key_before_it_advises_up(edited: World, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(current_config, "read_valid_spec", lambda *_: spec({"settings": {"qouta": "4GiB"}}))
-    assert "settings.qouta" in command(edited, "status").words
+    assert "settings.qouta" in command(edited, "status").message
     edited.machines["m3"].stop()
     [advice] = json.loads(run_command(*STATUS, "--stack", "s").text)["verdict"]["fix"]
     assert advice["actions"][0]["action"] == "revert_keys"
@@ -169,6 +169,6 @@ def test_a_configuration_that_cannot_be_read_is_not_taken_as_unchanged(
 ) -> None:
     monkeypatch.setattr(current_config, "read_valid_spec", READ_VALID_SPEC)
     monkeypatch.setattr(current_config, "run_pulumi", lambda *_, **__: CompletedProcess([], 255, "", "line 7: a tab"))
-    printed = command(edited, verb).words
+    printed = command(edited, verb).message
     assert "edits were not checked, because the configuration of s cannot be read: line 7: a tab" in printed
     assert "nothing to change" not in printed

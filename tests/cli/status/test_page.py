@@ -25,12 +25,12 @@ def current(**changes: object) -> ClusterStatus:
     )
 
 
-class Words(HTMLParser):
+class PageTexts(HTMLParser):
     """The visible text, and the elements that are still open."""
 
     def __init__(self, text: str) -> None:
         super().__init__()
-        self.words: list[str] = []
+        self.texts: list[str] = []
         self.open: list[str] = []
         self.feed(text)
 
@@ -43,28 +43,28 @@ class Words(HTMLParser):
 
     def handle_data(self, data: str) -> None:
         if "style" not in self.open and data.strip():
-            self.words.append(data.strip())
+            self.texts.append(data.strip())
 
 
 def test_the_page_has_the_table_and_the_plan() -> None:
-    shown = Words(status_page(current(), NOW))
+    shown = PageTexts(status_page(current(), NOW))
     assert shown.open == []
-    assert {"m1 (leader)", "m2", "m3", "192.0.2.1", "plan: nothing to change", GOOD} <= {*shown.words}
-    assert any("2026-12-24 12:00 UTC" in words for words in shown.words)
+    assert {"m1 (leader)", "m2", "m3", "192.0.2.1", "plan: nothing to change", GOOD} <= {*shown.texts}
+    assert any("2026-12-24 12:00 UTC" in text for text in shown.texts)
 
 
 def test_the_page_says_if_something_is_wrong() -> None:
     members = current().members
     ill = copy_with(members[0], health="etcd does not answer clients")
-    shown = Words(status_page(current(members=(ill, *members[1:]), problems=("m1 is not healthy",)), NOW)).words
+    shown = PageTexts(status_page(current(members=(ill, *members[1:]), problems=("m1 is not healthy",)), NOW)).texts
     assert {BAD, "UNHEALTHY", "m1: etcd does not answer clients"} <= {*shown}
 
 
 def test_text_from_a_host_cannot_become_html() -> None:
     text = "192.0.2.9: <script>alert(1)</script>"
-    html = status_page(current(findings=(ClusterFinding(kind="rejected_client", words=text),)), NOW)
+    html = status_page(current(findings=(ClusterFinding(kind="rejected_client", message=text),)), NOW)
     assert "<script" not in html
-    assert f"warning: {text}" in Words(html).words
+    assert f"warning: {text}" in PageTexts(html).texts
 
 
 def test_the_page_refers_to_no_other_file() -> None:

@@ -46,12 +46,12 @@ def test_without_the_key_authentication_with_rights_for_every_client_is_only_rep
 
 
 @pytest.mark.parametrize(
-    ("is_enabled", "words"), [(True, "on in etcd, but the configuration has it off"), (False, "off in etcd, but")]
+    ("is_enabled", "message"), [(True, "on in etcd, but the configuration has it off"), (False, "off in etcd, but")]
 )
-def test_authentication_that_was_switched_by_hand_is_repaired_by_up(*, is_enabled: bool, words: str) -> None:
+def test_authentication_that_was_switched_by_hand_is_repaired_by_up(*, is_enabled: bool, message: str) -> None:
     status = status_of(*situation(is_enabled=is_enabled, authentication=not is_enabled))
     assert (status.as_desired, status.preview.fix) == (False, (fix_option(UP),))
-    assert f"authentication is {words}" in wide_table(status)
+    assert f"authentication is {message}" in wide_table(status)
 
 
 def test_rights_that_were_given_by_hand_are_named_with_what_an_open_watch_keeps() -> None:

@@ -106,7 +106,7 @@ def test_status_warns_before_the_renewal_and_after_it() -> None:
     assert expiry_warnings(before, due - 1) == ()
     assert [one.fix[0].actions for one in expiry_warnings(before, due)] == [(UP,)]
     [previous] = expiry_warnings(with_last_run(before, clients={"a": second}), due)
-    assert "copies of the previous one are valid only until 2026-01-01" in previous.words
+    assert "copies of the previous one are valid only until 2026-01-01" in previous.message
 
 
 def test_copies_count_again_if_the_hosts_of_their_client_are_added_and_reverted() -> None:

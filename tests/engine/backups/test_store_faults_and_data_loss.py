@@ -67,7 +67,7 @@ def wait_for_end_of_etcd(machines: Machines, name: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("files", "words"),
+    ("files", "message"),
     [
         ("", "the backup store has no repository"),
         ("/config", "If it was moved, or you have a copy, put it back"),
@@ -75,13 +75,13 @@ def wait_for_end_of_etcd(machines: Machines, name: str) -> None:
         ("/snapshots", "the store does not have the newest backup"),
     ],
 )
-def test_status_misses_what_the_store_has_lost(stack: Stack, machines: Machines, files: str, words: str) -> None:
+def test_status_misses_what_the_store_has_lost(stack: Stack, machines: Machines, files: str, message: str) -> None:
     back_up(machines)
     machines.run(STORE, f"mv {REPOSITORY}{files} /root/away")
     done = stack.attempt_operation("status", "--strict")
     machines.run(STORE, f"mv /root/away {REPOSITORY}{files}")
     assert done.returncode == 4
-    assert words in one_line(done.stdout)
+    assert message in one_line(done.stdout)
     assert "newest backup: not " in done.stdout
 
 

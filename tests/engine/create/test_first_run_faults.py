@@ -35,7 +35,7 @@ def test_a_host_without_power_is_reported_and_the_next_run_finishes(machines: Ma
 
 @pytest.mark.soak
 @pytest.mark.parametrize(
-    ("place", "words", "outcome"),
+    ("place", "message", "outcome"),
     [
         ("/root", " to /root: the file needs", "No host was changed."),
         (
@@ -46,7 +46,7 @@ def test_a_host_without_power_is_reported_and_the_next_run_finishes(machines: Ma
     ],
 )
 def test_a_full_disk_during_an_upload_is_reported_and_the_next_run_finishes(
-    machines: Machines, stack: Stack, place: str, words: str, outcome: str
+    machines: Machines, stack: Stack, place: str, message: str, outcome: str
 ) -> None:
     lab("machines", "wipe", "--set", machines.name, "m1")
     small = f"mount -t tmpfs -o size=8m,mode=700 none {place}"
@@ -54,7 +54,7 @@ def test_a_full_disk_during_an_upload_is_reported_and_the_next_run_finishes(
     # The preflight skips the disk, as if the disk had become full after the preflight.
     stack.configure(only(machines, "m1") | {"preflight": {"skip": ["disk"]}})
     output = stack.failed_up()
-    assert any("m1: " in line and words in line for line in output.splitlines()), output
+    assert any("m1: " in line and message in line for line in output.splitlines()), output
     assert outcome in output, output
     assert machines.run("m1", "ls -A /opt/etcd/releases | grep -E '^(3|[.]incoming)' || true") == ""
     # The next run uses files that were uploaded completely.

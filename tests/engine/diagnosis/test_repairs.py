@@ -101,7 +101,10 @@ def repair_machines(site: Site, steps: Path) -> set[str]:
         patch.setattr(site, "run", run := Mock(wraps=site.run))
         Administrator(site).repair()
     commands = (call.args for call in run.call_args_list)
-    return {" ".join(words[:2] if words[0] == "pulumi" else ("etcd-cluster", words[0])) for words in commands}
+    return {
+        " ".join(arguments[:2] if arguments[0] == "pulumi" else ("etcd-cluster", arguments[0]))
+        for arguments in commands
+    }
 
 
 def manual_for(fault: Fault) -> str:
@@ -113,7 +116,7 @@ def manual_for(fault: Fault) -> str:
 def repair_model(world: World, steps: Path) -> None:
     settle(world)
     with simulated(steps.parent), pytest.MonkeyPatch.context() as patch:
-        record(steps, BROKEN, command(world, "observe").words)
+        record(steps, BROKEN, command(world, "observe").message)
         patch.setattr(reconcile, "apply_step", recording_to(steps))
         lead_out(world, STATUS)
 

@@ -72,8 +72,8 @@ def test_programs_that_fail_and_an_empty_journal_are_not_well(cluster: Stack, ma
     machines.run("m3", f"mkdir -p {off} && printf '[Journal]\\nStorage=none\\n' >{off}/off.conf")
     machines.run("m3", "systemctl restart systemd-journald")
     status = printed(cluster, 4, "status")
-    for words in ("m1: rejected clients", "'journalctl' fails", "'setpriv'", "the journal is empty"):
-        assert words in status
+    for message in ("m1: rejected clients", "'journalctl' fails", "'setpriv'", "the journal is empty"):
+        assert message in status
     machines.run("m1", "umount /usr/bin/journalctl")
     machines.run("m2", "umount /usr/bin/setpriv")
     machines.run("m3", f"rm {off}/off.conf && systemctl restart systemd-journald")

@@ -119,9 +119,9 @@ def test_the_firewall_is_changed_and_repaired_without_a_restart_of_members(clust
 
 
 def test_the_check_scripts_print_tables(machines: Machines) -> None:
-    for script, words in {"status": "IS LEADER", "members": "PEER ADDRS", "health": "true"}.items():
+    for script, message in {"status": "IS LEADER", "members": "PEER ADDRS", "health": "true"}.items():
         table = machines.run("m1", f"{CHECK}/{script}")
-        assert words in table
+        assert message in table
         assert all(f"https://{one['address']}:2379" in table for one in machines.machines)
     assert machines.run("m1", f"{CHECK}/alarms").strip() == "no alarm"
 
@@ -135,7 +135,7 @@ def test_get_prints_values_only_with_the_option_values(machines: Machines) -> No
 
 def test_delete_refuses_an_empty_prefix_and_a_missing_or_wrong_number(machines: Machines) -> None:
     machines.run("m1", "etcdctl put gone/a 1 && etcdctl put gone/b 2 && etcdctl put kept 3")
-    for arguments, words in {
+    for arguments, message in {
         "''": "would delete everything",
         "": "would delete everything",
         "gone/": "add --yes-delete 2",
@@ -144,7 +144,7 @@ def test_delete_refuses_an_empty_prefix_and_a_missing_or_wrong_number(machines: 
     }.items():
         refused = machines.attempt("m1", f"{CHECK}/delete {arguments} </dev/null")
         assert refused.returncode == 1, arguments
-        assert words in refused.stderr
+        assert message in refused.stderr
     assert machines.run("m1", f"{CHECK}/get gone/").split() == ["gone/a", "gone/b"]
     assert "deleted 2" in machines.run("m1", f"{CHECK}/delete gone/ --yes-delete 2")
     assert machines.run("m1", f"{CHECK}/get gone/") == ""

@@ -200,11 +200,11 @@ def test_other_changes_are_cautions(vm: Vm, commands, caution) -> None:
 def test_a_stopped_vm_gets_its_cause_and_commands_that_start_it(vm: Vm, commands, cause) -> None:
     vm.virsh(*commands)
     state = vm_state(vm.read())
-    assert cause in state.words
+    assert cause in state.description
     assert state.has_data
     assert cause in str(drift.refuse_replacement("m1", vm.read()))
     vm.follow([*state.shared_actions, *state.actions])
-    assert vm_state(vm.read()).words == "its VM is running"
+    assert vm_state(vm.read()).description == "its VM is running"
     assert "master virbr0" in vm.user.hypervisor.run("ip link")
 
 
@@ -213,7 +213,7 @@ def test_an_undefined_domain_is_reported_with_its_data_volume(vm: Vm) -> None:
     vm.follow(drift.refuse_replacement("m1", vm.read()).fix[0].actions)
     assert vm.read().is_persistent
     vm.virsh("destroy $VM", "undefine $VM")
-    assert "not defined in libvirt any more, and its data volume is still there" in vm_state(vm.read()).words
+    assert "not defined in libvirt any more, and its data volume is still there" in vm_state(vm.read()).description
     vm.virsh(f"vol-delete --pool default {vm.recorded.volumes[-1].name}")
     assert not vm_state(vm.read()).has_data
 
@@ -224,7 +224,7 @@ def test_a_deleted_image_is_named_and_uploaded_again_before_the_vm_starts(vm: Vm
     assert vm_state(vm.read()).shared_actions == ()
     vm.virsh("destroy $VM")
     state = vm_state(vm.read())
-    assert f"cannot start without these deleted volumes: {image}" in state.words
+    assert f"cannot start without these deleted volumes: {image}" in state.description
     assert state.shared_actions == (REFRESH, PULUMI_UP)
 
 

@@ -30,10 +30,10 @@ def three(stack: Stack, machines: Machines) -> Stack:
     return stack
 
 
-def assert_refused(stack: Stack, words: str) -> None:
+def assert_refused(stack: Stack, message: str) -> None:
     for arguments in BOTH:
         refused = stack.run(*arguments)
-        assert (bool(refused.code), words in refused.text, "Traceback" in refused.text) == (True, True, False), (
+        assert (bool(refused.code), message in refused.text, "Traceback" in refused.text) == (True, True, False), (
             refused.text
         )
 

@@ -39,7 +39,7 @@ def host(tmp_path: Path, version: str) -> RealStore:
 def test_damage_is_named_and_the_next_backup_is_whole_and_makes_the_previous_one_whole(
     host: RealStore, damage: str
 ) -> None:
-    folder, spoil, words = DAMAGES[damage]
+    folder, spoil, message = DAMAGES[damage]
     previous = host.back_up(PAGES)
     file = host.files(folder)[0]
     spoil(file)
@@ -47,7 +47,7 @@ def test_damage_is_named_and_the_next_backup_is_whole_and_makes_the_previous_one
     assert host.has_whole(new, PAGES)
     assert host.has_whole(previous, PAGES)
     assert host.ids() == [new, previous]
-    named = f"the backup store was damaged: {file.relative_to(host.place)} {words}. Check the disks of the store"
+    named = f"the backup store was damaged: {file.relative_to(host.place)} {message}. Check the disks of the store"
     assert host.reason().startswith(f"{named}. The new backup is whole")
     if "lack data" in host.reason():  # no later backup has the small record of the previous one
         assert host.run("forget", previous).returncode == 0

@@ -35,7 +35,7 @@ def test_the_user_of_one_member_is_deleted_before_the_restarts_that_turn_the_gat
 
 
 def test_the_user_of_a_shared_certificate_keeps_the_gateway_off_until_a_person_releases_it() -> None:
-    assert "\n  etcdctl role add etcd-cluster:etcd\n" in plan(*adopted(SHARED)).words
+    assert "\n  etcdctl role add etcd-cluster:etcd\n" in plan(*adopted(SHARED)).message
     assert steps(*adopted(SHARED, "etcd-cluster:etcd")) == ["delete the user etcd, with all permissions"]
 
 
@@ -45,7 +45,7 @@ def test_with_the_gateway_on_a_user_that_clients_may_need_stays_and_is_reported(
     status = build_status(seen, desired)
     assert (steps(seen, desired), status.as_desired, status.authentication.open_users) == ([], False, served[:1])
     assert "adopted_certificates replace" in str(status.preview.fix[0])
-    assert f"has the permissions of {served[0]} without a password" in findings(seen, desired)[0].words
+    assert f"has the permissions of {served[0]} without a password" in findings(seen, desired)[0].message
 
 
 def test_the_phase_sign_ends_what_former_clients_may_have_needed() -> None:

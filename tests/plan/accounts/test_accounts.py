@@ -77,4 +77,4 @@ def test_authentication_is_not_turned_on_while_clients_can_have_certificates_of_
     seen, desired = situation(Accounts(), is_enabled=False)
     refused = plan(seen, copy_with(desired, adopt="c1", known_cluster="c1"))
     assert isinstance(refused, Refusal)
-    assert "etcd-cluster:authentication false" in refused.words
+    assert "etcd-cluster:authentication false" in refused.message

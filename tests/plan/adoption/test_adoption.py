@@ -13,7 +13,7 @@ from etcd_cluster.state.adoption.former_etcd import Takeover
 from etcd_cluster.state.observed import Observation
 from tests.helpers.adoptions import TLS, TOKEN, foreign, stopped_in, taken, with_certificates, with_former, with_process
 from tests.helpers.generated_observations import confirmed
-from tests.helpers.observations import BARE, DOWN, changed, newcomer, unreachable, words
+from tests.helpers.observations import BARE, DOWN, changed, newcomer, refusal_message, unreachable
 
 
 def texts(steps: object) -> list[str]:
@@ -52,7 +52,7 @@ def test_a_preview_says_what_runs_and_what_happens_on_each_host() -> None:
 def test_without_the_line_nothing_is_planned_and_the_refusal_has_the_configuration() -> None:
     seen, wanted = foreign()
     seen = with_process(seen, "m1", options=TLS | {"quota-backend-bytes": str(8 << 30), "max-wals": "5"})
-    printed = words(seen, copy_with(wanted, adopt=""))
+    printed = refusal_message(seen, copy_with(wanted, adopt=""))
     assert '\n  etcd-cluster:adopt: "c1"\n  etcd-cluster:members:\n    "m1": {kind: "ssh", address: ' in printed
     assert '\n  etcd-cluster:settings:\n    quota: "8GiB"\n  # ' in printed
 
@@ -137,13 +137,13 @@ def test_no_empty_cluster_is_bootstrapped_in_place_of_the_one_to_adopt() -> None
     seen, wanted = foreign()
     for name in wanted.names:
         seen = changed(seen, name, former=None, has_other_etcd=False, **BARE)
-    assert "no etcd listens on the port 2380" in words(seen, wanted)
+    assert "no etcd listens on the port 2380" in refusal_message(seen, wanted)
 
 
 def test_a_stopped_former_member_is_not_replaced_although_all_others_are_taken_over() -> None:
     seen, wanted = foreign()
     seen = changed(taken(seen, "m1", "m2"), "m3", former=None, has_other_etcd=False, **DOWN)
-    assert "etcd does not run on m3" in words(seen, wanted)
+    assert "etcd does not run on m3" in refusal_message(seen, wanted)
     assert plan_early_joins(seen, wanted, "m3") == ()
 
 
@@ -175,11 +175,13 @@ def test_no_command_stops_or_removes_an_etcd_that_no_stack_has_started() -> None
 
 def test_no_member_joins_on_a_host_without_former_certificates() -> None:
     wanted = copy_with(confirmed()[1], adopt="c1", known_cluster="c1")
-    assert "m2 cannot join: members still use the certificates of the adopted cluster" in words(newcomer(), wanted)
+    assert "m2 cannot join: members still use the certificates of the adopted cluster" in refusal_message(
+        newcomer(), wanted
+    )
 
 
 @pytest.mark.parametrize("keys", [{}, {"adopt": "c1"}, {"restored_cluster": "c1"}])
 def test_the_former_stack_cannot_take_its_cluster_back(keys: dict[str, str]) -> None:
     seen, wanted = foreign()
     former_stack = copy_with(wanted, **{"token_prefix": "old", "known_cluster": "c1", "adopt": "", **keys})
-    assert "another stack has adopted the cluster c1" in words(taken(seen, *wanted.names), former_stack)
+    assert "another stack has adopted the cluster c1" in refusal_message(taken(seen, *wanted.names), former_stack)

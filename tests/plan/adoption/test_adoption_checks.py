@@ -24,7 +24,7 @@ from etcd_cluster.state.adoption.cluster import FormerCluster
 from etcd_cluster.state.adoption.stages import former_etcds
 from etcd_cluster.state.observed import Observation
 from tests.helpers.adoptions import foreign, taken, with_certificates, with_former, with_process
-from tests.helpers.observations import changed, words
+from tests.helpers.observations import changed, refusal_message
 
 SEEN, WANTED = foreign()
 RELEASE = {"version": "3.6.18", "url": "https://example.org/etcd.tar.gz", "sha256": "ab" * 32}
@@ -190,7 +190,7 @@ def test_peer_urls_get_addresses_before_the_first_stop_unless_a_name_leads_elsew
     seen = with_dns_names()
     assert str(plan(seen, WANTED)[0]) == "write addresses into the peer URLs of m1, m2, m3"
     seen = with_former(seen, "m3", resolved=seen["m3"].former.resolved | {"m1.db.test": ("198.51.100.1",)})
-    assert "does not lead to that address on every host" in words(seen, WANTED)
+    assert "does not lead to that address on every host" in refusal_message(seen, WANTED)
 
 
 def test_a_member_name_that_is_no_host_name_is_changed_in_etcd() -> None:

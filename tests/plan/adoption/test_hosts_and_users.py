@@ -11,13 +11,13 @@ from etcd_cluster.state.accounts import Accounts, ObservedAccounts
 from etcd_cluster.state.adoption.former_etcd import FormerProcess
 from tests.helpers.adoptions import foreign, with_process
 from tests.helpers.generated_observations import confirmed
-from tests.helpers.observations import changed, words
+from tests.helpers.observations import changed, refusal_message
 
 
 def test_a_copy_of_the_manifest_is_named_before_the_first_stop() -> None:
     seen, wanted = foreign()
     copy = "/etc/kubernetes/manifests/etcd.yaml.bak"
-    assert f"the kubelet also starts etcd from {copy}" in words(
+    assert f"the kubelet also starts etcd from {copy}" in refusal_message(
         with_process(seen, "m1", manifest_copies=(copy,)), wanted
     )
 
@@ -58,4 +58,4 @@ def test_a_generated_unit_is_not_taken_over() -> None:
 def test_only_a_user_with_a_valid_name_has_to_be_written_as_a_client(user: str, problem: str) -> None:
     seen, wanted = foreign()
     observed = ObservedAccounts(is_enabled=True, accounts=Accounts(users={user: ("root",)}))
-    assert problem in words(copy_with(seen, authentication=observed), copy_with(wanted, authentication=True))
+    assert problem in refusal_message(copy_with(seen, authentication=observed), copy_with(wanted, authentication=True))

@@ -49,7 +49,7 @@ def test_authentication_stays_off_while_an_unreachable_host_lacks_these_files() 
     seen, desired = with_client(MATCHING, "no route to host")
     refusal = plan(seen, desired)
     assert isinstance(refusal, Refusal)
-    assert f"authentication is not turned on: {NAME} would be locked out" in refusal.words
+    assert f"authentication is not turned on: {NAME} would be locked out" in refusal.message
     machine = client_targets(desired)[NAME].machine
     had_them = Delivered(machine=machine, endpoints=(), certificate=text_digest("client.crt"), expires=None)
     assert [*map(str, plan(seen, copy_with(desired, delivered={NAME: had_them})))] == ["turn authentication on"]
@@ -78,7 +78,7 @@ def with_password(on_host: str, **observed: object):
 
 
 @pytest.mark.parametrize(
-    ("on_host", "wrong", "place", "words"),
+    ("on_host", "wrong", "place", "message"),
     [
         ("previous", ("patroni",), -1, f"set the password of patroni, then update {NAME} (password)"),
         ("previous", (), 0, f"update {NAME} (password)"),
@@ -86,16 +86,16 @@ def with_password(on_host: str, **observed: object):
     ],
 )
 def test_a_password_changes_after_the_restarts_unless_the_client_is_locked_out_now(
-    on_host: str, wrong: tuple[str, ...], place: int, words: str
+    on_host: str, wrong: tuple[str, ...], place: int, message: str
 ) -> None:
     steps = [*map(str, plan(*with_password(on_host, wrong_passwords=wrong)))]
-    assert steps.pop(place) == words
+    assert steps.pop(place) == message
     assert steps
     assert not [step for step in steps if "patroni" in step]
 
 
 def test_no_host_gets_a_password_while_that_of_etcd_is_not_known() -> None:
-    assert "the users of etcd cannot be read" in plan(*with_client(None)).words
+    assert "the users of etcd cannot be read" in plan(*with_client(None)).message
 
 
 def test_a_restore_names_the_hosts_that_have_another_password() -> None:

@@ -102,8 +102,8 @@ def test_an_etcd_that_runs_as_a_previous_user_keeps_its_files_until_it_stops() -
 def test_ends_of_the_process_are_counted_with_their_cause_and_change_no_exit_code(end: list[str], reason: str) -> None:
     status = build_status(with_journal(*[*end, AGAIN, STARTING, STARTED] * 4, restarts=4), DESIRED)
     [finding] = status.findings
-    assert "exited 4 times" in finding.words
-    assert reason in finding.words
+    assert "exited 4 times" in finding.message
+    assert reason in finding.message
     assert status.as_desired
 
 

@@ -70,7 +70,7 @@ def test_data_that_this_stack_did_not_create_are_not_changed() -> None:
     _, wanted = confirmed()
     preview = plan_join(changed(newcomer(), "m2", data=True), wanted, "m2")
     assert isinstance(preview, Refusal)
-    assert "the data on m2 is from another bootstrap" in preview.words
+    assert "the data on m2 is from another bootstrap" in preview.message
 
 
 def test_data_on_a_data_volume_are_from_the_previous_machine_and_are_archived() -> None:
@@ -84,7 +84,7 @@ def test_no_member_joins_a_cluster_of_three_while_another_one_is_down() -> None:
     _, wanted = confirmed()
     preview = plan_join(changed(newcomer(), "m3", **DOWN), wanted, "m2")
     assert isinstance(preview, Refusal)
-    assert "m3" in preview.words
+    assert "m3" in preview.message
 
 
 def test_no_member_joins_with_another_minor_version() -> None:
@@ -92,22 +92,22 @@ def test_no_member_joins_with_another_minor_version() -> None:
     for release in ("3.5.35", "3.7.3"):
         steps = plan_join(seen, desired(3, file_set(release=release)), "m2")
         assert isinstance(steps, Refusal)
-        assert f"m2 cannot join with etcd {release}, because the other members run 3.6" in steps.words
-        assert f"Change to {release} after m2 has joined" in steps.words
+        assert f"m2 cannot join with etcd {release}, because the other members run 3.6" in steps.message
+        assert f"Change to {release} after m2 has joined" in steps.message
 
 
 def test_no_member_joins_without_quorum() -> None:
     _, wanted = confirmed()
     preview = plan_join(changed(changed(newcomer(), "m3", **DOWN), "m1", **DOWN), wanted, "m2")
     assert isinstance(preview, Refusal)
-    assert "no quorum" in preview.words
+    assert "no quorum" in preview.message
 
 
 def test_a_new_member_on_an_unreachable_host_is_refused() -> None:
     _, wanted = confirmed()
     preview = plan_join(without(newcomer(), "m2"), wanted, "m2")
     assert isinstance(preview, Refusal)
-    assert "m2 cannot join: the host is unreachable (gone)" in preview.words
+    assert "m2 cannot join: the host is unreachable (gone)" in preview.message
 
 
 def test_a_failed_member_that_leaves_is_removed_before_another_one_joins() -> None:
@@ -136,7 +136,7 @@ def test_no_member_is_removed_while_a_member_that_stays_is_down() -> None:
     assert kinds(plan(seen, fewer)) == [RemoveMember, RemoveMember]
     preview = plan(changed(seen, "m3", status=None, entries=None), fewer)
     assert isinstance(preview, Refusal)
-    assert "m4, m5 cannot be removed yet" in preview.words
+    assert "m4, m5 cannot be removed yet" in preview.message
 
 
 def test_two_of_five_members_that_lost_their_data_join_again_one_at_a_time() -> None:
@@ -152,14 +152,14 @@ def test_a_stack_that_had_a_cluster_never_bootstraps_another_one() -> None:
         seen = changed(seen, name, **BARE)
     preview = plan(seen, copy_with(wanted, known_cluster="c1"))
     assert isinstance(preview, Refusal)
-    assert "No new, empty cluster is bootstrapped instead" in preview.words
+    assert "No new, empty cluster is bootstrapped instead" in preview.message
 
 
 def test_a_stack_does_not_change_a_cluster_that_it_did_not_bootstrap() -> None:
     seen, wanted = confirmed()
     preview = plan(seen, copy_with(wanted, known_cluster="c2"))
     assert isinstance(preview, Refusal)
-    assert "the cluster of this stack is c2, but the hosts belong to another cluster" in preview.words
+    assert "the cluster of this stack is c2, but the hosts belong to another cluster" in preview.message
 
 
 def test_an_unreachable_member_does_not_join_again() -> None:

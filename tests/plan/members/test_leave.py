@@ -43,7 +43,7 @@ def test_no_member_leaves_while_all_other_hosts_are_unreachable() -> None:
     for blind in (nobody, alone):
         steps = plan_leave(blind, wanted, "m1")
         assert isinstance(steps, Refusal)
-        assert "m2, m3: gone" in steps.words
+        assert "m2, m3: gone" in steps.message
 
 
 def test_an_only_member_on_an_unreachable_host_has_no_cluster_to_leave() -> None:
@@ -80,7 +80,7 @@ def test_a_member_does_not_leave_while_another_one_is_down() -> None:
     seen, wanted = confirmed()
     preview = plan_leave(changed(seen, "m3", **DOWN), wanted, "m2")
     assert isinstance(preview, Refusal)
-    assert "m3" in preview.words
+    assert "m3" in preview.message
     assert not preview.retryable
 
 
@@ -130,7 +130,7 @@ def test_a_member_does_not_leave_before_another_one_has_joined_again() -> None:
     seen, wanted = confirmed()
     preview = plan_leave(removed(seen, "m1"), wanted, "m2")
     assert isinstance(preview, Refusal)
-    assert "m1: the member is not in the cluster at the moment" in preview.words
+    assert "m1: the member is not in the cluster at the moment" in preview.message
     assert preview.retryable
 
 
@@ -145,7 +145,7 @@ def test_a_member_leaves_although_others_joined_after_its_command_was_recorded()
     failed = copy_with(seen, failed=(etcd("m5").peer_url,))
     refusal = plan_leave(failed, before, "m2")
     assert isinstance(refusal, Refusal)
-    assert "m5: etcd does not answer" in refusal.words
+    assert "m5: etcd does not answer" in refusal.message
 
 
 def test_a_member_of_a_cluster_without_quorum_does_not_leave() -> None:

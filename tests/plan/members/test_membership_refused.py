@@ -136,10 +136,10 @@ CASES: dict[str, Callable[[], object]] = {
 @pytest.mark.parametrize("case", sorted(CASES))
 def test_a_refused_change_of_members_prints_its_golden_file(case: str) -> None:
     told = CASES[case]()
-    words = told.words if isinstance(told, Refusal) else told
-    assert isinstance(words, str)
-    assert words, "it is not refused"
-    assert agrees_with(GOLDEN / f"{case}.txt", words + "\n")
+    message = told.message if isinstance(told, Refusal) else told
+    assert isinstance(message, str)
+    assert message, "it is not refused"
+    assert agrees_with(GOLDEN / f"{case}.txt", message + "\n")
 
 
 def test_every_golden_file_has_a_case() -> None:

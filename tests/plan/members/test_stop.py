@@ -20,14 +20,14 @@ def test_a_cluster_of_three_with_one_member_down_allows_no_stop() -> None:
     seen, _ = confirmed()
     refusal = refuse_stop("m1", seen, THREE, well("m1", "m2"))
     assert refusal is not None
-    assert "needs 2 for quorum" in refusal.words
+    assert "needs 2 for quorum" in refusal.message
 
 
 def test_two_members_of_a_configured_three_allow_no_stop() -> None:
     seen, _ = confirmed(2)
     refusal = refuse_stop("m1", seen, THREE, well("m1", "m2"))
     assert refusal is not None
-    assert "needs 2 for quorum" in refusal.words
+    assert "needs 2 for quorum" in refusal.message
     assert refusal.retryable, "m3 joins by the same run"
     notes = MemberNotes(export_error="no passphrase")  # number of members is unknown
     assert refuse_stop("m1", seen, desired(1), well("m1", "m2"), notes) is not None
@@ -77,7 +77,7 @@ def test_guard_does_not_wait_for_ever_for_a_member_that_crashes() -> None:
             "m1", changed(seen, "m1", status=None, entries=None, unit=unit), THREE, (), HealthBefore()
         )
     assert [issue.restarts for issue in issues] == [4, 5]
-    assert issues[0].words == issues[1].words, "another text would start the time limit again after each crash"
+    assert issues[0].message == issues[1].message, "another text would start the time limit again after each crash"
 
 
 def test_guard_does_not_wait_for_an_unchanged_machine_without_a_cluster() -> None:

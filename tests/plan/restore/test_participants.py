@@ -25,5 +25,5 @@ def test_a_restore_that_began_without_lost_members_continues_without_naming_them
     )
     host = copy_with(seen["m1"], restore=begun, peers=("m1", "m2", "m3", "m4"))
     left = participants(Observation(hosts=(host,), unreachable=seen.unreachable), whole, ())
-    assert not isinstance(left, Refusal), left.words
+    assert not isinstance(left, Refusal), left.message
     assert [target.name for target in left.members] == ["m1"]

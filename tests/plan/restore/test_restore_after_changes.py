@@ -68,7 +68,7 @@ def test_until_the_ports_open_the_refusal_names_the_way_back_and_it_leads_to_the
         opening = any(host.restore and host.restore.undo == "impossible" for host in one.hosts)
         refused = plan(observation(look(one)), wanted(one.target))
         assert isinstance(refused, Refusal)
-        assert ("restore --abort --stack" in refused.words) != opening
+        assert ("restore --abort --stack" in refused.message) != opening
         if opening:
             assert isinstance(aborting(one), Refusal)
         else:
@@ -83,7 +83,7 @@ def test_a_restore_that_the_second_release_left_with_the_failed_file_set_is_fini
     for number, host in enumerate(one.hosts, 1):
         one = one.launch(number, current="refused", restore=host.restore._replace(undo="", saved=None))
     assert file_sets(one) == [None] * 3
-    assert "an earlier version of this program started it" in aborting(one).words
+    assert "an earlier version of this program started it" in aborting(one).message
     for killed in reachable(one, 0):
         assert file_sets(finished(killed)) == ["plain"] * 3
 
@@ -101,4 +101,4 @@ def test_a_restore_is_not_given_up_if_previous_data_were_deleted() -> None:
     stuck = as_far_as_possible(changed("refused").put(3, **Host()._asdict()))
     stuck = stuck.put(1, restore=stuck.hosts[0].restore._replace(aside=None))
     problem = "cannot be aborted: the previous data of m1 does not exist any more."
-    assert f"{problem}\nIn the project directory, run:" in aborting(stuck).words
+    assert f"{problem}\nIn the project directory, run:" in aborting(stuck).message

@@ -26,7 +26,7 @@ def lost_majority(one: Cluster) -> bool:
 
 def aborting_is_named(one: Cluster) -> bool:
     steps = restoring(one, fresh(one))
-    return isinstance(steps, Refusal) and "--abort" in steps.words
+    return isinstance(steps, Refusal) and "--abort" in steps.message
 
 
 def restored(one: Cluster, number: int, start: Cluster) -> bool:

@@ -24,10 +24,10 @@ def restored(*names: str) -> tuple[Observation, Desired]:
     return seen, copy_with(wanted, known_cluster="c1")
 
 
-def words(seen: Observation, wanted: Desired) -> str:
+def refusal_message(seen: Observation, wanted: Desired) -> str:
     refused = plan(seen, wanted)
     assert isinstance(refused, Refusal)
-    return refused.words
+    return refused.message
 
 
 def consent(wanted: Desired, cluster_id: str = "c2") -> Desired:
@@ -37,9 +37,9 @@ def consent(wanted: Desired, cluster_id: str = "c2") -> Desired:
 def test_a_restored_cluster_is_refused_with_the_line_that_accepts_it() -> None:
     seen, wanted = restored("m1", "m2", "m3")
     accept = "pulumi config set --path etcd-cluster:restored_cluster c2 &&\n  pulumi up"
-    assert words(seen, wanted).endswith(accept)
-    assert words(seen, consent(wanted, "c9")).endswith(accept)
-    assert "c1" in words(seen, copy_with(wanted, known_cluster="")), "the records on the hosts are enough"
+    assert refusal_message(seen, wanted).endswith(accept)
+    assert refusal_message(seen, consent(wanted, "c9")).endswith(accept)
+    assert "c1" in refusal_message(seen, copy_with(wanted, known_cluster="")), "the records on the hosts are enough"
 
 
 def test_with_consent_only_the_new_ids_are_recorded() -> None:
@@ -67,18 +67,18 @@ def test_a_member_that_was_not_restored_joins_without_data_if_its_files_were_mov
 
 def test_a_cluster_that_is_not_completely_restored_is_refused_with_consent_too() -> None:
     seen, wanted = restored("m1", "m2")
-    assert "m1 to c1 (etcd reports c2); m2 to c1 (etcd reports c2); m3 to c1" in words(seen, consent(wanted))
+    assert "m1 to c1 (etcd reports c2); m2 to c1 (etcd reports c2); m3 to c1" in refusal_message(seen, consent(wanted))
     seen, wanted = restored("m1", "m2", "m3")
-    assert "more than one cluster" in words(changed(seen, "m3", **DOWN), consent(wanted))
+    assert "more than one cluster" in refusal_message(changed(seen, "m3", **DOWN), consent(wanted))
     away = Observation(hosts=seen.hosts[:2], unreachable=(Unreachable(name="m3", reason="off"),))
-    assert "m3: off" in words(away, consent(wanted))
+    assert "m3: off" in refusal_message(away, consent(wanted))
 
 
 def test_the_consent_stays_in_the_configuration_without_any_effect() -> None:
     seen, wanted = confirmed()
     assert plan(seen, consent(copy_with(wanted, known_cluster="c1"))) == ()
     assert plan(seen, consent(copy_with(wanted, known_cluster="c1"), "c1")) == ()
-    assert "another cluster, c1" in words(seen, consent(copy_with(wanted, known_cluster="c3")))
+    assert "another cluster, c1" in refusal_message(seen, consent(copy_with(wanted, known_cluster="c3")))
 
 
 def test_a_lost_host_that_returns_with_its_previous_data_is_named_in_every_refusal() -> None:
@@ -92,8 +92,8 @@ def test_a_lost_host_that_returns_with_its_previous_data_is_named_in_every_refus
     seen = changed(seen, "m3", **BARE)
     joined = plan_early_joins(seen, wanted, "m3")
     assert isinstance(joined, Refusal)
-    for text in (words(seen, wanted), joined.words):
+    for text in (refusal_message(seen, wanted), joined.message):
         assert text.startswith("the data on m2 is from before the restore of this cluster")
-    issues = {issue.member: issue.words for issue in health_issues(seen, wanted)}
+    issues = {issue.member: issue.message for issue in health_issues(seen, wanted)}
     assert issues["m2"] == "its data is from before the restore of this cluster"
     assert "cluster ID" not in issues.get("m1", "")

@@ -17,13 +17,23 @@ from etcd_cluster.plan.steps import (
 from etcd_cluster.state.observed import Entry, InitialSettings, Observation
 from tests.helpers.desired_states import COME_IN, JOIN, desired, file_set
 from tests.helpers.generated_observations import UNITS, confirmed
-from tests.helpers.observations import BARE, DOWN, as_learner, changed, kinds, listed, newcomer, removed, words
+from tests.helpers.observations import (
+    BARE,
+    DOWN,
+    as_learner,
+    changed,
+    kinds,
+    listed,
+    newcomer,
+    refusal_message,
+    removed,
+)
 
 MUTE = {"entries": None, "status": None}
 
 
 def first(steps: Plan | Refusal) -> tuple[type, tuple[str, ...]]:
-    assert not isinstance(steps, Refusal), steps.words
+    assert not isinstance(steps, Refusal), steps.message
     return type(steps[0]), steps[0].members
 
 
@@ -37,7 +47,9 @@ def test_a_crashing_file_set_of_an_interrupted_run_is_replaced_without_quorum() 
 def test_a_stopped_member_does_not_switch_its_file_set_without_quorum() -> None:
     seen, _ = confirmed(2)
     seen = changed(changed(seen, "m1", **MUTE), "m2", **DOWN)
-    assert "only 0 of 2 members are healthy, which is less than a quorum" in words(seen, desired(2, file_set("faster")))
+    assert "only 0 of 2 members are healthy, which is less than a quorum" in refusal_message(
+        seen, desired(2, file_set("faster"))
+    )
 
 
 def test_several_stopped_members_start_with_their_file_set_before_one_is_changed() -> None:
@@ -112,7 +124,7 @@ def test_files_of_a_removed_member_do_not_count_as_a_running_release() -> None:
     assert status is not None
     later = copy_with(status, version="3.7.3", storage="3.7.0")
     ahead = changed(changed(removed(seen, "m2"), "m1", status=later), "m3", status=later)
-    assert "3.6.16 cannot read their data" in words(changed(ahead, "m2", release="3.6.16-a"), desired(3))
+    assert "3.6.16 cannot read their data" in refusal_message(changed(ahead, "m2", release="3.6.16-a"), desired(3))
 
 
 def test_an_only_configured_member_is_not_changed_while_its_cluster_has_no_quorum() -> None:
@@ -120,6 +132,6 @@ def test_an_only_configured_member_is_not_changed_while_its_cluster_has_no_quoru
     status = seen["m1"].status
     assert status is not None
     leaderless = copy_with(status, leader="0", errors=("etcdserver: no leader",))
-    assert "less than a quorum" in words(
+    assert "less than a quorum" in refusal_message(
         changed(seen, "m1", entries=None, status=leaderless), desired(1, file_set("faster"))
     )

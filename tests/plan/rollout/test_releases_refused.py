@@ -56,7 +56,7 @@ def test_a_refused_change_of_the_release_prints_its_golden_file(case: str) -> No
     seen, wanted, asked = CASES[case]
     told = plan(seen, copy_with(desired(3, file_set(release=wanted)), downgrade=asked))
     assert isinstance(told, Refusal)
-    assert agrees_with(GOLDEN / f"{case}.txt", told.words + "\n")
+    assert agrees_with(GOLDEN / f"{case}.txt", told.message + "\n")
 
 
 def test_only_a_change_of_the_minor_version_needs_space_for_a_snapshot() -> None:

@@ -135,15 +135,15 @@ def test_a_renewal_can_be_cancelled_before_certificates_are_signed() -> None:
 
 def test_every_phase_is_described_and_names_both_generations() -> None:
     for last, now in states():
-        words = describe_phase(last, now, "10m")
-        assert bool(words) == (now.phase != "done" or last.phase != "done")
-        assert not words or "generation 2" in words or "generation 3" in words or "cancelled" in words
+        message = describe_phase(last, now, "10m")
+        assert bool(message) == (now.phase != "done" or last.phase != "done")
+        assert not message or "generation 2" in message or "generation 3" in message or "cancelled" in message
 
 
 def test_every_run_that_gives_clients_new_certificates_or_restarts_members_says_so() -> None:
     for last, now in states():
-        words = describe_phase(last, now, "10m")
+        message = describe_phase(last, now, "10m")
         before, after = last.trust("client"), now.trust("client")
-        assert ("give every client its new files" in words) == (after.signs > before.signs and now.phase != "done")
+        assert ("give every client its new files" in message) == (after.signs > before.signs and now.phase != "done")
         restarts = (before.trusted, last.trust("peer").trusted) != (after.trusted, now.trust("peer").trusted)
-        assert (" restarts " in words.replace("No member restarts", "")) == restarts or now.phase == "check"
+        assert (" restarts " in message.replace("No member restarts", "")) == restarts or now.phase == "check"

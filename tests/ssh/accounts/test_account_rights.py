@@ -29,7 +29,7 @@ def test_the_rights_of_the_server_certificate_are_reported_and_taken(cluster: Re
     before = findings(*cluster.observe(PATRONI))
     cluster.up(PATRONI)
     assert (cluster.rights(), cluster.rights("patroni", "s3cret")) == ({"--"}, {"-w"})
-    assert f"has the permissions of {SERVED} without a password" in before[0].words
+    assert f"has the permissions of {SERVED} without a password" in before[0].message
     assert not findings(*cluster.observe(PATRONI))
 
 

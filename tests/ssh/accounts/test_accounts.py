@@ -85,7 +85,7 @@ def test_users_become_the_desired_ones_whatever_was_changed_by_hand(host: Host) 
     host.as_root("user", "delete", "patroni")
     for name in ("patroni", "Jane Doe"):
         host.as_root("user", "add", name, "--no-password")
-    assert [words.partition(" the permission")[0] for words in host.converge(*users)] == [
+    assert [step.partition(" the permission")[0] for step in host.converge(*users)] == [
         "give patroni",
         "set the password of patroni",
         "revoke from server.crt",

@@ -46,12 +46,12 @@ def test_the_check_reads_only_the_raft_log_and_changes_nothing_of_the_running_me
 
 
 def test_v2_data_are_told_apart_from_a_killed_and_from_a_failed_check(member: Place) -> None:
-    for etcdutl, code, words in (
+    for etcdutl, code, message in (
         ("echo started; echo 'Error: detected custom content in v2store' >&2; exit 1", 67, "Error: detected custom"),
         ("kill -KILL $$", 66, "was killed, because it needed more than"),
         ("echo 'Error: failed to read WAL' >&2; exit 1", 66, "the check for v2 data failed: Error: failed to read"),
     ):
         done = checked(member, etcdutl)
         assert done.returncode == code
-        assert words in done.stderr
+        assert message in done.stderr
         assert not list((member.root / "data").glob("left-*"))

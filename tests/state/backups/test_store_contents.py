@@ -86,11 +86,11 @@ def test_a_host_that_has_not_shown_that_it_can_use_the_store_tries_it(doubts: tu
 
 
 @pytest.mark.parametrize(
-    ("doubt", "words"), [("unwritable", "root cannot write"), ("former_path", "an earlier release")]
+    ("doubt", "message"), [("unwritable", "root cannot write"), ("former_path", "an earlier release")]
 )
-def test_a_host_that_reads_the_store_can_still_have_a_warning(doubt: str, words: str) -> None:
+def test_a_host_that_reads_the_store_can_still_have_a_warning(doubt: str, message: str) -> None:
     [warning] = summary_with(Answers(f"[{NEWEST}]"), doubt).warnings
-    assert warning.startswith(f"m3: {words}")
+    assert warning.startswith(f"m3: {message}")
 
 
 def test_a_store_that_is_only_read_needs_no_write_access() -> None:

@@ -132,14 +132,14 @@ def test_a_file_is_found_as_people_type_its_name(asked: str) -> None:
 
 def test_the_date_of_a_file_is_not_called_the_time_of_its_snapshot() -> None:
     saved("copy.db")
-    assert "copy.db, a file that was last changed at " in chosen("copy.db").words
+    assert "copy.db, a file that was last changed at " in chosen("copy.db").description
 
 
 def test_a_file_with_the_name_of_a_backup_needs_a_path() -> None:
     for name in ("4f0c21ab", "latest", "abcd"):
         saved(name)
     assert [chosen(name).file for name in ("4f0c21ab", "latest")] == [None, None]
-    assert chosen("./latest").words.startswith("latest, a file")
+    assert chosen("./latest").description.startswith("latest, a file")
     with pytest.raises(RefusalError, match=r"the file of this name, run the command again with --from \./abcd\."):
         chosen("abcd")
 

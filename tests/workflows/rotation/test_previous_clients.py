@@ -140,7 +140,7 @@ def test_a_client_of_all_members_is_named_after_only_one_of_them_has_refused_it(
     assert reason in line
     assert place.without == ["m2"]
     verdict = capsys.readouterr().err.partition("the check failed")[2]
-    assert all(words in verdict for words in (line, ".clients/", "run 'pulumi up'", "revoke_former now"))
+    assert all(message in verdict for message in (line, ".clients/", "run 'pulumi up'", "revoke_former now"))
     assert as_before(place)
 
 

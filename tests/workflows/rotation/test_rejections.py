@@ -29,8 +29,8 @@ LOGGED = (  # by etcd 3.6.16; etcd 3.5 has the same words for both ports
     ("slow request", "192.0.2.12:7", 'x509: "rejected connection"'),
 )
 JOURNAL = "".join(
-    json.dumps({"level": "warn", "msg": words, "remote-addr": address, "error": error}, separators=(",", ":")) + "\n"
-    for words, address, error in LOGGED
+    json.dumps({"level": "warn", "msg": message, "remote-addr": address, "error": error}, separators=(",", ":")) + "\n"
+    for message, address, error in LOGGED
 )
 FOUND = {
     "192.0.2.7: certificate has expired or is not yet valid",

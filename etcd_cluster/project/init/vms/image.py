@@ -120,5 +120,7 @@ def _require_qcow2(file: Path, name: str) -> None:
         kind = parse_header(content.read(HEADER_SIZE), 0).kind
     if kind != QCOW2:
         raise RefusalError(
-            paragraphs([f"{name} is {kind.words}.", sentence(kind.fix), "Then use --image FILE."])
+            paragraphs(
+                [f"{name} is {kind.description}.", sentence(kind.fix), "Then use --image FILE."]
+            )
         )
