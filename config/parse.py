@@ -17,7 +17,7 @@ from etcd_cluster.config.files import Files, LocalFiles, published_checksum_of
 from etcd_cluster.config.hosts import Image
 from etcd_cluster.config.lengths import length_violations
 from etcd_cluster.config.namespace import NAMESPACE
-from etcd_cluster.config.partial import Draft, apply_rule, parse_draft
+from etcd_cluster.config.partial import Draft, parse_draft
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.config.rules import (
     access,
@@ -85,7 +85,7 @@ def parse(
     violations += typed_wrong
     draft = parse_draft(raw, files=files, secrets=secrets)
     for rule in RULES:
-        violations += apply_rule(rule, draft)
+        violations += rule(draft)
     if configuration is None or violations:
         raise _config_error(stack, arguments_of, violations)
     return _cluster_spec(configuration, files)

@@ -1,16 +1,15 @@
 """Extracts the valid parts of a configuration, so that cross-key rules run despite errors."""
 
 import json
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any, TypeGuard, TypeVar
 
 from pydantic import BaseModel, ValidationError, create_model
 
 from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.certificates import Certificates
 from etcd_cluster.config.clients import ClientConfig
-from etcd_cluster.config.errors import Violation
 from etcd_cluster.config.files import Files
 from etcd_cluster.config.hosts import HypervisorSpec, Image, LibvirtMember, MachineSpec, SshMember
 from etcd_cluster.config.logins import Ssh
@@ -25,8 +24,9 @@ M = TypeVar("M", bound=BaseModel)
 class Draft:
     """A partly valid configuration, on which the validation rules run despite other errors.
 
-    An invalid value is missing from its section, so reading it raises AttributeError. A section
-    that is not a mapping is None.
+    An invalid value is missing from its section, so reading it raises AttributeError. A rule
+    therefore names the keys that it needs, with `has_valid` or `valid_entries`. A section that is
+    not a mapping is None.
     """
 
     files: Files
@@ -62,35 +62,22 @@ class Draft:
         """The members on existing hosts."""
         return {name: one for name, one in self.members.items() if isinstance(one, SshMember)}
 
-    def without(self, part: object) -> "Draft":
-        """Return a copy of the draft with this section, member or other entry removed."""
-        rest: dict[str, Any] = {name: _without(value, part) for name, value in vars(self).items()}
-        return Draft(**rest)
 
+def has_valid(part: M | None, *keys: str) -> TypeGuard[M]:
+    """Return whether a section or entry of a draft exists, and none of these keys is invalid.
 
-def apply_rule(rule: Callable[[Draft], Iterable[Violation]], draft: Draft) -> list[Violation]:
-    """Run a validation rule on a partly valid configuration and return the errors that it finds.
-
-    If the rule reads an invalid value, it is run again without the part that contains the value.
+    A rule calls this for every key before it reads the value, and skips its check otherwise. The
+    invalid value is already reported as an error.
     """
-    try:
-        return list(rule(draft))
-    except AttributeError as error:
-        rest = draft.without(error.obj)
-        if rest == draft or not _is_invalid_field(error.obj, error.name):
-            raise
-        return apply_rule(rule, rest)
+    if part is None:
+        return False
+    invalid_keys = type(part).model_fields.keys() - vars(part)
+    return invalid_keys.isdisjoint(keys)
 
 
-def _is_invalid_field(part: object, name: str | None) -> bool:
-    """Return whether `name` is a field of `part` that was omitted because its value is invalid."""
-    return isinstance(part, BaseModel) and name in type(part).model_fields.keys() - vars(part)
-
-
-def _without(value: object, part: object) -> object:
-    if isinstance(value, Mapping):
-        return {name: one for name, one in value.items() if one is not part}
-    return None if value is part else value
+def valid_entries(entries: Mapping[str, M], *keys: str) -> dict[str, M]:
+    """Return the members, hypervisors or clients in which none of these keys is invalid."""
+    return {name: entry for name, entry in entries.items() if has_valid(entry, *keys)}
 
 
 def parse_draft(raw: Mapping[str, object], *, files: Files, secrets: frozenset[str]) -> Draft:

@@ -11,7 +11,7 @@ from etcd_cluster.common.quantities import format_duration
 from etcd_cluster.config.certificates import Lifetime
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.namespace import set_secret_command
-from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.partial import Draft, has_valid
 
 KEY_HEADER = "-----BEGIN"
 # With a passphrase, a PEM key contains ENCRYPTED. OpenSSH's own format begins with "openssh-key-v1"
@@ -64,7 +64,7 @@ def check_renewal_windows(draft: Draft) -> Iterator[Violation]:
 
 def check_leaves_within_authority(draft: Draft) -> Iterator[Violation]:
     """Check that the validity of member and client certificates does not exceed the CA's."""
-    if draft.certificates is None:
+    if not has_valid(draft.certificates, "leaf", "authority"):
         return
     leaf = draft.certificates.leaf
     authority = draft.certificates.authority
@@ -78,7 +78,7 @@ def check_leaves_within_authority(draft: Draft) -> Iterator[Violation]:
 
 def check_distinct_clients(draft: Draft) -> Iterator[Violation]:
     """Check that no client is listed twice in `certificates.clients`."""
-    if draft.certificates is None:
+    if not has_valid(draft.certificates, "clients"):
         return
     for name, times in Counter(draft.certificates.clients).items():
         if times > 1:
@@ -92,7 +92,7 @@ def check_distinct_clients(draft: Draft) -> Iterator[Violation]:
 
 def check_private_key(draft: Draft) -> Iterator[Violation]:
     """Check that `ssh.private_key`, if set, is a secret, is valid and has no passphrase."""
-    if draft.ssh is None or draft.ssh.private_key is None:
+    if not has_valid(draft.ssh, "private_key") or draft.ssh.private_key is None:
         return
     set_secret = f"{set_secret_command('ssh', 'private_key')} < KEYFILE"
     if "ssh" not in draft.secrets:

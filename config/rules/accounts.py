@@ -5,9 +5,10 @@ from itertools import permutations
 
 from etcd_cluster.config.accounts import ClientAccess
 from etcd_cluster.config.certificates import ADMIN
+from etcd_cluster.config.clients import ClientConfig
 from etcd_cluster.config.errors import HIDDEN, Violation
 from etcd_cluster.config.namespace import key_path, set_secret_command
-from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.partial import Draft, has_valid, valid_entries
 from etcd_cluster.config.spec import KUBERNETES_CLIENT, ClusterSpec
 
 KUBERNETES_PREFIX = "/registry/"
@@ -19,18 +20,17 @@ def check_every_client_has_access(draft: Draft) -> Iterator[Violation]:
     if not draft.authentication:
         return
     problem = "is missing, so with `authentication: true` this client could not use any etcd key"
-    for name, client in draft.clients.items():
+    for name, client in valid_entries(draft.clients, "access").items():
         if client.access is None and name != ADMIN:
             yield _violation(name, "access", problem, WRITE_ACCESS)
-    listed = draft.certificates.clients if draft.certificates else ()
-    for name in set(listed) - {ADMIN, *draft.declared_clients}:
+    for name in set(_listed_clients(draft)) - {ADMIN, *draft.declared_clients}:
         unneeded = "If you do not need this client, write certificates.clients without it, or as []"
         yield _violation(name, "access", problem, f"{WRITE_ACCESS}. {unneeded}")
 
 
 def check_access(draft: Draft) -> Iterator[Violation]:
     """Check that `access` grants either all keys or prefixes, and does not restrict admin."""
-    for name, client in draft.clients.items():
+    for name, client in valid_entries(draft.clients, "access").items():
         access = client.access
         if access is None:
             continue
@@ -55,8 +55,7 @@ def check_client_names(draft: Draft) -> Iterator[Violation]:
     for member in draft.member_names:
         shared = f"is the common name of a certificate of the member {member}, which would get "
         problems[member] = problems[f"{member}-tools"] = f"{shared}the permissions of this client"
-    listed = draft.certificates.clients if draft.certificates else ()
-    for name in {*listed, *draft.declared_clients} & problems.keys() - {ADMIN}:
+    for name in {*_listed_clients(draft), *draft.declared_clients} & problems.keys() - {ADMIN}:
         yield _name_violation(name, problems[name], draft)
 
 
@@ -65,13 +64,17 @@ def check_distinct_clients(draft: Draft) -> Iterator[Violation]:
 
     On a case-insensitive file system, such clients would get each other's private keys.
     """
-    listed = draft.certificates.clients if draft.certificates else ()
     first_spellings: dict[str, str] = {}
-    for name in dict.fromkeys((ADMIN, *listed, *draft.declared_clients)):
+    for name in dict.fromkeys((ADMIN, *_listed_clients(draft), *draft.declared_clients)):
         first = first_spellings.setdefault(name.lower(), name)
         if first != name:
             problem = f"differs from the client {first} only in upper and lower case"
             yield _name_violation(name, problem, draft)
+
+
+def _listed_clients(draft: Draft) -> tuple[str, ...]:
+    """Return the names in `certificates.clients`, or no names if that key is invalid."""
+    return draft.certificates.clients if has_valid(draft.certificates, "clients") else ()
 
 
 def _name_violation(name: str, problem: str, draft: Draft) -> Violation:
@@ -84,9 +87,12 @@ def check_compaction(draft: Draft) -> Iterator[Violation]:
 
     Only the root role may compact. An API server without it keeps working and only logs the error.
     """
-    if not draft.authentication or draft.settings is None or draft.settings.auto_compaction:
+    if not has_valid(draft.settings, "auto_compaction"):
         return
-    accesses = {name: draft.clients[name].access for name in _kubernetes_clients(draft)}
+    if not draft.authentication or draft.settings.auto_compaction:
+        return
+    clients = valid_entries(draft.clients, "access")
+    accesses = {name: one.access for name, one in clients.items() if _is_kubernetes(name, one)}
     if any(access and access.all for access in accesses.values()):
         return
     for name, access in accesses.items():
@@ -106,8 +112,9 @@ def check_gateway(draft: Draft) -> Iterator[Violation]:
 
     A gateway client's certificate has no common name, but etcdctl and API servers need one.
     """
-    for name in {ADMIN, *_kubernetes_clients(draft)} & draft.clients.keys():
-        if draft.clients[name].gateway:
+    for name, client in valid_entries(draft.clients, "gateway").items():
+        is_admin = name == ADMIN and has_valid(client, "kind")
+        if client.gateway and (is_admin or _is_kubernetes(name, client)):
             problem = "removes the common name from a certificate that needs it to log in"
             fix = "remove this key, and declare another client for the gateway"
             yield _violation(name, "gateway", problem, fix)
@@ -115,7 +122,7 @@ def check_gateway(draft: Draft) -> Iterator[Violation]:
 
 def check_passwords(draft: Draft) -> Iterator[Violation]:
     """Check that only gateway clients have a password, and that it is stored as a secret."""
-    for name, client in draft.clients.items():
+    for name, client in valid_entries(draft.clients, "password", "gateway").items():
         if client.password is None:
             continue
         key = key_path(("clients", name, "password"))
@@ -134,12 +141,8 @@ def check_passwords(draft: Draft) -> Iterator[Violation]:
             )
 
 
-def _kubernetes_clients(draft: Draft) -> list[str]:
-    return [
-        name
-        for name, client in draft.clients.items()
-        if name == KUBERNETES_CLIENT or client.kind == "kubeadm"
-    ]
+def _is_kubernetes(name: str, client: ClientConfig) -> bool:
+    return name == KUBERNETES_CLIENT or (has_valid(client, "kind") and client.kind == "kubeadm")
 
 
 def _violation(client: str, key: str, problem: str, fix: str) -> Violation:

@@ -8,7 +8,7 @@ from etcd_cluster.config.backup import BackupConfig
 from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.files import Files
 from etcd_cluster.config.namespace import set_secret_command
-from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.partial import Draft, has_valid
 from etcd_cluster.config.rules.access import check_usable_key
 from etcd_cluster.config.rules.releases import check_archive, check_download
 
@@ -34,7 +34,7 @@ BEGIN, END = "-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----"
 
 def check_login_keys(draft: Draft) -> Iterator[Violation]:
     """Check that `backup` has the keys that its store type needs, and none for other types."""
-    if draft.backup is None:
+    if not has_valid(draft.backup, "store", *STORES_OF_KEY):
         return
     kind = _store_kind(draft.backup)
     for key, kinds in STORES_OF_KEY.items():
@@ -58,7 +58,7 @@ def check_login_keys(draft: Draft) -> Iterator[Violation]:
 
 def check_credentials(draft: Draft) -> Iterator[Violation]:
     """Check that `backup.credentials`, if set, is a secret and has the store type's format."""
-    if draft.backup is None or draft.backup.credentials is None:
+    if not has_valid(draft.backup, "store", "credentials") or draft.backup.credentials is None:
         return
     key = "backup.credentials"
     secret = draft.backup.credentials
@@ -85,7 +85,7 @@ def check_credentials(draft: Draft) -> Iterator[Violation]:
 
 def check_password(draft: Draft) -> Iterator[Violation]:
     """Check that the backup password is stored as a secret."""
-    if draft.backup is None or draft.backup.password is None:
+    if not has_valid(draft.backup, "password") or draft.backup.password is None:
         return
     if "backup" not in draft.secrets:
         yield Violation(
@@ -100,7 +100,7 @@ def check_password(draft: Draft) -> Iterator[Violation]:
 
 def check_authority(draft: Draft) -> Iterator[Violation]:
     """Check that `backup.ca` is a PEM certificate or a file that contains one."""
-    if draft.backup is None or draft.backup.ca is None:
+    if not has_valid(draft.backup, "ca") or draft.backup.ca is None:
         return
     if not read_certificates(draft.backup.ca, draft.files):
         yield Violation(
@@ -114,7 +114,7 @@ def check_authority(draft: Draft) -> Iterator[Violation]:
 
 def check_restic(draft: Draft) -> Iterator[Violation]:
     """Check that `backup.restic` sets exactly one of `archive` and `url`, with a checksum."""
-    if draft.backup is None:
+    if not has_valid(draft.backup, "restic"):
         return
     restic = draft.backup.restic
     if len(restic.sources) == 1:
@@ -133,7 +133,7 @@ def check_thinning(draft: Draft) -> Iterator[Violation]:
 
     Otherwise its default would keep every backup of the last 30 days as well.
     """
-    keep = draft.backup.keep if draft.backup else None
+    keep = draft.backup.keep if has_valid(draft.backup, "keep") else None
     if keep and keep.thinning and "within" not in keep.model_fields_set:
         yield Violation(
             key="backup.keep.within",

@@ -7,7 +7,8 @@ from etcd_cluster.config.client_hosts import ClientHostConfig
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.hosts import SshMember
 from etcd_cluster.config.namespace import key_path
-from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.partial import Draft, has_valid, valid_entries
+from etcd_cluster.config.rules.membership import ssh_login
 from etcd_cluster.etcd import kubeadm, paths
 
 OF_PLAIN = ("directory", "owner", "reload", "check")
@@ -20,29 +21,31 @@ def check_keys_of_kind(draft: Draft) -> Iterator[Violation]:
     A `kubeadm` client must not set `directory`, `owner`, `reload` or `check`. Other clients with
     hosts must set `directory`.
     """
-    for name, client in draft.clients.items():
-        written = [key for key in OF_PLAIN if getattr(client, key) is not None]
-        if client.update_kubeadm_config and client.kind != "kubeadm":
-            yield _violation(
-                ("clients", name, "update_kubeadm_config"),
-                "has no effect, because this client is not of the kind kubeadm",
-                "write kind: kubeadm, or remove this key",
-            )
+    clients = valid_entries(draft.clients, "kind", "update_kubeadm_config", *OF_PLAIN)
+    for name, client in clients.items():
         if client.kind == "kubeadm":
             problem = "has no effect, because the kind kubeadm defines the paths and the restart"
-            for key in written:
-                yield _violation(("clients", name, key), problem, "remove this key")
-        elif client.hosts and client.directory is None:
-            yield _violation(
-                ("clients", name, "directory"),
-                "is missing, so the files cannot be installed on the hosts",
-                "write a directory such as /etc/patroni/etcd, or for API servers kind: kubeadm",
-            )
+            for key in OF_PLAIN:
+                if getattr(client, key) is not None:
+                    yield _violation(("clients", name, key), problem, "remove this key")
+        elif has_valid(client, "hosts"):
+            if client.update_kubeadm_config:
+                yield _violation(
+                    ("clients", name, "update_kubeadm_config"),
+                    "has no effect, because this client is not of the kind kubeadm",
+                    "write kind: kubeadm, or remove this key",
+                )
+            if client.hosts and client.directory is None:
+                yield _violation(
+                    ("clients", name, "directory"),
+                    "is missing, so the files cannot be installed on the hosts",
+                    "write a directory such as /etc/patroni/etcd, or for API servers kind: kubeadm",
+                )
 
 
 def check_logins(draft: Draft) -> Iterator[Violation]:
     """Check that each client host has an address and a host key, or is named after a member."""
-    for client_name, client in draft.clients.items():
+    for client_name, client in valid_entries(draft.clients, "hosts").items():
         for name, host in client.hosts.items():
             place = ("clients", client_name, "hosts", name)
             yield from _check_login(place, host, is_member=name in draft.member_names)
@@ -72,7 +75,9 @@ def _check_login(
 def check_distinct_places(draft: Draft) -> Iterator[Violation]:
     """Check that no two client host entries install files in the same directory of one host."""
     first_by_place: dict[object, str] = {}
-    for client_name, client in draft.clients.items():
+    for client_name, client in valid_entries(draft.clients, "kind", "hosts").items():
+        if client.kind != "kubeadm" and not has_valid(client, "directory"):
+            continue
         directory = kubeadm.PKI if client.kind == "kubeadm" else client.directory
         for name, host in client.hosts.items():
             key = key_path(("clients", client_name, "hosts", name))
@@ -86,14 +91,15 @@ def check_distinct_places(draft: Draft) -> Iterator[Violation]:
 def _login(draft: Draft, name: str, host: ClientHostConfig) -> object:
     """Return a value that identifies the host: its address, port, and jump host or proxy.
 
-    With a different port or jump host, the same address can be a different host.
+    With a different port or jump host, the same address can be a different host. If the member's
+    values are invalid, its name identifies the host.
     """
     if host.address is not None:
         return str(host.address), host.port, host.jump or host.proxy_command
     member = draft.members.get(name)
     if isinstance(member, SshMember):
-        return member.login_address, member.port, member.jump or member.proxy_command
-    return (str(member.address), host.port, None) if member else name
+        return ssh_login(member) or name
+    return (str(member.address), host.port, None) if has_valid(member, "address") else name
 
 
 def check_outside_of_member(draft: Draft) -> Iterator[Violation]:
@@ -101,7 +107,7 @@ def check_outside_of_member(draft: Draft) -> Iterator[Violation]:
 
     That directory contains files with the same names, and is removed with the member.
     """
-    for name, client in draft.clients.items():
+    for name, client in valid_entries(draft.clients, "directory").items():
         if client.directory and f"{client.directory}/".startswith(f"{paths.ROOT}/"):
             yield Violation(
                 key=key_path(("clients", name, "directory")),
@@ -113,7 +119,7 @@ def check_outside_of_member(draft: Draft) -> Iterator[Violation]:
 
 def check_outside_of_kubernetes(draft: Draft) -> Iterator[Violation]:
     """Check that no plain client's directory is the one in which Kubernetes has its own ca.crt."""
-    for name, client in draft.clients.items():
+    for name, client in valid_entries(draft.clients, "kind", "directory").items():
         if client.kind == "plain" and client.directory == kubeadm.PKI:
             yield Violation(
                 key=key_path(("clients", name, "directory")),

@@ -12,8 +12,10 @@ from etcd_cluster.config.files import (
     published_checksum_of,
 )
 from etcd_cluster.config.hosts import Image
-from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.partial import Draft, has_valid
 from etcd_cluster.config.types import WEB_URL
+
+FILE_KEYS = ("source", "sha256", "kernel", "kernel_sha256", "initrd", "initrd_sha256")
 
 
 def check_vms_have_image(draft: Draft) -> Iterator[Violation]:
@@ -31,7 +33,7 @@ def check_vms_have_image(draft: Draft) -> Iterator[Violation]:
 def check_boot_keys(draft: Draft) -> Iterator[Violation]:
     """Check that `kernel`, `initrd` and `cmdline` are either all set or all unset."""
     image = draft.image
-    if image is None:
+    if not has_valid(image, "kernel", "initrd", "cmdline"):
         return
     values = {"kernel": image.kernel, "initrd": image.initrd, "cmdline": image.cmdline}
     set_keys = [name for name, value in values.items() if value is not None]
@@ -49,7 +51,7 @@ def check_boot_keys(draft: Draft) -> Iterator[Violation]:
 
 def check_image_files(draft: Draft) -> Iterator[Violation]:
     """Check that each VM image file is an existing local file or an https URL, with a checksum."""
-    if draft.image is None:
+    if not has_valid(draft.image, *FILE_KEYS):
         return
     for name, (source, sha256) in image_files(draft.image).items():
         if source is None:

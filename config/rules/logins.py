@@ -7,7 +7,7 @@ from etcd_cluster.config.errors import HIDDEN, Violation, format_value
 from etcd_cluster.config.hosts import HypervisorSpec, SshMember
 from etcd_cluster.config.logins import JumpHop, Ssh
 from etcd_cluster.config.namespace import Place, key_path, set_secret_command
-from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.partial import Draft, has_valid, valid_entries
 from etcd_cluster.config.rules.access import check_usable_key
 
 Routed = Ssh | HypervisorSpec | SshMember | ClientHostConfig
@@ -22,14 +22,19 @@ def _routes(draft: Draft) -> Iterator[tuple[Place, Routed]]:
     for name, member in draft.members.items():
         if isinstance(member, SshMember):
             yield ("members", name), member
-    for client_name, client in draft.clients.items():
+    for client_name, client in valid_entries(draft.clients, "hosts").items():
         for name, host in client.hosts.items():
             yield ("clients", client_name, "hosts", name), host
 
 
-def _chains(draft: Draft) -> Iterator[list[tuple[Place, Routed | JumpHop]]]:
-    """Yield the SSH hops of each section that can set `jump`: its jump hosts, then itself."""
+def _chains(draft: Draft, needed_key: str) -> Iterator[list[tuple[Place, Routed | JumpHop]]]:
+    """Yield the SSH hops of each section that can set `jump`: its jump hosts, then itself.
+
+    A section is skipped if its `jump` or its `needed_key` is invalid.
+    """
     for place, host in _routes(draft):
+        if not has_valid(host, "jump", needed_key):
+            continue
         if jump := host.jump:
             via = [((*place, "jump", "via", index), hop) for index, hop in enumerate(jump.via)]
             yield [*via, ((*place, "jump"), jump), (place, host)]
@@ -39,7 +44,7 @@ def _chains(draft: Draft) -> Iterator[list[tuple[Place, Routed | JumpHop]]]:
 
 def check_one_way(draft: Draft) -> Iterator[Violation]:
     """Check that in a chain of SSH hops, only the first has a proxy command, which runs locally."""
-    for chain in _chains(draft):
+    for chain in _chains(draft, "proxy_command"):
         for place, host in chain[1:]:
             if host.proxy_command:
                 yield Violation(
@@ -53,9 +58,9 @@ def check_one_way(draft: Draft) -> Iterator[Violation]:
 def check_key_names(draft: Draft) -> Iterator[Violation]:
     """Check that the `key` of each host and jump host names an entry of `ssh.private_keys`."""
     # Without a passphrase, Pulumi omits all of `ssh`. The connection then reports a missing key.
-    if draft.ssh is None or not draft.ssh.model_fields_set:
+    if not has_valid(draft.ssh, "private_keys", "jump") or not draft.ssh.model_fields_set:
         return
-    for chain in _chains(draft):
+    for chain in _chains(draft, "key"):
         for place, host in chain:
             if isinstance(host, Ssh | HypervisorSpec):
                 continue
@@ -72,7 +77,7 @@ def check_key_names(draft: Draft) -> Iterator[Violation]:
 
 def check_login_secrets(draft: Draft) -> Iterator[Violation]:
     """Check that `ssh.private_keys` are usable, and that they and sudo passwords are secrets."""
-    if draft.ssh is None:
+    if not has_valid(draft.ssh, "private_keys", "sudo_password", "sudo_passwords"):
         return
     commands = {}
     for name, secret in draft.ssh.private_keys.items():

@@ -3,8 +3,10 @@
 from collections.abc import Iterator
 
 from etcd_cluster.config.errors import Violation, format_value
+from etcd_cluster.config.hosts import SshMember
+from etcd_cluster.config.logins import Jump
 from etcd_cluster.config.namespace import key_path
-from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.partial import Draft, has_valid, valid_entries
 from etcd_cluster.etcd.members import MOST_MEMBERS
 
 
@@ -63,19 +65,19 @@ def check_pause_after(draft: Draft) -> Iterator[Violation]:
 
 def check_distinct_addresses(draft: Draft) -> Iterator[Violation]:
     """Check that no two members have the same address."""
-    addresses = {name: str(member.address) for name, member in draft.members.items()}
+    members = valid_entries(draft.members, "address")
+    addresses = {name: str(member.address) for name, member in members.items()}
     yield from _check_distinct(addresses, "address")
 
 
 def check_distinct_ssh_addresses(draft: Draft) -> Iterator[Violation]:
     """Check that no member's `ssh_address`, port and jump host or proxy equal another member's."""
-    members = draft.ssh_members
+    members = {name: member for name, member in draft.ssh_members.items() if ssh_login(member)}
     name_by_login: dict[object, str] = {}
     # Members with `ssh_address` come last, so that the error is reported on that key.
     for name in sorted(members, key=lambda name: members[name].ssh_address is not None):
         member = members[name]
-        login = (member.login_address, member.port, member.jump or member.proxy_command)
-        first = name_by_login.setdefault(login, name)
+        first = name_by_login.setdefault(ssh_login(member), name)
         if first != name and member.ssh_address:  # `check_distinct_addresses` compares the others
             yield Violation(
                 key=key_path(("members", name, "ssh_address")),
@@ -85,18 +87,31 @@ def check_distinct_ssh_addresses(draft: Draft) -> Iterator[Violation]:
             )
 
 
+def ssh_login(member: SshMember) -> tuple[str, int, Jump | str | None] | None:
+    """Return the member's SSH address, port, and jump host or proxy, or None if one is invalid."""
+    if not has_valid(member, "ssh_address", "port", "jump"):
+        return None
+    address_key = "ssh_address" if member.ssh_address else "address"
+    route_key = "jump" if member.jump else "proxy_command"
+    if not has_valid(member, address_key, route_key):
+        return None
+    return member.login_address, member.port, member.jump or member.proxy_command
+
+
 def check_distinct_macs(draft: Draft) -> Iterator[Violation]:
     """Check that no two VMs have the same MAC address."""
-    members = draft.vm_members
+    members = valid_entries(draft.vm_members, "mac")
     # Default MACs collide only if the IP addresses do, which another rule reports.
-    defaults = {one.mac_address: name for name, one in members.items() if not one.mac}
+    with_address = valid_entries(members, "address")
+    defaults = {one.mac_address: name for name, one in with_address.items() if not one.mac}
     written = {name: one.mac for name, one in members.items() if one.mac}
     yield from _check_distinct({name: mac for mac, name in defaults.items()} | written, "mac")
 
 
 def check_distinct_host_keys(draft: Draft) -> Iterator[Violation]:
     """Check that no two members share a host key, which would mean the same host or a clone."""
-    host_keys = {name: member.host_key for name, member in draft.ssh_members.items()}
+    members = valid_entries(draft.ssh_members, "host_key")
+    host_keys = {name: member.host_key for name, member in members.items()}
     yield from _check_distinct(host_keys, "host_key")
 
 

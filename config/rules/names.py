@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.namespace import key_path
-from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.partial import Draft, valid_entries
 from etcd_cluster.config.types import LABEL, LABEL_FORM
 
 PART = "[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?"
@@ -81,7 +81,7 @@ def check_endpoint_names(draft: Draft) -> Iterator[Violation]:
     shared.
     """
     owners = {name.lower(): name for name in draft.member_names}
-    for name, member in draft.members.items():
+    for name, member in valid_entries(draft.members, "endpoint_name").items():
         if member.endpoint_name and owners.setdefault(member.endpoint_name, name) != name:
             yield Violation(
                 key=key_path(("members", name, "endpoint_name")),

@@ -1,13 +1,15 @@
 """Validation rules for hypervisors and the addresses of their VMs."""
 
 import difflib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from ipaddress import ip_network
 from statistics import mode
 
+from etcd_cluster.config.addresses import Address
 from etcd_cluster.config.errors import Violation, format_value
+from etcd_cluster.config.hosts import HypervisorSpec
 from etcd_cluster.config.namespace import key_path
-from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.partial import Draft, has_valid, valid_entries
 
 # For addresses that are not known yet. No host has one (RFC 6666).
 PLACEHOLDERS = ip_network("100::/64")
@@ -15,7 +17,7 @@ PLACEHOLDERS = ip_network("100::/64")
 
 def check_declared_hypervisors(draft: Draft) -> Iterator[Violation]:
     """Check that every VM refers to a declared hypervisor."""
-    for name, member in draft.vm_members.items():
+    for name, member in valid_entries(draft.vm_members, "hypervisor").items():
         if member.hypervisor in draft.hypervisor_names:
             continue
         declared = ", ".join(draft.hypervisor_names) or "none"
@@ -33,7 +35,7 @@ def check_declared_hypervisors(draft: Draft) -> Iterator[Violation]:
 
 def check_network_or_bridge(draft: Draft) -> Iterator[Violation]:
     """Check that each hypervisor sets exactly one of `network` and `bridge`."""
-    for name, hypervisor in draft.hypervisors.items():
+    for name, hypervisor in valid_entries(draft.hypervisors, "network", "bridge").items():
         network, bridge = hypervisor.network, hypervisor.bridge
         if network is None and bridge is None:
             value = None
@@ -49,7 +51,7 @@ def check_network_or_bridge(draft: Draft) -> Iterator[Violation]:
 
 def check_gateway_in_subnet(draft: Draft) -> Iterator[Violation]:
     """Check that each hypervisor's gateway is in the subnet of its VMs."""
-    for name, hypervisor in draft.hypervisors.items():
+    for name, hypervisor in valid_entries(draft.hypervisors, "gateway", "subnet").items():
         if hypervisor.gateway is not None and hypervisor.gateway not in hypervisor.subnet:
             yield Violation(
                 key=f"hypervisors.{name}.gateway",
@@ -61,9 +63,14 @@ def check_gateway_in_subnet(draft: Draft) -> Iterator[Violation]:
 
 def check_usable_addresses(draft: Draft) -> Iterator[Violation]:
     """Check that each VM has a host address in its hypervisor's subnet, other than the gateway."""
-    for name, member in draft.vm_members.items():
+    members = valid_entries(draft.vm_members, "hypervisor", "address")
+    for name, member in members.items():
         hypervisor = draft.hypervisors.get(member.hypervisor)
-        if hypervisor is None:
+        if not has_valid(hypervisor, "subnet"):
+            continue
+        # If one of its VMs must be compared with an invalid gateway, skip the whole hypervisor.
+        addresses = (vm.address for vm in members.values() if vm.hypervisor == member.hypervisor)
+        if not has_valid(hypervisor, "gateway") and _has_host_address(hypervisor, addresses):
             continue
         subnet = hypervisor.subnet
         if member.address not in subnet:
@@ -84,9 +91,16 @@ def check_usable_addresses(draft: Draft) -> Iterator[Violation]:
         )
 
 
+def _has_host_address(hypervisor: HypervisorSpec, addresses: Iterable[Address]) -> bool:
+    """Return whether one of the addresses is a host address in the hypervisor's subnet."""
+    subnet = hypervisor.subnet
+    reserved = (subnet.network_address, subnet.broadcast_address)
+    return any(address in subnet and address not in reserved for address in addresses)
+
+
 def check_one_ip_version(draft: Draft) -> Iterator[Violation]:
     """Check that all members have one IP version. Each accepts only the others' `address`."""
-    known = {name: one.address for name, one in draft.members.items()}
+    known = {name: one.address for name, one in valid_entries(draft.members, "address").items()}
     versions = {name: one.version for name, one in known.items() if one not in PLACEHOLDERS}
     usual = mode(versions.values()) if versions else 0
     for name in (name for name in versions if versions[name] != usual):

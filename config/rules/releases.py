@@ -14,17 +14,18 @@ from etcd_cluster.config.files import (
     Files,
     published_checksum_of,
 )
-from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.partial import Draft, has_valid
 from etcd_cluster.config.release import ReleaseSource
 from etcd_cluster.etcd.versions import FLOORS, MINORS, is_below_floor, is_end_of_life, is_known
 
 BINARIES = ("etcd", "etcdctl", "etcdutl")
+SOURCE_KEYS = ("directory", "archive", "url")
 LAB_RELEASE = ".cache/release/3.6.18"  # used by the example stacks in the repository
 
 
 def check_supported_release(draft: Draft) -> Iterator[Violation]:
     """Check that the release is supported and has the security fixes of its minor version."""
-    if draft.release is None:
+    if not has_valid(draft.release, "version"):
         return
     version = draft.release.version
     if is_end_of_life(version):
@@ -51,7 +52,7 @@ def check_supported_release(draft: Draft) -> Iterator[Violation]:
 def check_release_source(draft: Draft) -> Iterator[Violation]:
     """Check that `release` sets exactly one of `directory`, `archive` and `url`, with checksums."""
     release = draft.release
-    if release is None:
+    if not has_valid(release, *SOURCE_KEYS):
         return
     if len(release.sources) != 1:
         problem = "has neither directory nor archive nor url"
@@ -59,10 +60,10 @@ def check_release_source(draft: Draft) -> Iterator[Violation]:
             problem = f"has {' and '.join(release.sources)}, but needs only one of them"
         fix = "set directory or archive to upload local files, or set url for a download"
         yield Violation(key="release", value=None, problem=problem, fix=fix)
-    elif release.directory is not None:
-        yield from _check_directory(release, release.directory, draft.files)
-    else:
+    elif release.directory is None:
         yield from check_archive("release", release, draft.files)
+    elif has_valid(release, "sha256"):
+        yield from _check_directory(release, release.directory, draft.files)
 
 
 def check_archive(key: str, source: ReleaseSource | Restic, files: Files) -> Iterator[Violation]:
@@ -75,6 +76,8 @@ def check_archive(key: str, source: ReleaseSource | Restic, files: Files) -> Ite
             problem="does not exist",
             fix="correct the path, or copy the archive to this path",
         )
+        return
+    if not has_valid(source, "sha256"):
         return
     checksum = archive_checksum(source, files)
     if checksum == DAMAGED:
@@ -90,7 +93,7 @@ def check_archive(key: str, source: ReleaseSource | Restic, files: Files) -> Ite
 
 def check_delivery(draft: Draft) -> Iterator[Violation]:
     """Check that the release has a URL if the hosts are to download it."""
-    if draft.release is not None:
+    if has_valid(draft.release, "delivery", *SOURCE_KEYS):
         yield from check_download("release", draft.release)
 
 
@@ -112,7 +115,9 @@ def check_downgrade(draft: Draft) -> Iterator[Violation]:
     This keeps a forgotten entry from permitting a later downgrade.
     """
     release = draft.release
-    if release is not None and release.downgrade not in {None, release.version.minor}:
+    if not has_valid(release, "version", "downgrade"):
+        return
+    if release.downgrade not in {None, release.version.minor}:
         yield Violation(
             key="release.downgrade",
             value=format_value(release.downgrade),

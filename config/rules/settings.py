@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from etcd_cluster.common.quantities import SIZES, format_duration, format_size
 from etcd_cluster.config.errors import Violation, format_value
 from etcd_cluster.config.namespace import key_path
-from etcd_cluster.config.partial import Draft
+from etcd_cluster.config.partial import Draft, has_valid, valid_entries
 from etcd_cluster.etcd.options.names import key_in
 from etcd_cluster.etcd.settings import LARGE_QUOTA, LONGEST_ELECTION
 from etcd_cluster.etcd.versions import MINORS, is_known
@@ -19,7 +19,7 @@ HTTP2_SUITE = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
 
 def check_election_timeout(draft: Draft) -> Iterator[Violation]:
     """Check that the election timeout is within the limits that etcd accepts."""
-    if draft.settings is None:
+    if not has_valid(draft.settings, "heartbeat_interval", "election_timeout"):
         return
     heartbeat = draft.settings.heartbeat_interval
     election = draft.settings.election_timeout
@@ -44,7 +44,7 @@ def check_election_timeout(draft: Draft) -> Iterator[Violation]:
 
 def check_small_quota(draft: Draft) -> Iterator[Violation]:
     """Check that the quota is at least 1 MiB: a cluster with less would reject writes."""
-    if draft.settings and draft.settings.quota < SMALLEST_QUOTA:
+    if has_valid(draft.settings, "quota") and draft.settings.quota < SMALLEST_QUOTA:
         yield Violation(
             key="settings.quota",
             value=format_size(draft.settings.quota),
@@ -58,7 +58,7 @@ def check_large_quota(draft: Draft) -> Iterator[Violation]:
 
     A large database takes a long time to send to a new member and to load at startup.
     """
-    if draft.settings is None:
+    if not has_valid(draft.settings, "quota"):
         return
     if draft.settings.quota > LARGE_QUOTA and "large_quota" not in draft.allow:
         largest = format_size(LARGE_QUOTA)
@@ -75,7 +75,9 @@ def check_quota_on_disk(draft: Draft) -> Iterator[Violation]:
 
     Defragmentation writes a second copy of the database.
     """
-    if draft.settings is None or draft.machine is None or not draft.vm_members:
+    if not has_valid(draft.settings, "quota", "max_wals"):
+        return
+    if not has_valid(draft.machine, "data_disk") or not draft.vm_members:
         return
     quota = draft.settings.quota
     disk = draft.machine.data_disk * SIZES["GiB"]
@@ -95,9 +97,14 @@ def check_quota_on_disk(draft: Draft) -> Iterator[Violation]:
 
 def check_quota_in_memory(draft: Draft) -> Iterator[Violation]:
     """Check that each VM's memory fits a database of quota size, unless `allow` waives this."""
-    if draft.settings is None or draft.machine is None or "small_memory" in draft.allow:
+    if not has_valid(draft.settings, "quota") or "small_memory" in draft.allow:
         return
-    for name, member in sorted(draft.vm_members.items()):
+    members = valid_entries(draft.vm_members, "memory")
+    # `machine.memory` is needed only for a VM that does not set its own.
+    machine_keys = () if all(member.memory for member in members.values()) else ("memory",)
+    if not has_valid(draft.machine, *machine_keys):
+        return
+    for name, member in sorted(members.items()):
         memory = (member.memory or draft.machine.memory) * SIZES["MiB"]
         if memory < draft.settings.quota:
             key = key_path(("members", name, "memory")) if member.memory else "machine.memory"
@@ -112,9 +119,11 @@ def check_quota_in_memory(draft: Draft) -> Iterator[Violation]:
 
 def check_cipher_suites(draft: Draft) -> Iterator[Violation]:
     """Check that cipher suites are set only with TLS 1.2 and include the one HTTP/2 requires."""
-    if draft.settings is None or not draft.settings.cipher_suites:
+    if not has_valid(draft.settings, "cipher_suites", "tls_min_version"):
         return
     suites = draft.settings.cipher_suites
+    if not suites:
+        return
     if draft.settings.tls_min_version == "TLS1.3":
         problem = "cannot be set if settings.tls_min_version is TLS1.3"
         fix = "remove one of the two keys"
@@ -129,7 +138,7 @@ def check_cipher_suites(draft: Draft) -> Iterator[Violation]:
 
 def check_reachable_metrics(draft: Draft) -> Iterator[Violation]:
     """Check that `metrics_listen: member` and `metrics_networks` are only set together."""
-    if draft.settings is None:
+    if not has_valid(draft.settings, "metrics_listen"):
         return
     on_member = draft.settings.metrics_listen == "member"
     if on_member and not draft.has_metrics_networks:
@@ -151,9 +160,11 @@ def check_reachable_metrics(draft: Draft) -> Iterator[Violation]:
 
 def check_options_of_release(draft: Draft) -> Iterator[Violation]:
     """Check that the configured release supports every option in `settings.extra`."""
-    if draft.settings is None or draft.release is None or not is_known(draft.release.version):
+    if not has_valid(draft.settings, "extra") or not has_valid(draft.release, "version"):
         return
     version = draft.release.version
+    if not is_known(version):
+        return
     for name in draft.settings.extra:
         minors = [minor for minor in MINORS if key_in(minor, name)]
         if version.minor not in minors:
@@ -167,7 +178,7 @@ def check_options_of_release(draft: Draft) -> Iterator[Violation]:
 
 def check_lease_checkpoints(draft: Draft) -> Iterator[Violation]:
     """Check that LeaseCheckpointPersist is only enabled together with LeaseCheckpoint."""
-    extra = draft.settings.extra if draft.settings else {}
+    extra = draft.settings.extra if has_valid(draft.settings, "extra") else {}
     if extra.get("LeaseCheckpointPersist") == "true" and extra.get("LeaseCheckpoint") != "true":
         yield Violation(
             key="settings.extra.LeaseCheckpointPersist",
