@@ -113,17 +113,18 @@ def _union_schema(models: Mapping[str, type[BaseModel]]) -> Schema:
     return {"type": "object", "properties": tags, "required": [key], "allOf": cases}
 
 
-def _choices(words: Sequence[str]) -> list[Schema]:
-    numbers = [float(word) for word in words if re.fullmatch(r"\d+\.\d+", word)]  # unquoted in YAML
-    return [{"enum": [*words, *numbers]}, _in_any_case(words)]
+def _choices(values: Sequence[str]) -> list[Schema]:
+    # Without quotes, YAML reads a value such as 3.6 as a number.
+    numbers = [float(value) for value in values if re.fullmatch(r"\d+\.\d+", value)]
+    return [{"enum": [*values, *numbers]}, _in_any_case(values)]
 
 
-def _in_any_case(words: Sequence[str]) -> Schema:
-    """Return a schema for these words that ignores case, for which patterns have no flag."""
-    choices = "|".join(words).lower().replace(".", r"\.")
+def _in_any_case(values: Sequence[str]) -> Schema:
+    """Return a schema for these values that ignores case, for which patterns have no flag."""
+    choices = "|".join(values).lower().replace(".", r"\.")
     pattern = re.sub("[a-z]", lambda letter: f"[{letter[0]}{letter[0].upper()}]", choices)
     return {
         "type": "string",
         "pattern": rf"^\s*({pattern})\s*$",
-        "patternErrorMessage": f"Write one of these values: {', '.join(words)}.",
+        "patternErrorMessage": f"Write one of these values: {', '.join(values)}.",
     }

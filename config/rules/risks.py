@@ -35,8 +35,8 @@ def unaccepted_risks(spec: ClusterSpec) -> list[str]:
     """Return warnings for no backups or a quorum-critical hypervisor, unless `allow` has them."""
     risks = dict(_risks(spec))
     return [
-        f"{words}. To accept this risk, add {consent} to the list `allow`"
-        for consent, words in risks.items()
+        f"{description}. To accept this risk, add {consent} to the list `allow`"
+        for consent, description in risks.items()
         if consent not in spec.configuration.allow
     ]
 
@@ -52,8 +52,8 @@ def _risks(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
     survived = (len(spec.members) - 1) // 2
     for machine, names in members_by_machine.items():
         if len(names) > survived > 0:
-            words = (
+            description = (
                 f"{spec.name} loses its quorum if the hypervisor {machine} fails, because it runs "
                 f"{', '.join(names)}. Put at most {survived} of the members on each hypervisor"
             )
-            yield "one_hypervisor", words
+            yield "one_hypervisor", description

@@ -74,11 +74,11 @@ def stack_file(path: Path) -> dict[str, Any]:
 
 
 def filled_in(example: str) -> str:
-    """The text with a valid value for each <placeholder>. The same words give the same value."""
+    """The text with a valid value for each <placeholder>. The same description gives the same value."""
 
     def value(placeholder: re.Match[str]) -> str:
-        key, words = placeholder.groups()
-        digest = hashlib.sha256(words.encode()).digest()
+        key, description = placeholder.groups()
+        digest = hashlib.sha256(description.encode()).digest()
         host_key = base64.b64encode(b"\0\0\0\x0bssh-ed25519\0\0\0\x20" + digest).decode()
         values = {"sha256": digest.hex(), "host_key": f"ssh-ed25519 {host_key}", "address": f"192.0.2.{digest[0]}"}
         return f"{key}: {values[key]}"
