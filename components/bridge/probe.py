@@ -302,9 +302,8 @@ def review_run(
 
 def _after_pulumi(host: ObservedHost, changes: Changes) -> ObservedHost:
     """Return the host with the desired file set, and without a data volume that is replaced."""
-    is_moved = changes.keys_below(
-        ("members", host.name, "hypervisor"), ("hypervisors", "*", "pool")
-    )
+    hypervisor = ("members", host.name, "hypervisor")
+    is_moved = changes.keys_below(hypervisor, ("hypervisors", changes.text(*hypervisor), "pool"))
     if changes.data_sizes.get(host.name) and (is_moved or not changes.keeps_data_size(host.name)):
         host = copy_with(host, disk_size=0, disk_free=0)  # unknown
     return copy_with(host, missing=())
