@@ -21,13 +21,15 @@ def create_environment(folder: Path, wheel: Path) -> None:
     The environment finds all other packages in the current installation, so nothing is downloaded.
     Packages that pip installs into it later take precedence.
     """
-    venv.EnvBuilder(symlinks=True).create(folder)
     packages = folder / f"lib/python{sysconfig.get_python_version()}/site-packages"
     directories = [one for one in _package_directories() if Path(one) != packages.absolute()]
     lines = [f"import site; site.addsitedir({directory!a})\n" for directory in directories]
     is_lost = "not importlib.util.find_spec('pulumi')"
     lines.append(f"import importlib.util, sys; {is_lost} and print({BROKEN!a}, file=sys.stderr)\n")
+    # The link comes first. It marks even an unfinished environment as one that may be repaired.
+    packages.mkdir(parents=True, exist_ok=True)
     (packages / LINK).write_text("".join(lines))
+    venv.EnvBuilder(symlinks=True).create(folder)
     with zipfile.ZipFile(wheel) as archive:
         archive.extractall(packages)
     python = shlex.quote(str(folder.absolute() / "bin/python"))

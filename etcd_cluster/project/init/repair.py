@@ -18,7 +18,8 @@ def repair_environment() -> Answer:
     """Make the project use the packages of this installation. It keeps its version of the tool."""
     requirements = Path("requirements.txt")
     wheel = OWN_WHEEL.search(read_user_text(requirements)) if requirements.is_file() else None
-    if not (wheel and Path(wheel[0]).is_file()) or (ENVIRONMENT.exists() and not link_files()):
+    is_foreign = (ENVIRONMENT / "pyvenv.cfg").exists() and not link_files()
+    if not (wheel and Path(wheel[0]).is_file()) or is_foreign:
         raise RefusalError(
             f"'init' has not created the project in this folder, or its {ENVIRONMENT}.",
             fix_option(Pulumi(arguments=("install",)), when="this is the project directory"),

@@ -1,6 +1,8 @@
 """A project notices that the installation behind its .venv is gone, and `init --repair` links it to this one."""
 
+import shutil
 import subprocess
+import venv
 import zipfile
 from pathlib import Path
 
@@ -57,3 +59,17 @@ def test_a_project_that_repairs_itself_does_not_borrow_from_itself() -> None:
     subprocess.run([ENVIRONMENT / "bin/python", "-c", program], check=True)
     assert not is_link_broken()
     subprocess.run([ENVIRONMENT / "bin/python", "-c", "import pulumi"], check=True)
+
+
+@pytest.mark.parametrize("step", ["ensure_directories", "create_configuration", "setup_scripts"])
+def test_a_second_repair_finishes_one_that_was_interrupted(monkeypatch: pytest.MonkeyPatch, step: str) -> None:
+    def interrupt(*_: object) -> None:
+        raise KeyboardInterrupt
+
+    shutil.rmtree(ENVIRONMENT)
+    with monkeypatch.context() as patch:
+        patch.setattr(venv.EnvBuilder, step, interrupt)
+        with pytest.raises(KeyboardInterrupt):
+            repair_environment()
+    repair_environment()
+    subprocess.run([ENVIRONMENT / "bin/python", "-c", "import own_version, pulumi"], check=True)
