@@ -144,16 +144,10 @@ def begun_phase(state: RecordedState, default: Rotation | None = None) -> Rotati
 def _last_phase(spec: ClusterSpec, state: RecordedState) -> Rotation:
     """Return the CA rotation's last completed phase, allowing for an interrupted run since then."""
     completed = completed_phase(state.last)
-    if completed.phase != "trust":
-        return completed
-    is_cancelled = spec.certificates.authority.generation < completed.generation
-    if is_cancelled:
-        if _has_signed(state, completed.generation):
-            return copy_with(completed, phase="sign")
-        return completed
-    if state.recorded(PKI, "-pki").urn:
-        return last_valid_phase(completed, begun_phase(state))
-    return completed
+    begun = begun_phase(state) if state.recorded(PKI, "-pki").urn else completed
+    generation = spec.certificates.authority.generation
+    has_signed = _has_signed(state, completed.generation)
+    return last_valid_phase(completed, begun, generation, has_signed=has_signed)
 
 
 def _has_signed(state: RecordedState, generation: int) -> bool:

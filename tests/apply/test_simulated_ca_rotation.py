@@ -137,7 +137,7 @@ def test_a_rotation_can_be_continued_after_a_run_that_cancelled_it_was_killed_an
         rollout(place, trust)
         with suppress(KilledError):
             rollout(place, FIRST, cut)
-        for now in phases(last_valid_phase(trust, FIRST)):
+        for now in phases(last_valid_phase(trust, FIRST, trust.generation, has_signed=False)):
             rollout(place, now)
 
 

@@ -110,9 +110,9 @@ class Up:
             return Rotation(generation=self.configuration.generation)
         if last.adopted:
             return self._phase_of_adoption(last)
-        if last.phase == "trust":
-            last = last_valid_phase(last, self.stack.begun)
-        now = next_phase(last, self.configuration.generation, revoked=self.configuration.revoke, begun=self.stack.begun)
+        generation, begun = self.configuration.generation, self.stack.begun
+        last = last_valid_phase(last, begun, generation, has_signed=begun.phase == "sign")
+        now = next_phase(last, generation, revoked=self.configuration.revoke, begun=begun)
         if isinstance(now, Refusal):
             raise now.error()
         return now

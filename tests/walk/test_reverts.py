@@ -6,7 +6,7 @@ from etcd_cluster.advice.actions import RevertKeys
 from tests.helpers.wrapping import one_line
 from tests.walk.commands import STATUS, UP, command
 from tests.walk.etcd import settle, write
-from tests.walk.histories import assert_leads_out, cluster, configure
+from tests.walk.histories import assert_leads_out, cluster, configure, killed_when
 from tests.walk.vm_state import Hardware
 from tests.walk.world import World
 
@@ -70,4 +70,14 @@ def test_a_member_that_was_only_stopped_does_not_get_untested_files_without_quor
     settle(world)
     command(world, *UP)
     assert world.machines["m2"].current == world.machines["m2"].last_good
+    assert_leads_out(world)
+
+
+def test_a_rotation_is_not_cancelled_after_its_phase_sign_was_killed() -> None:
+    world = cluster()
+    configure(world, generation=2)
+    assert command(world, *UP).code == 0
+    world = killed_when(lambda later: later.machines["m1"].current != world.machines["m1"].current, world)
+    configure(world, generation=1)
+    assert command(world, *UP).code == 3
     assert_leads_out(world)

@@ -59,14 +59,22 @@ def next_phase(
     return Rotation(generation=generation, phase="done", revoked=starts_revoking, attempt=0)
 
 
-def last_valid_phase(last: Rotation, begun: Rotation) -> Rotation:
-    """Return the phase from which a CA rotation continues: `last`, unless it was being cancelled.
+def last_valid_phase(
+    last: Rotation, begun: Rotation, generation: int, *, has_signed: bool
+) -> Rotation:
+    """Return the phase from which a CA rotation continues, allowing for an interrupted run.
 
-    `last` is a completed `trust` phase, in which members start to trust the new CA. `begun` is the
-    phase that the latest run started. If that run began to cancel the rotation, some members may
-    trust only the previous CA again. The result is then the state before the rotation, with a new
-    attempt number, so that the `trust` phase must be completed again.
+    `last` is the last completed phase, `begun` the one that the latest run started, and
+    `generation` the configured one. Only a completed `trust` phase can lose its validity:
+    - If the new CAs have signed a certificate (`has_signed`), members may use it, so the rotation
+      can no longer be cancelled.
+    - If a run began to cancel the rotation, some members may trust only the previous CA again. The
+      result is then the state before the rotation, with a new attempt number.
     """
+    if last.phase != "trust":
+        return last
+    if generation < last.generation:
+        return copy_with(last, phase="sign") if has_signed else last
     if begun == last or begun.phase == "sign":
         return last
     return Rotation(generation=last.generation - 1, attempt=last.attempt + 1)
