@@ -10,8 +10,10 @@ from pathlib import Path
 
 import pulumi
 
+from etcd_cluster.common.stack_names import typed_name
 from etcd_cluster.components.common import output_formats as outputs
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
+from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.members.release import Software
 from etcd_cluster.components.members.timers import settings_file
 from etcd_cluster.components.remote.bundle import File, pack
@@ -73,8 +75,10 @@ def backup_installation(
     if backup is None or restic is None:
         return BackupInstallation()
 
+    stack = typed_name(own_name())
+
     def plain_bundle(spec: ClusterSpec) -> str:
-        return pack(plain_files(spec, spec.backup or backup, member))
+        return pack(plain_files(spec, spec.backup or backup, member, stack))
 
     scripts = script_files(backup, drill_time(late.spec.name, member.name))
     download_url = "" if restic.uploaded else str(backup.restic.url)
@@ -121,8 +125,13 @@ def drill_time(cluster: str, member: str) -> str:
     return f"{hour:02}:{minute:02}"
 
 
-def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[str, File]:
-    """Return the backup configuration files that contain no secrets, so a preview can show them."""
+def plain_files(
+    spec: ClusterSpec, backup: BackupSpec, member: Member, stack: str = ""
+) -> dict[str, File]:
+    """Return the backup configuration files that contain no secrets, so a preview can show them.
+
+    `stack` is the name for the Pulumi commands in the hosts' advice.
+    """
     settings = {
         "CLUSTER": spec.name,
         "MEMBER": member.name,
@@ -137,6 +146,8 @@ def plain_files(spec: ClusterSpec, backup: BackupSpec, member: Member) -> dict[s
         settings["EARLIER"] = " ".join(f"{one.address}/{spec.ports.client}" for one in earlier)
     for key, count in backup.keep.thinning.items():
         settings[f"KEEP_{key.upper()}"] = str(count)
+    if stack:
+        settings["STACK"] = stack
     if backup.read_only:
         settings["READ_ONLY"] = "yes"
     return _private_files(

@@ -25,7 +25,8 @@ TEMPLATE = Path(__file__).with_suffix(".md")
 SNAPSHOT = paths.ROOT / "backup/snapshot/etcd.db"  # its path in the restic repository
 STORE = re.compile(" -r (.+) snapshots ")
 IN_CONFIGURATION = (
-    "Set the password above with `pulumi config set --secret --path etcd-cluster:backup.password`"
+    "Set the password above with "
+    "`pulumi config set --secret --path etcd-cluster:backup.password --stack NEW`"
 )
 AS_ARGUMENT = "Pass the password above as the argument `backup.password`, from a secret"
 

@@ -9,6 +9,7 @@
 #   require_writing       fails with `backup.read_only`
 #   explain WORDS ERROR   prints the cause of this error of restic, with its fix. bin/causes has all
 #                         known ones: 'pulumi up' writes it from state/backups/store_causes.py
+#   quoted_pulumi VERB    prints this command for the cluster's stack, in quotes
 #   entries               prints the backups in the store, the one made last first, one a line, with
 #                         the words of `entry`. If it fails, it prints the reason instead
 #   entry WORDS           prints such a line as JSON
@@ -32,9 +33,11 @@ BACKUP=$ROOT/backup
 # restic stores this path. With another path, old backups are neither found nor removed.
 SNAPSHOT=$BACKUP/snapshot
 unset "${!RESTIC_@}" "${!AWS_@}" no_proxy NO_PROXY # the login of root may have other values
-READ_ONLY=no
+READ_ONLY=no STACK=""
 # shellcheck disable=SC1091  # written by 'pulumi up'
 source "$BACKUP/settings"
+
+quoted_pulumi() { echo "'pulumi $1${STACK:+ --stack $STACK}'"; }
 
 now() { date -u +%Y-%m-%dT%H:%M:%SZ; }
 
@@ -116,6 +119,7 @@ has_cause() { [[ "$(cause_of "$1" | cut -f1)" =~ ^($2)$ ]]; } # ERROR NAME|NAME.
 explain() { # WORDS ERROR
   local problem advice
   IFS=$'\t' read -r _ problem advice <<<"$(cause_of "$2")"
+  advice=${advice//"'pulumi up'"/$(quoted_pulumi up)}
   echo "${problem:-$1}${2:+: ${2%[.?]}}${advice:+. $advice}"
 }
 

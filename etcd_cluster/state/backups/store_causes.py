@@ -17,6 +17,7 @@ from etcd_cluster.common.text_layout import sentence, with_commands
 from etcd_cluster.etcd import paths
 
 BIN = paths.ROOT / "backup/bin"
+STACK_OPTION = re.compile(r"(?<='pulumi up) --stack [^']+")  # which a host adds to its advice
 
 
 @dataclass(frozen=True)
@@ -371,4 +372,5 @@ def split_advice(report: str) -> tuple[str, Fix]:
         return report, ()
     # A host with the files of an earlier release may continue its advice differently.
     first = re.escape(_one_line(cause.fix[0]))
+    report = STACK_OPTION.sub("", report)
     return re.sub(rf"\. ({re.escape(cause.advice)}|{first}.*)", "", report), cause.fix

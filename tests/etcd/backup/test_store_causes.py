@@ -110,6 +110,15 @@ def test_a_known_cause_is_named_with_its_fix(host: Host, name: str, answer: str)
     assert KNOWN[name].advice not in problem
 
 
+def test_the_advice_of_a_host_names_its_stack(host: Host) -> None:
+    host.settings(STACK="acme/production")
+    (host.store / "error").write_text("Fatal: wrong password or no key found\n")
+    report = host.run("list").stderr
+    assert report.count("'pulumi up --stack acme/production'") == report.count("pulumi") == 3
+    problem, fix = split_advice(report)
+    assert ("pulumi" in problem, fix) == (False, KNOWN["password"].fix)
+
+
 @pytest.mark.parametrize("earlier", [False, True])
 def test_the_advice_names_cleanup_jobs_once_even_if_the_host_has_an_earlier_release(host: Host, earlier: bool) -> None:
     (host.root / "backup/bin/causes").write_text(
