@@ -420,6 +420,8 @@ def _edit(world: World, action: fixes.Action) -> Work | None:
         is_crashing = any(machine.error == BUG for machine in world.machines.values())
         if is_crashing and not _is_fragile(world):  # a later edit has replaced that value already
             return partial(_apply, world, now, now)
+    if action == RevertKeys(keys=(("release",), ("settings",))) and (unchanged := _before_pause(world)):
+        return partial(_apply, world, now, unchanged)
     is_of_adoption = key_path(getattr(action, "key", ())) in ADOPTION_KEYS
     edited = (
         _with_adoption_key(now, action)
@@ -427,6 +429,17 @@ def _edit(world: World, action: fixes.Action) -> Work | None:
         else _with_named_value(now, action) or _edited(now, world.previous, action)
     )
     return None if edited is None or not edited.members else partial(_apply, world, now, edited)
+
+
+def _before_pause(world: World) -> Configuration | None:
+    """Return the configuration with the release and settings that the waiting members still have."""
+    now = world.configuration
+    for name in world.serving:
+        files = world.machines[name].current
+        unchanged = now._replace(version=files.release, settings=files.settings.rpartition("-")[0])
+        if unchanged != now:
+            return unchanged
+    return None
 
 
 def _is_fragile(world: World) -> bool:

@@ -100,7 +100,7 @@ def _outcome(run: Run, line: Line) -> Outcome:
 
 def _answer(run: Run, line: Line) -> Outcome:
     if line == DESTROY:
-        run.verb = "destroy"
+        run.verb = run.world.deleting_verb
         Destroy(run).delete_all()
         return Outcome(line, 0)
     if line[:2] != UP:

@@ -218,6 +218,36 @@ def a_paused_change_meets_another_event(world: World, random: Random) -> None:
     world.history += filter(None, [random.choice(others)(world, random)])
 
 
+@event(1)
+def a_paused_change_meets_a_new_host(world: World, random: Random) -> str | None:
+    if len(world.configuration.members) < 3 or world.configuration.vms:
+        return None
+    _change(world, random, may_wait=0, pause_after=1, settings=random.choice(["faster", "slower"]))
+    return a_host_is_reinstalled_with_a_new_key(world, random)
+
+
+@event(2)
+def a_bad_change_meets_stopped_members(world: World, random: Random) -> None:
+    """Most members are stopped on files that work, and some of their hosts are off."""
+    _change(world, random, may_wait=0.5, settings="refused")
+    names = world.configuration.names
+    for name in sorted(random.sample(names, len(names) // 2 + 1)):
+        machine = world.machines[name]
+        if machine.power == "on" and random.random() < 0.3:
+            machine.power = "off"
+        machine.stop()
+        world.history.append(f"etcd is stopped on {name}, whose host is {machine.power}")
+    settle(world)
+    pulumi_up(world, random)
+
+
+def the_cluster_is_taken_out_of_its_program(world: World, random: Random) -> None:
+    """`pulumi up` then deletes the resources as a destroy does. Only for a `Cluster` in the user's own program."""
+    world.deleting_verb = "up"
+    world.history.append("the cluster is taken out of its program, so each destroy below is a `pulumi up`")
+    _run(world, random, *DESTROY)
+
+
 def _next_release(world: World, releases: tuple[str, ...]) -> str:
     """Return the one of `releases` with the next minor version, or the last one."""
     return next((one for one in releases if one[:3] > world.configuration.version[:3]), releases[-1])

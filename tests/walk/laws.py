@@ -17,7 +17,7 @@ from etcd_cluster.state.accounts import OPEN_WATCHES
 from etcd_cluster.state.recorded import exported_resources
 from tests.walk.client_hosts import working
 from tests.walk.connections import reachable_anew
-from tests.walk.etcd import settle
+from tests.walk.etcd import REFUSED, settle
 from tests.walk.promises import promise_checks
 from tests.walk.scripts import token_of
 from tests.walk.stack import DB_PREFIX
@@ -41,6 +41,7 @@ def check(before: World, after: World, outcome: "Outcome") -> None:
         a_content_status_survives_a_power_loss,
         success_means_the_configured_rights,
         our_hand_never_makes_it_worse,
+        working_files_are_kept,
         one_cluster_has_quorum,
         a_member_that_votes_is_not_given_up,
         a_command_that_only_reads_changes_nothing,
@@ -103,6 +104,17 @@ def destructive_advice_needs_proof(_: World, after: World, outcome: "Outcome") -
     is_restore = isinstance(first, Command) and first.arguments[0] == "restore"
     if is_restore or first == DESTROY_ACTION or isinstance(first, ReplaceHosts):
         yield f"law 3: a host with data was not reached, but the first advice is: {outcome.fix[0]}"
+
+
+def working_files_are_kept(before: World, after: World, outcome: "Outcome") -> Iterator[str]:
+    """A member that could start is not left on settings that etcd refuses, unless its rollback was prevented."""
+    if outcome.code > 128 or before.shifts:
+        return
+    for name, old in before.machines.items():
+        new = after.machines[name]
+        could_start = old.current and old.current == old.last_good and old.data and not old.error
+        if could_start and new.error == REFUSED and old.data.cluster == new.data.cluster:
+            yield f"law 3: {name} had files that work, and now has settings that etcd refuses"
 
 
 def one_cluster_has_quorum(before: World, after: World, outcome: "Outcome") -> Iterator[str]:

@@ -2,9 +2,8 @@
 
 import pytest
 
-from etcd_cluster.cli.shared import inputs
 from tests.helpers.bounds import walk_seeds
-from tests.walk import engine, events, stack
+from tests.walk import events, stack
 from tests.walk.states import seen_states
 from tests.walk.vm_state import Hardware
 from tests.walk.walk import walk
@@ -30,16 +29,12 @@ def test_no_command_breaks_a_law_and_the_advice_leads_out_of_every_state(capsys:
         (events.EVENTS | {events.what_happens_to_data_changes: 20, events.pulumi_destroy: 10}, {}),
         (events.EVENTS | {events.the_networks_change: 20}, {"clients": stack.CLIENT_HOSTS}),
         (events.on_vms(events.EVENTS) | {events.the_protection_changes: 20}, {"vms": Hardware()}),
+        (events.EVENTS | {events.the_cluster_is_taken_out_of_its_program: 20}, {}),
     ],
-    ids=["on_leave", "client_networks", "protect_data"],
+    ids=["on_leave", "client_networks", "protect_data", "removal"],
 )
-def test_the_laws_hold_for_a_cluster_whose_keys_are_arguments_in_a_program(
-    monkeypatch: pytest.MonkeyPatch, weights: dict, keys: dict
-) -> None:
-    common = stack.common
-    for module in (stack, engine):
-        monkeypatch.setattr(module, "common", lambda state: common(state) | {"by_name": True})
-    monkeypatch.setattr(inputs, "cluster_to_name", lambda *_, **__: "")  # the administrator types no --cluster
+@pytest.mark.usefixtures("in_program")
+def test_the_laws_hold_for_a_cluster_whose_keys_are_arguments_in_a_program(weights: dict, keys: dict) -> None:
     solved = set()
     for seed in SEEDS[: max(1, len(SEEDS) // 8)]:
         walk(seed, solved, weights, **keys)

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import pytest
 
+from etcd_cluster.advice.actions import UP
 from tests.walk import events
 from tests.walk.events import Event
 from tests.walk.stack import CLIENT_HOSTS
@@ -210,6 +211,18 @@ CASES = {
         "promise: pause_after",
         vms=Hardware(),
     ),
+    "the revert of a paused change is refused again on a new host": Case(
+        events.a_paused_change_meets_a_new_host,
+        0,
+        {"plan.rollout.pausing.RemoveKey": lambda **_: UP},
+        "law 4: the advice leads in a circle",
+    ),
+    "a stopped member gets untested files without quorum": Case(
+        events.a_bad_change_meets_stopped_members,
+        0,
+        {"plan.rollout.down_members._needs_only_a_start": lambda _: False},
+        "law 3: m. had files that work",
+    ),
     "revoke_former is accepted without a new generation": Case(
         events.revoke_former_is_added_alone,
         0,
@@ -244,3 +257,11 @@ def test_the_walk_passes_with_the_repair_and_fails_without_it(case: Case, monkey
         monkeypatch.setattr(f"etcd_cluster.{name}", stand_in)
     with pytest.raises(AssertionError, match=f"^seed {case.seed}: {case.finding}.*\\n(.*\\n)*history:"):
         walk(case.seed, set(), {case.event: 1}, clients=case.clients, vms=case.vms)
+
+
+@pytest.mark.usefixtures("in_program")
+def test_the_walk_finds_a_cluster_that_cannot_be_taken_out_of_its_program(monkeypatch: pytest.MonkeyPatch) -> None:
+    walk(0, set(), {events.the_cluster_is_taken_out_of_its_program: 1})
+    monkeypatch.setattr("etcd_cluster.stack.roster.is_cluster_kept", lambda _: True)
+    with pytest.raises(AssertionError, match="law 4: the advice leads in a circle"):
+        walk(0, set(), {events.the_cluster_is_taken_out_of_its_program: 1})

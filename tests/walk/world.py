@@ -257,6 +257,7 @@ class World:
     is_last_backup_waived: bool = False
     is_loss_confirmed: bool = False  # a destroy skips the hosts that deny SSH access
     is_deletion_confirmed: bool = False  # a destroy deletes the data volumes without reading the configuration
+    deleting_verb: str = "destroy"  # or "up", if the user takes the cluster out of the program instead
     is_destroy_wanted: bool = False  # the administrator has started one, and no `pulumi up` has succeeded since
     is_destroyed: bool = False  # `pulumi destroy` has succeeded, which ends a walk
     restore_source: str = ""  # the --from of the last restore that has begun

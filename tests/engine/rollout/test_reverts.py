@@ -31,6 +31,15 @@ printf '[Service]\\nExecStartPre=/bin/sh /etc/crash.sh\\n' >/run/systemd/system/
 systemctl daemon-reload
 systemctl kill --signal=KILL etcd
 """
+# etcd does not start with this heartbeat interval.
+REJECT = """
+mkdir -p /run/systemd/system/etcd.service.d
+cat >/run/systemd/system/etcd.service.d/reject.conf <<'END'
+[Service]
+ExecStartPre=+/bin/sh -c "! grep -qx heartbeat-interval:.150 /opt/etcd/current/cfg/etcd.yml"
+END
+systemctl daemon-reload
+"""
 
 
 @pytest.fixture(scope="module")
@@ -78,6 +87,22 @@ def test_one_run_reverts_a_change_without_quorum(
     assert ids(machines) == identity
     for name in crashing:
         machines.run(name, "rm -r /run/systemd/system/etcd.service.d && systemctl daemon-reload")
+    assert_healthy(cluster, machines)
+
+
+def test_stopped_members_regain_quorum_on_their_own_files_before_a_change(cluster: Stack, machines: Machines) -> None:
+    before = [machines.run(name, "readlink /opt/etcd/current") for name in NAMES]
+    cluster.configure({"settings": SETTINGS | {"heartbeat_interval": "150ms"}})
+    for name in NAMES:
+        machines.run(name, REJECT)
+    for name in NAMES[1:]:
+        machines.run(name, "systemctl stop etcd")
+    assert "was rolled back, and is healthy again" in one_line(shown(cluster.failed_up()))
+    assert [machines.run(name, "readlink /opt/etcd/current") for name in NAMES] == before
+    for name in NAMES:
+        machines.run(name, "rm -r /run/systemd/system/etcd.service.d && systemctl daemon-reload")
+    cluster.configure({"settings": SETTINGS})
+    cluster.up()
     assert_healthy(cluster, machines)
 
 
