@@ -60,9 +60,10 @@ def _kept_owners(state: RecordedState, generation: int) -> list[str]:
 
 
 def keys_to_check(resources: Resources, authority: str) -> list[str]:
-    """Return the URNs of private keys that this CA certified, but that may predate the CA.
+    """Return the URNs of first-generation private keys with a certificate from the CA `authority`.
 
-    Their names lack the generation suffix `-gN`.
+    A CA rotation replaces each key with one whose name ends in `-gN`. A key without that suffix may
+    therefore be older than the CA, which `older_keys` checks.
     """
     public_keys = {
         key.urn: key.outputs["publicKeyPem"]

@@ -33,7 +33,7 @@ def _is_readable(name: str) -> bool:
 def _verifying_context() -> ssl.SSLContext:
     """Return an SSL context that verifies certificates as curl does.
 
-    Since 3.13, Python also checks that certificates are well formed. It would reject the CA of many
+    Since 3.13, Python also checks that certificates follow RFC 5280. It would reject the CA of many
     proxies, whose Basic Constraints are not marked critical (cpython#133564).
     """
     context = ssl.create_default_context()

@@ -55,17 +55,19 @@ def refuse_other_stack(
     """Return the refusal for `theirs`, the hosts whose cluster another stack bootstrapped."""
     source = theirs.reached.get(newest_member(theirs) or removed_member(theirs))
     move_data = refusals.into_new_stack(theirs, source, desired.stack)
-    take_over = fix_before_new_cluster(observation, desired) or _after_repairs(
+    take_over = fix_before_new_cluster(observation, desired) or _repair_then_move_options(
         theirs, desired, move_data
     )
     left_out = _unconfigured_members(theirs, desired)
     return refusals.foreign_cluster(names_of(theirs.hosts), take_over, left_out, more_options)
 
 
-def _after_repairs(theirs: Observation, desired: Desired, move_data: FixOption) -> Fix:
-    """Return the options that give another stack's cluster quorum, followed by `move_data`.
+def _repair_then_move_options(theirs: Observation, desired: Desired, move_data: FixOption) -> Fix:
+    """Return `move_data`, preceded by the possible repairs if the cluster `theirs` has no quorum.
 
-    Without quorum, there is no way to tell which member has the newest data.
+    `theirs` contains the hosts of a cluster that another stack bootstrapped, and `move_data` is the
+    option that moves its data to a new stack. Repairs come first, because without quorum it is
+    unknown which member has the newest data.
     """
     if theirs.has_quorum:
         return (move_data,)

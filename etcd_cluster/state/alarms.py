@@ -24,7 +24,7 @@ def reported_alarms(status: EndpointStatus) -> tuple[str, ...]:
 
 
 def lasting_errors(host: ObservedHost, desired: Desired) -> tuple[str, ...]:
-    """Return the member's errors, without NOSPACE if its database is well below the quota again."""
+    """Return the member's errors, without NOSPACE if its database is far below the quota again."""
     status = host.status
     if status is None:
         return ()

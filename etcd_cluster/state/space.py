@@ -80,6 +80,6 @@ def _disk_warnings(observation: Observation, desired: Desired) -> Iterator[str]:
 
 
 def roomy_size_text(size: int) -> str:
-    """Return a round quota (a power of two, or whole GiB) that is well above `size` bytes."""
+    """Return a round quota (a power of two, or whole GiB) that `size` bytes do not nearly fill."""
     least = int(size / NEAR_QUOTA) + 1
     return format_size(min(1 << least.bit_length(), math.ceil(least / GIB) * GIB))

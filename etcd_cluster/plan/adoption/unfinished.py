@@ -18,7 +18,11 @@ def adopted_members(observation: Observation, desired: Desired) -> tuple[str, ..
 
 
 def is_partly_adopted(observation: Observation, desired: Desired) -> bool:
-    """Return whether a takeover was interrupted, or the cluster also has former members."""
+    """Return whether this stack has started to adopt an existing cluster, but has not finished.
+
+    That is the case if the takeover of a member, or its rollback, was interrupted, or if some
+    members still run the etcd that was installed before the adoption.
+    """
     if not adopted_members(observation, desired):
         return False
     if any(unfinished_takeover(host, desired) for host in observation.hosts):

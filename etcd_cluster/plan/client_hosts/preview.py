@@ -31,10 +31,11 @@ def describe_leaving(
 def with_steps_after_leaving(
     planned: Plan, observation: Observation, desired: Desired, joining: Collection[str]
 ) -> Plan | Refusal:
-    """Add the client updates that are needed after the `joining` members have left and rejoined.
+    """Return `planned` plus the steps that update client hosts, for the preview of a replacement.
 
-    Clients lose the endpoint of a member while it is out of the cluster. Return a refusal if that
-    would leave a client without a working endpoint.
+    Pulumi removes each `joining` member that is in the cluster now, and adds it again. Clients lose
+    its endpoint in between, so the steps are planned as if they did not have it. Return a refusal
+    if a client would be left without a working endpoint.
     """
     leaving = _leaving_entries(observation, desired, joining)
     for entry in leaving:

@@ -155,7 +155,11 @@ async def _try_member(
 
 
 def _undecided_clients(trial: Trial) -> set[str]:
-    """Return the clients that distrust the member and are not known to have a new certificate."""
+    """Return the clients for which it is still unknown whether they have a new client certificate.
+
+    They rejected the member's server certificate, because they trust only the previous CA. That
+    ends the TLS handshake before they present their own certificate.
+    """
     distrusting = set()
     for client, rejections in trial.rejections_by_client().items():
         if all(rejection.is_distrust for rejection in rejections):
