@@ -152,10 +152,8 @@ def _restore_option(observation: Observation, desired: Desired) -> FixOption:
     else:
         source = "latest" if observation.backups else "FILE"
         outcome = "The cluster then continues from a snapshot."
-    arguments = ("restore", "--from", source, *_lost_option(observation))
     return fix_option(
-        *_prepare_hosts(observation),
-        Command(arguments=arguments, stack=desired.stack),
+        *_restore_actions(observation, desired, source),
         when=f"it is impossible to bring {_majority_text(desired)} back",
         note=f"{outcome} The command shows what will be lost, and asks before it changes anything.",
         loses_data=True,
@@ -166,10 +164,15 @@ def _restore_previous_cluster(observation: Observation, desired: Desired) -> Fix
     """Return the option for a cluster that was still empty when its hosts last tried a backup."""
     if not observation.awaits_restore:
         return ()
-    arguments = ("restore", "--from", "latest", *_lost_option(observation))
-    restore = Command(arguments=arguments, stack=desired.stack)
+    actions = _restore_actions(observation, desired, "latest")
     when = "you need the data of the previous cluster"
-    return (fix_option(*_prepare_hosts(observation), restore, when=when, loses_data=True),)
+    return (fix_option(*actions, when=when, loses_data=True),)
+
+
+def _restore_actions(observation: Observation, desired: Desired, source: str) -> list[Action]:
+    """Return the actions that prepare the hosts, followed by `restore --from SOURCE`."""
+    arguments = ("restore", "--from", source, *_lost_option(observation))
+    return [*_prepare_hosts(observation), Command(arguments=arguments, stack=desired.stack)]
 
 
 def _majority_text(desired: Desired) -> str:

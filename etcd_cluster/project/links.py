@@ -22,11 +22,13 @@ def link_files() -> list[Path]:
 
 def is_link_broken() -> bool:
     """Return whether the project in this folder has lost its Python, or the packages of Pulumi."""
-    python = Path(os.path.realpath(ENVIRONMENT / "bin/python"))
     links = link_files()
+    if not links:
+        return False
+    python = Path(os.path.realpath(ENVIRONMENT / "bin/python"))
     is_versioned = re.fullmatch(r"python3\.\d+", python.name)
     usable = [link for link in links if python.name in link.parts or not is_versioned]
-    return bool(links) and not (python.exists() and any(map(_finds_pulumi, usable)))
+    return not (python.exists() and any(map(_finds_pulumi, usable)))
 
 
 def _finds_pulumi(link: Path) -> bool:

@@ -51,7 +51,7 @@ def unreadable_error(subject: str, printed: str) -> OperationError:
     _, reason, action = next(known for known in KNOWN if re.search(known[0], printed))
     reason = reason or printed.strip().removeprefix("error: ")
     fix = [fix_option(action, AGAIN)]
-    if "no stack named" in printed and (backend := _current_backend()):
+    if "no stack named" in printed and (backend := _printable_backend()):
         reason += f" in the backend {backend}"
         login = Pulumi(arguments=("login", "URL"))
         fix.append(fix_option(login, AGAIN, when="the stack is in the backend at another URL"))
@@ -62,7 +62,8 @@ def unreadable_error(subject: str, printed: str) -> OperationError:
     return OperationError(f"{subject} cannot be read: {reason}", *fix)
 
 
-def _current_backend() -> str:
+def _printable_backend() -> str:
+    """Return the URL of the backend in use without its secrets, or "" if Pulumi reports none."""
     with suppress(ValueError, KeyError):
         return hide_url_secrets(json.loads(run_pulumi("whoami", "--json").stdout)["url"])
     return ""

@@ -62,6 +62,8 @@ def refuse_joins_in_pause(
 
     A member can join only with the configured files, because a new host has no others.
     """
+    if not desired.pause_after:
+        return None
     unchanged = _unchanged_members(observation, desired)
     changed = {host.name for host in observation.hosts if host.current} - unchanged
     # It is not known whether other certificates of a member that is down are a change.
@@ -71,7 +73,7 @@ def refuse_joins_in_pause(
         if is_outdated(observation[name], desired.target(name))
     }
     waiting = unchanged & observation.statuses.keys()
-    if not (desired.pause_after and waiting) or _overriding_rule(desired, len(changed)):
+    if not waiting or _overriding_rule(desired, len(changed)):
         return None
     if len(changed.union(joining)) <= max(desired.pause_after, len(changed)):
         return None
