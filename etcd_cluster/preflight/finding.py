@@ -34,6 +34,7 @@ class Finding(Strict):
     level: Level
     found: Annotated[str, AfterValidator(hide_secrets_in_text)]
     fix: str = Field(default="", serialization_alias="way_out")
+    is_blocked_connection: bool = Field(default=False, exclude=True)  # from another member
 
     @property
     def text(self) -> str:

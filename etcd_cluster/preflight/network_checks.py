@@ -53,10 +53,12 @@ def check_connections(host: str, desired: Desired, gathered: GatheredFacts) -> I
     for reach in gathered.reaches:
         if reach.target == host and reach.failure and not is_explained(reach, desired, gathered):
             places = [_with_firewalls(name, gathered) for name in (host, reach.source)]
-            yield error(
-                "reach",
-                f"{reach.source} cannot connect to port {reach.port}: {reach.failure}",
-                reach_advice(reach.failure, reach.source, places),
+            yield Finding(
+                check="reach",
+                level="error",
+                found=f"{reach.source} cannot connect to port {reach.port}: {reach.failure}",
+                fix=reach_advice(reach.failure, reach.source, places),
+                is_blocked_connection=True,
             )
 
 

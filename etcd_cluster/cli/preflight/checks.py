@@ -33,14 +33,10 @@ def check_after_boot(desired: Desired, member: str | None, *, again: bool) -> st
     Raise RefusalError if a finding is fatal.
     """
     findings = run_preflight(desired, member, again=again)
-    if any(map(_is_blocked, findings)) and desired.known_cluster:
+    if any(one.is_blocked_connection for one in findings) and desired.known_cluster:
         findings = _with_source_nat(findings, desired)
     _report_warnings(desired, findings, [member] if member else desired.names)
     return findings_json(findings)
-
-
-def _is_blocked(finding: Finding) -> bool:
-    return finding.check == "reach" and "cannot connect" in finding.found
 
 
 def _with_source_nat(findings: Findings, desired: Desired) -> Findings:
@@ -59,7 +55,7 @@ def _with_source_nat(findings: Findings, desired: Desired) -> Findings:
     if not any(link.strangers for link in links):
         return findings
     fix = f"{sentence(describe_links(links))} {sentence(str(repair_links_action(links)))}"
-    return tuple(copy_with(one, fix=fix) if _is_blocked(one) else one for one in findings)
+    return tuple(copy_with(one, fix=fix) if one.is_blocked_connection else one for one in findings)
 
 
 def check_without_waiting(desired: Desired, member: str, *, again: bool) -> dict[str, SharedResult]:
