@@ -40,6 +40,7 @@ from etcd_cluster.components.prechecks import PreparedRun
 from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack import protection
 from etcd_cluster.components.stack.applied import plain_changes
+from etcd_cluster.components.stack.recorded_state import record_begun_run
 from etcd_cluster.stack.client_directories import ClientFiles
 from etcd_cluster.stack.deletions import note_deletion_allowed, note_protect_data
 from etcd_cluster.state.client_copies import ExpiryByClient
@@ -190,7 +191,8 @@ def bootstrap_and_roll_out(
         opts=context.child(),
     )
     rollout.print_preview()
-    promotion.record_history(run.late.spec, run.state, rollout, context.child())
+    reverted = promotion.record_history(run.late.spec, run.state, rollout)
+    record_begun_run(run.late.spec, reverted, context.child())
     record_phase(run.state, run.phases, rollout)
     return rollout
 

@@ -12,7 +12,7 @@ import pulumi
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.common.stack_names import backend_name, is_outputs_file
 from etcd_cluster.components.cluster.rollout import BootstrapAndRollout
-from etcd_cluster.components.common.base_component import Component, run_in_thread
+from etcd_cluster.components.common.base_component import run_in_thread
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.saved_plans import is_bound_to_plan, unknown_in_preview
 from etcd_cluster.components.engine.stack_state import (
@@ -40,9 +40,6 @@ from etcd_cluster.stack.histories import whole_history
 from etcd_cluster.stack.other_stacks import counterpart_among, read_counterpart
 from etcd_cluster.stack.project import promotion_circle
 from etcd_cluster.state.recorded import (
-    BEGUN,
-    BEGUN_RUN,
-    PROTECTS,
     ROLLOUT,
     LastRun,
     Resources,
@@ -54,22 +51,17 @@ OVERRIDES = "promotion_overrides"
 
 
 def record_history(
-    spec: ClusterSpec,
-    state: RecordedState,
-    cluster: BootstrapAndRollout,
-    opts: pulumi.ResourceOptions,
-) -> None:
+    spec: ClusterSpec, state: RecordedState, cluster: BootstrapAndRollout
+) -> Mapping[str, Any]:
     """Store in `state.outputs` since when each release and setting has been running healthy.
 
-    A failed run stores nothing there. So the values that this run takes back are stored at once, in
-    a resource of their own, along with `machine.protect_data`.
+    A failed run stores nothing there. So return the values that this run takes back, for
+    `record_begun_run` to store at once.
     """
     last = state.last
     previous = _own_history(state)
     values = comparable_values(spec)
     begun = gate.begun_returns(previous, begun_record(state.resources, state.cluster), values)
-    run = Component(BEGUN_RUN, f"{spec.name}{BEGUN}", opts)
-    run.register_outputs({**begun, PROTECTS: spec.machine.protect_data})
     before = gate.with_returns(previous, begun)
     overrides = last.promotion_overrides
     reason = spec.configuration.promotion.reason if spec.configuration.promotion else ""
@@ -94,6 +86,7 @@ def record_history(
     state.outputs[OUTPUT] = outputs[0]
     if overrides or reason:
         state.outputs[OVERRIDES] = outputs[1]
+    return begun
 
 
 def _is_unused(reason: str, last: LastRun) -> bool:

@@ -10,13 +10,18 @@ from typing import Any
 
 import pulumi
 
+from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.engine import messages, stack_state
 from etcd_cluster.components.stack.review import reviewed_refusals
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.review.changes import Changes
 from etcd_cluster.stack.clusters import STACK_SENTINEL
 from etcd_cluster.state.recorded import (
+    BEGUN,
+    BEGUN_RUN,
     COMPONENT,
     LOCAL_COMMAND,
+    PROTECTS,
     STASH,
     LastRun,
     RecordedInput,
@@ -109,6 +114,14 @@ def read_recorded_state(resource_name: str, cluster: str, *, wants_stack: bool) 
     return RecordedState(
         cluster=cluster, is_stack_cluster=is_stack_cluster, last=last, resources=resources
     )
+
+
+def record_begun_run(
+    spec: ClusterSpec, reverted: Mapping[str, Any], opts: pulumi.ResourceOptions
+) -> None:
+    """Store the `reverted` values and `machine.protect_data` at once, in case this run fails."""
+    run = Component(BEGUN_RUN, f"{spec.name}{BEGUN}", opts)
+    run.register_outputs({**reverted, PROTECTS: spec.machine.protect_data})
 
 
 def sentinel_name(resource_name: str, *, is_stack_cluster: bool) -> str:

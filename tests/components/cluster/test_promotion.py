@@ -7,7 +7,6 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
-from unittest.mock import patch
 
 import pulumi
 import pytest
@@ -198,8 +197,7 @@ def recorded(last: dict[str, Any], rollout: dict[str, Any] | None = None, **chan
     async def run() -> dict[str, Any]:
         known = {"cluster_id": "c1", "waiting": [], "left_out": [], "applied": True} | (rollout or {})
         cluster = SimpleNamespace(**{name: pulumi.Output.from_input(value) for name, value in known.items()})
-        with patch.object(promotion, "Component"):
-            promotion.record_history(parse(base() | change, files=FakeFiles()), own, cluster, None)
+        promotion.record_history(parse(base() | change, files=FakeFiles()), own, cluster)
         return {name: await output.future() for name, output in own.outputs.items()}
 
     return asyncio.run(run())
