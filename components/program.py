@@ -94,6 +94,8 @@ class Cluster(Component, ClusterOutputs):
             members = stages.install_files_and_units(context, hosts, pki)
             clients = stages.prepare_clients(context, hosts, pki)
             rollout = stages.bootstrap_and_roll_out(context, sentinel, hosts, pki, members, clients)
+            result = stages.print_summary(context, rollout, pki, members)
+            stages.record_progress(context, rollout)
 
             gate = WriteGate(has_cluster=state.is_bootstrapped, cluster_id=rollout.cluster_id)
             self._write_client_files = partial(
@@ -103,7 +105,9 @@ class Cluster(Component, ClusterOutputs):
             stages.write_recovery_page(context, members, clients, gate)
 
             password = members.backup_password
-            parts = ClusterParts(hosts.component, pki, members.files, rollout, password, folders)
+            parts = ClusterParts(
+                hosts.component, pki, members.files, rollout, result, password, folders
+            )
             safeguard = stages.create_destroy_safeguards(context, sentinel, parts, clients)
             self._remembered = stages.register_outputs(context, parts, members, safeguard)
         return parts

@@ -106,7 +106,7 @@ class EtcdCluster:
         self.monitoring = prometheus_outputs(spec)
         self.certificates = parts.expiries
         self.what_next = self.cluster_id.apply(lambda _: next_steps(spec))
-        self.what_was_done = parts.rollout.result
+        self.what_was_done = parts.result
         self.cluster_id.apply(lambda _: refresh_schema())  # a refused run changes nothing
 
     def export(self) -> None:

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 import pulumi
 
+from etcd_cluster.components import summary
 from etcd_cluster.components.bridge.operation_input import ClientHostsInput
 from etcd_cluster.components.clients import accounts
 from etcd_cluster.components.clients import files as client_files
@@ -180,7 +181,7 @@ def bootstrap_and_roll_out(
 ) -> BootstrapAndRollout:
     """Start a new cluster, or apply the changes to a running one, and update client hosts."""
     run = context.run
-    rollout = BootstrapAndRollout(
+    return BootstrapAndRollout(
         run.late,
         hosts.component,
         members.files,
@@ -190,11 +191,22 @@ def bootstrap_and_roll_out(
         sentinel=sentinel,
         opts=context.child(),
     )
-    rollout.print_preview()
+
+
+def print_summary(
+    context: StageContext, rollout: BootstrapAndRollout, pki: Pki, members: InstalledMembers
+) -> pulumi.Output[list[str]]:
+    """Print the plan in a preview. Otherwise print the result after the rollout, and return it."""
+    summary.print_preview(context.run, rollout, pki, members.files)
+    return summary.print_result(context.run, rollout)
+
+
+def record_progress(context: StageContext, rollout: BootstrapAndRollout) -> None:
+    """Store the promotion history and the phase of a CA rotation for the next run."""
+    run = context.run
     reverted = promotion.record_history(run.late.spec, run.state, rollout)
     record_begun_run(run.late.spec, reverted, context.child())
     record_phase(run.state, run.phases, rollout)
-    return rollout
 
 
 def create_destroy_safeguards(

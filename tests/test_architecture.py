@@ -54,6 +54,7 @@ FLOORS = [
     {"plugin", "stack_cluster"},
     {"program"},
     {"stages"},
+    {"summary"},
     {"prechecks"},
     {"adoption", "outputs"},
     {"cluster"},

@@ -15,7 +15,7 @@ import pulumi_command as command
 
 from etcd_cluster.advice.fixes import CONTINUE_AFTER_PAUSE
 from etcd_cluster.advice.problems import problem_with_fix
-from etcd_cluster.common.invocation import command_line, quoted_pulumi
+from etcd_cluster.common.invocation import quoted_pulumi
 from etcd_cluster.components.bridge.local_commands import (
     local_command,
     required_stdout,
@@ -31,16 +31,13 @@ from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
-from etcd_cluster.components.engine.saved_plans import unknown_in_preview
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.replacements import recorded_hosts
 from etcd_cluster.components.members.member import MemberFiles
 from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.remote.host import SshTarget
-from etcd_cluster.components.stack.applied import known_changes, read_changes
+from etcd_cluster.components.stack.applied import known_changes
 from etcd_cluster.components.stack.recorded_state import RecordedState
-from etcd_cluster.review.changes import Changes
-from etcd_cluster.review.result import result_lines, result_text
 from etcd_cluster.state.destroy import destroy_stage
 from etcd_cluster.state.recorded import MEMBERSHIP, ROLLOUT, STASH, RolloutOutput
 
@@ -61,7 +58,7 @@ class BootstrapAndRollout(Component):
     refused: pulumi.Output[Sequence[str] | None]
     accepted: pulumi.Output[Sequence[str] | None]
     applied: pulumi.Output[bool]  # False if the rollout was skipped, for example by --target
-    result: pulumi.Output[list[str]]  # summary of this run and the current state
+    output: pulumi.Output[RolloutOutput]  # everything that the rollout has reported
 
     def __init__(
         self,
@@ -79,12 +76,10 @@ class BootstrapAndRollout(Component):
         super().__init__("etcd:cluster:Cluster", spec.name, opts)
         self._cluster_name = spec.name
         self._late = late
-        self._pki = pki
-        self._members = members
         self._state = state
-        self._recorded_id = state.recorded(STASH, "-founded").stashed
+        self.recorded_id = state.recorded(STASH, "-founded").stashed
         self._departures = hosts.departures
-        self._joining: set[str] = set()  # members that join in this run, or leave and join again
+        self.joining: set[str] = set()  # members that join in this run, or leave and join again
         values = ResourceValues(
             common=hosts.common_input,
             members={name: files.desired for name, files in members.items()},
@@ -94,7 +89,7 @@ class BootstrapAndRollout(Component):
         )
         desired = desired_input(spec, state, pki.rotation, values)
         recorded = recorded_hosts(late, state)
-        self._check = ClusterCheck(desired, recorded, state, probe=spec.configuration.probe)
+        self.check = ClusterCheck(desired, recorded, state, probe=spec.configuration.probe)
 
         stdin = _membership_input(desired).as_stdin()
         self.memberships = []
@@ -110,52 +105,6 @@ class BootstrapAndRollout(Component):
         self._create_rollout(desired)
         self.known_cluster = self._record_cluster_id()
         self.register_outputs({"cluster_id": self.cluster_id, "waiting": self.waiting})
-
-    def print_preview(self) -> None:
-        """Print the cluster's state, the changes and the plan, if this run is a preview."""
-
-        async def print_review(_: object) -> None:
-            joining = {name: self._departures.leaves_first(name) for name in self._joining}
-            members = self._members.items()
-            installing = [name for name, files in members if files.installed.is_repeated]
-            changes = await self._changes_in_preview()
-            await self._check.print_preview(joining, installing, changes)
-
-        if pulumi.runtime.is_dry_run():
-            # Hooks and triggers find these members. They have run when the rollout is registered.
-            _: pulumi.Output[None] = self._rollout.urn.apply(print_review)
-
-    async def _changes_in_preview(self) -> Changes:
-        changes = await read_changes(self._late, self._state)
-        rotation = self._pki.rotation
-        renewed = [
-            name
-            for name, pair in self._pki.clients.items()
-            if name in self._state.last.client_copies and not await pair.certificate.is_known()
-        ]
-        ids = self._recorded_id, await self._check.expected_cluster(self._recorded_id)
-        return replace(
-            changes,
-            rotation="" if rotation.phase == "done" else str(rotation),
-            renewed_clients=renewed,
-            vm_cautions=self._departures.vm_cautions,
-            restored=ids if self._recorded_id and len(set(ids)) > 1 else None,
-        )
-
-    def _print_result(self, output: pulumi.Output[RolloutOutput]) -> pulumi.Output[list[str]]:
-        async def print_lines(rollout: RolloutOutput, is_applied: bool) -> list[str]:
-            spec = self._late.spec
-            status = f"status --cluster {spec.name}" if spec.by_name else "status"
-            changes = await read_changes(self._late, self._state) if is_applied else Changes()
-            run = self._check.finish_run(rollout)
-            run = replace(run, warnings=run.warnings or int(messages.has_warned()))
-            lines = result_lines(spec.name, changes, run, command_line(status, pulumi.get_stack()))
-            messages.inform(result_text(spec.name, lines))
-            return lines
-
-        if pulumi.runtime.is_dry_run():
-            return unknown_in_preview([])
-        return pulumi.Output.all(output, self.applied).apply(lambda both: print_lines(*both))
 
     def _create_membership(
         self,
@@ -202,10 +151,10 @@ class BootstrapAndRollout(Component):
         """
 
         def note_update(_: pulumi.ResourceHookArgs) -> None:
-            self._check.has_changed_membership = True
+            self.check.has_changed_membership = True
 
         def note_creation(arguments: pulumi.ResourceHookArgs) -> None:
-            self._joining.add(member)
+            self.joining.add(member)
             note_update(arguments)
 
         name = f"{self._cluster_name}-{member}"
@@ -224,31 +173,30 @@ class BootstrapAndRollout(Component):
         stamps = pulumi.Output.all(*outputs).apply(" ".join)
         # Later stamps go into the environment, so that a preview knows the secret input. A saved
         # plan requires that.
-        first_stamps = self._check.first_stamps
+        first_stamps = self.check.first_stamps
         stdin = replace(desired, stamps=stamps if first_stamps is None else first_stamps).as_stdin()
         tries_clients = (
             bool(desired.declared) and known_changes(self._late, self._state).reach_hosts
         )
         after_memberships = self.child(depends_on=self.memberships)
-        self._rollout = rollout = local_command(
+        self.resource = rollout = local_command(
             f"{name}-rollout",
             stdin=stdin,
             create=subcommand_line("converge"),
             update=subcommand_line("converge"),
             remembers=True,  # the cluster that it bootstrapped: it never bootstraps another one
-            environment=self._check.rollout_environment(stdin, stamps, tries_clients=tries_clients),
-            opts=pulumi.ResourceOptions.merge(after_memberships, self._check.rollout_options(name)),
+            environment=self.check.rollout_environment(stdin, stamps, tries_clients=tries_clients),
+            opts=pulumi.ResourceOptions.merge(after_memberships, self.check.rollout_options(name)),
         )
         # A resource that this run skips keeps the inputs of an earlier run.
         is_applied = pulumi.Output.all(rollout.stdin, stdin).apply(lambda both: both[0] == both[1])
         self.applied = pulumi.Output.unsecret(is_applied.apply(partial(_warn_unless_applied, name)))
-        output = required_stdout(rollout, "the rollout").apply(RolloutOutput.parse)
+        self.output = output = required_stdout(rollout, "the rollout").apply(RolloutOutput.parse)
         self.cluster_id = output.apply(lambda result: result.cluster_id)
         self.waiting = output.apply(lambda result: _warn_of_pause(name, list(result.waiting or ())))
         self.left_out = output.apply(lambda result: list(result.left_out))
         self.refused = output.apply(lambda result: result.refused)
         self.accepted = output.apply(lambda result: result.accepted)
-        self.result = self._print_result(output)
 
     def _record_cluster_id(self) -> pulumi.Output[str]:
         """Store the cluster ID in a Stash and return it, so that previews know it too.
@@ -260,10 +208,10 @@ class BootstrapAndRollout(Component):
         async def known_or_expected(cluster_id: str) -> str:
             if not pulumi.contains_unknowns(cluster_id):
                 return cluster_id
-            return await self._check.expected_cluster(self._recorded_id)
+            return await self.check.expected_cluster(self.recorded_id)
 
         cluster_id = self.cluster_id
-        if self._recorded_id:
+        if self.recorded_id:
             cluster_id = cluster_id.apply(known_or_expected, run_with_unknowns=True)
         options = self.child(replace_on_changes=["input"])
         stash = pulumi.Stash(f"{self._cluster_name}-founded", input=cluster_id, opts=options)

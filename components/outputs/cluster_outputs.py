@@ -30,6 +30,7 @@ class ClusterParts:
     pki: Pki
     members: Mapping[str, MemberFiles]
     rollout: BootstrapAndRollout
+    result: pulumi.Output[list[str]]  # the summary of this run and of the cluster's state
     password: pulumi.Output[str]  # of the backups
     client_directories: Mapping[str, Path]
 
