@@ -74,7 +74,9 @@ MAY_USE_INSIDE = (SDK_PARTS, "components/engine/sdk.py", "toolchain/language/")
 
 
 def tracked(suffix: str) -> list[Path]:
-    return [path for path in source_files() if path.suffix == suffix]
+    paths = [path for path in source_files() if path.suffix == suffix]
+    assert paths, f"no file ends with {suffix}"
+    return paths
 
 
 @cache
@@ -117,7 +119,9 @@ def imported(path: Path) -> Iterator[str]:
 
 def sources_of(package: str) -> list[Path]:
     folder = (PROJECT / PACKAGE / package).resolve()
-    return [path for path in tracked(".py") if path.is_relative_to(folder)]
+    paths = [path for path in tracked(".py") if path.is_relative_to(folder)]
+    assert paths, f"there is no package {package}"
+    return paths
 
 
 @pytest.mark.parametrize("package", MAY_IMPORT)
@@ -324,6 +328,7 @@ def test_the_core_of_the_planner_imports_no_feature() -> None:
     plan = PROJECT / PACKAGE / "plan"
     core = {*plan.glob("*.py"), *plan.glob("members/*.py"), *plan.glob("rollout/*.py")} - {plan / "planner.py"}
     features = {path.name for path in plan.iterdir() if path.is_dir()} - {"members", "rollout"}
+    assert {path.parent.name for path in core} == {"plan", "members", "rollout"}
     for path in core:
         names = {part for name in imported_from(parsed(path)) for part in name.split(".")}
         assert not names & {*features, "planner"}, path.relative_to(PROJECT)

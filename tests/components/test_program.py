@@ -24,17 +24,29 @@ def test_everything_is_installed_in_one_connection_and_the_membership_waits_for_
     assert {*installs, "c-m2-lifecycle-shutdown"} <= set(on_hosts["c-m2-membership"].depends_on)
 
 
-def test_nothing_is_installed_on_a_host_before_its_preflight(on_hosts: Program) -> None:
-    for name, one in on_hosts.items():
-        if one.type.startswith("command:remote:"):
-            member = name.split("-")[1]
-            assert f"c-{member}-preflight" in one.depends_on or f"c-{member}-software-upload" in one.depends_on, name
+@pytest.fixture(scope="module")
+def with_uploads(tmp_path_factory: pytest.TempPathFactory) -> Program:
+    """Three existing hosts, to which the release is uploaded."""
+    archive = tmp_path_factory.mktemp("release") / "etcd.tar.gz"
+    archive.write_text("etcd")
+    release = {"version": "3.6.16", "archive": str(archive), "sha256": artifacts.file_sha256(archive)}
+    return run({"name": "c", "release": release, "members": existing("m1", "m2", "m3")})
 
 
-def test_uploads_of_two_members_do_not_wait_for_each_other(on_hosts: Program) -> None:
-    installs = [one for name, one in on_hosts.items() if name.startswith("c-m2-") and "command:remote:" in one.type]
-    assert installs
-    assert not {other for one in installs for other in one.depends_on if "-m1-" in other or "-m3-" in other}
+@pytest.mark.parametrize("fixture", ["on_hosts", pytest.param("with_uploads", marks=pytest.mark.slow)])
+def test_nothing_is_installed_on_a_host_before_its_preflight(request: pytest.FixtureRequest, fixture: str) -> None:
+    program = request.getfixturevalue(fixture)
+    remote = {name: one for name, one in program.items() if one.type.startswith("command:remote:")}
+    assert remote
+    for name, one in remote.items():
+        member = name.split("-")[1]
+        assert f"c-{member}-preflight" in one.depends_on or f"c-{member}-software-upload" in one.depends_on, name
+
+
+@pytest.mark.slow
+def test_uploads_of_two_members_do_not_wait_for_each_other(with_uploads: Program) -> None:
+    for name in ("c-m2-software-upload", "c-m2-install"):
+        assert not [other for other in with_uploads[name].depends_on if "-m1-" in other or "-m3-" in other]
 
 
 def test_a_join_does_not_wait_for_other_machines(on_vms: Program) -> None:
@@ -44,9 +56,10 @@ def test_a_join_does_not_wait_for_other_machines(on_vms: Program) -> None:
 
 
 def test_resources_are_deleted_before_they_are_replaced(on_vms: Program) -> None:
-    for one in on_vms.values():
-        if one.type.startswith(("command:", "libvirt:")):
-            assert one.delete_before_replace, one
+    for provider in ("command:", "libvirt:"):
+        resources = [one for one in on_vms.values() if one.type.startswith(provider)]
+        assert resources
+        assert not [one for one in resources if not one.delete_before_replace]
 
 
 def test_only_shutdown_and_membership_are_skipped_in_a_destroy(on_vms: Program) -> None:
@@ -56,6 +69,7 @@ def test_only_shutdown_and_membership_are_skipped_in_a_destroy(on_vms: Program) 
 
 
 def test_private_keys_are_only_in_secret_inputs(on_vms: Program) -> None:
+    assert any("PRIVATE KEY" in json.dumps(one.inputs) for one in on_vms.values())
     for name, one in on_vms.items():
         assert "PRIVATE KEY" not in json.dumps(_plain(one.inputs)), name
 

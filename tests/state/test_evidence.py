@@ -123,7 +123,9 @@ def test_the_errors_before_a_manual_or_successful_start_are_no_evidence() -> Non
 
 @pytest.mark.parametrize("minor", ["3.5", "3.6", "3.7"])
 def test_the_evidence_of_real_journals_has_no_routine_lines(minor: str) -> None:
-    for recorded in json.loads((JOURNALS / f"{minor}.json").read_text()).values():
+    journals = json.loads((JOURNALS / f"{minor}.json").read_text())
+    assert journals
+    for recorded in journals.values():
         lines = lines_of(recorded["journal"], Unit(**recorded["unit"]))
         assert 0 < len(lines) <= 5
         assert not [line for line in lines if line.startswith(("Start", "Stop", "Failed to start"))]

@@ -106,9 +106,10 @@ def test_a_dry_run_locks_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize("work", Unfinished, ids=lambda work: work.name.lower())
 def test_unfinished_work_stops_the_commands_that_do_not_allow_it(work: Unfinished, monkeypatch) -> None:
     world = unfinished(work, monkeypatch)
-    for name, (arguments, stopped_by) in GATED.items():
-        if work in stopped_by:
-            assert f"the {work.name.lower()} of c is not finished" in refusal(world, name, *arguments), name
+    stopped = {name: arguments for name, (arguments, stopped_by) in GATED.items() if work in stopped_by}
+    assert stopped
+    for name, arguments in stopped.items():
+        assert f"the {work.name.lower()} of c is not finished" in refusal(world, name, *arguments), name
 
 
 @pytest.mark.parametrize("line", [("restore",), ("restore-keys", "/a")], ids=lambda line: line[0])

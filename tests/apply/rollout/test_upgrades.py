@@ -114,6 +114,7 @@ def cuts(ready: World, release: str, downgrade: str = "") -> range:
     """The boundaries between two changes of this upgrade or downgrade."""
     place = deepcopy(ready)
     go(place, release, downgrade=downgrade)
+    assert place.changes > ready.changes
     return range(0, 2 * (place.changes - ready.changes), KILL_STEP)
 
 

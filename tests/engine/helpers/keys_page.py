@@ -13,7 +13,9 @@ from tests.engine.helpers.stack import PROJECT, SECONDS, Stack
 
 def blocks(page: str, heading: str) -> list[str]:
     section = (PROJECT / "docs" / page).read_text().partition(f"# {heading}\n")[2].partition("\n#")[0]
-    return [dedent(block) for block in re.findall(r"```sh\n(.*?) *```", section, re.DOTALL)]
+    found = re.findall(r"```sh\n(.*?) *```", section, re.DOTALL)
+    assert found, f"{page} has no commands under '{heading}'"
+    return [dedent(block) for block in found]
 
 
 def type_in(stack: Stack, commands: str, typed: str) -> str:

@@ -87,7 +87,9 @@ def test_the_wheel_has_the_manual(project: Project) -> None:
 
 
 def test_the_commands_of_the_example_print_what_its_readme_shows(project: Project) -> None:
-    for number, commands in enumerate(blocks(EXAMPLE / "README.md")):
+    examples = list(blocks(EXAMPLE / "README.md"))
+    assert examples
+    for number, commands in enumerate(examples):
         if number == 2:
             wait_in_staging(project, 24)
         for command, expected in commands:

@@ -64,7 +64,9 @@ def test_until_the_ports_open_the_refusal_names_the_way_back_and_it_leads_to_the
     file_set: str, pause: int
 ) -> None:
     start = changed(file_set, pause)
-    for one in filter(begun, reachable(start, 0)):
+    states = list(filter(begun, reachable(start, 0)))
+    assert states
+    for one in states:
         opening = any(host.restore and host.restore.undo == "impossible" for host in one.hosts)
         refused = plan(observation(look(one)), wanted(one.target))
         assert isinstance(refused, Refusal)
