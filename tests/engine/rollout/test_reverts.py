@@ -31,6 +31,7 @@ printf '[Service]\\nExecStartPre=/bin/sh /etc/crash.sh\\n' >/run/systemd/system/
 systemctl daemon-reload
 systemctl kill --signal=KILL etcd
 """
+START = "systemctl start --no-block etcd"
 # etcd does not start with this heartbeat interval.
 REJECT = """
 mkdir -p /run/systemd/system/etcd.service.d
@@ -90,15 +91,21 @@ def test_one_run_reverts_a_change_without_quorum(
     assert_healthy(cluster, machines)
 
 
-def test_stopped_members_regain_quorum_on_their_own_files_before_a_change(cluster: Stack, machines: Machines) -> None:
+def test_members_that_were_only_stopped_keep_their_files_without_quorum(cluster: Stack, machines: Machines) -> None:
     before = [machines.run(name, "readlink /opt/etcd/current") for name in NAMES]
     cluster.configure({"settings": SETTINGS | {"heartbeat_interval": "150ms"}})
     for name in NAMES:
         machines.run(name, REJECT)
     for name in NAMES[1:]:
         machines.run(name, "systemctl stop etcd")
-    assert "was rolled back, and is healthy again" in one_line(shown(cluster.failed_up()))
+    refusal = one_line(shown(cluster.failed_up()))
     assert [machines.run(name, "readlink /opt/etcd/current") for name in NAMES] == before
+    for name in NAMES[1:]:
+        assert f"On {name}, run as root: {START}" in refusal
+        machines.run(name, START)
+    wait_until("the quorum is back", lambda: "3 of 3 members healthy" in cluster.attempt_operation("status").stdout)
+    failure = one_line(shown(cluster.failed_up()))
+    assert ("was rolled back, and is healthy again" in failure, ":." in failure) == (True, False)
     for name in NAMES:
         machines.run(name, "rm -r /run/systemd/system/etcd.service.d && systemctl daemon-reload")
     cluster.configure({"settings": SETTINGS})
