@@ -13,7 +13,7 @@ from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.common.units import HOUR, MINUTE, duration_text
 from etcd_cluster.state.causes import KERNEL_LOG, by_hand_on, read_journal_text
-from etcd_cluster.state.finding import ClusterFinding
+from etcd_cluster.state.finding import ClusterFinding, Notice
 from etcd_cluster.state.inspection import ProcessEnd
 from etcd_cluster.state.observed import Observation, ObservedHost
 
@@ -29,18 +29,16 @@ def past_findings(observation: Observation) -> Iterator[ClusterFinding]:
     """Yield findings for recent crashes, slow disks and frequent elections."""
     hosts = [host for host in observation.hosts if host.name in observation.inspections]
     for host in hosts:
-        causes = {
+        causes: dict[Notice, Cause | None] = {
             "process_ends": _ends_cause(host, observation),
             "slow_disk": slow_disk_cause(host, observation),
         }
         for kind, cause in causes.items():
             if cause:
-                values = {
-                    "kind": kind,
-                    "message": f"{host.name}: {cause.message}",
-                    "fix": cause.fix,
-                }
-                yield ClusterFinding.model_validate(values | {"members": (host.name,)})
+                message = f"{host.name}: {cause.message}"
+                yield ClusterFinding(
+                    kind=kind, members=(host.name,), message=message, fix=cause.fix
+                )
     yield from _election_findings(hosts, observation)
 
 
