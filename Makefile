@@ -47,8 +47,8 @@ down: ## destroy the cluster, and remove the lab with all its processes, mounts 
 	done
 	./lab/down
 
-clean: down ## like `down`, and also delete toolchain, images, releases, the site, .venv and .clients
-	rm -rf .cache .venv .clients build/site
+clean: down ## like `down`, and also delete toolchain, images, releases, the site, coverage data, .venv and .clients
+	rm -rf .cache .venv .clients build/site build/coverage
 
 format: venv ## format the sources
 	$(BIN)/ruff format .
@@ -84,6 +84,18 @@ test-unit: venv ## run the quick tests, in about a minute, without root, Go or n
 
 test-slow: venv ## run the other tests without machines. BOUNDS=full searches and walks all the way
 	$(PYTEST) -n 2 -m "slow and not engine and not vm"
+
+# A failed test does not hold back the report, because the other tests have still run.
+coverage: venv ## show which branches the tests without machines run; sets no minimum. TESTS= chooses files
+	rm -rf build/coverage
+	code=0; MAKEFLAGS= $(BIN)/coverage run -m pytest -n 2 -m "not engine and not vm" $(TESTS) || code=$$?; \
+	$(MAKE) --no-print-directory coverage-report; exit $$code
+
+coverage-report:
+	$(BIN)/coverage combine --quiet --append
+	$(BIN)/coverage html --quiet
+	$(BIN)/coverage json --quiet
+	@$(BIN)/python -m tests.branch_summary build/coverage
 
 test-engine: venv ## run the tests with real Pulumi and etcd on container machines (root)
 	$(ENGINE_TESTS) -m "engine and not soak"
@@ -128,4 +140,4 @@ lock: venv ## write requirements*.txt: the newest versions that pyproject.toml a
 	$(LOCK) --extra dev -o requirements-dev.txt
 	$(LOCK) --resolution lowest-direct -o tests/requirements-oldest.txt
 
-.PHONY: help venv up kubernetes preview status down clean format generate docs lint lint-types lint-shell lint-go test-unit test-slow engine-builds test-engine test-vm test test-machines soak soak-scenarios bench lock
+.PHONY: help venv up kubernetes preview status down clean format generate docs lint lint-types lint-shell lint-go test-unit test-slow coverage coverage-report engine-builds test-engine test-vm test test-machines soak soak-scenarios bench lock
