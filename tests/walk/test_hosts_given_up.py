@@ -1,0 +1,200 @@
+"""A member is stopped or uninstalled only on its own host, and moves only to a host that is free."""
+
+import pytest
+
+from etcd_cluster.apply.members import departures
+from etcd_cluster.hypervisors import live
+from etcd_cluster.hypervisors.virsh import HypervisorError
+from etcd_cluster.state.adoption.former_etcd import adopted_token
+from tests.helpers.wrapping import one_line
+from tests.walk import stack
+from tests.walk.commands import UP, command
+from tests.walk.etcd import settle
+from tests.walk.events import write_successor
+from tests.walk.histories import add_m4, cluster, configure, remove_m1
+from tests.walk.hosts import Connections, Run
+from tests.walk.laws import DESTROY
+from tests.walk.live_vms import live_vm
+from tests.walk.script_faults import fail, stops, without_writes
+from tests.walk.scripts import token_of
+from tests.walk.stack import Declared, Stack
+from tests.walk.vm_state import Hardware
+from tests.walk.world import Machine, World
+
+ALL = ["m1", "m2", "m3"]
+
+
+def test_shutdown_does_not_stop_a_member_that_another_stack_has_adopted() -> None:
+    world = cluster()
+    machine = world.machines["m2"]
+    own, other = token_of(machine), adopted_token("stack9", world.stack.cluster_id)
+    machine.identity, machine.initial = machine.identity.replace(own, other), machine.initial.replace(own, other)
+    before = stops(world)
+
+    done = command(world, "shutdown", "m2")
+
+    assert (stops(world), world.serving) == (before, ALL)
+    assert "another stack" in done.progress
+
+
+def test_a_vm_is_not_replaced_if_its_member_cannot_be_stopped(monkeypatch) -> None:
+    world = cluster(vms=Hardware())
+    domains = [vm.domain for vm in world.stack.vms.values()]
+    configure(world, vms=Hardware(memory=2))
+    attempts = fail(monkeypatch, "stop", "Failed to stop etcd.service")
+
+    failed = command(world, *UP)
+
+    assert (failed.code, attempts, world.serving) == (1, attempts[:1], ALL)
+    assert "Failed to stop etcd.service" in failed.message
+    assert [vm.domain for vm in world.stack.vms.values()] == domains
+
+
+def test_a_vm_is_not_replaced_if_its_hypervisor_cannot_show_where_it_writes(monkeypatch) -> None:
+    async def read_vms(_: object) -> dict[str, HypervisorError]:
+        return {"m1": HypervisorError("failed to connect to the hypervisor")}
+
+    world = cluster(vms=Hardware())
+    before = world.copy()
+    configure(world, vms=Hardware(memory=2))
+    monkeypatch.setattr(live, "read_vms", read_vms)
+
+    refused = command(world, *UP)
+
+    assert (refused.code, stops(world), world.stack.vms) == (3, stops(before), before.stack.vms)
+    assert "failed to connect to the hypervisor" in one_line(refused.message)
+
+
+def test_a_host_that_another_run_has_locked_stays_in_the_state_until_it_is_uninstalled(monkeypatch) -> None:
+    world = cluster()
+    add_m4(world)
+    remove_m1(world)
+    with monkeypatch.context() as patch:
+        fail(patch, "uninstall", "another run has the lock", code=75)
+        failed = command(world, *UP)
+
+    assert (failed.code, "m1" in world.stack.members) == (1, True)
+    assert (command(world, *UP).code, "m1" in world.stack.members) == (0, False)
+    assert not world.machines["m1"].installed
+
+
+def test_a_member_does_not_join_while_only_unreachable_hosts_can_have_the_cluster() -> None:
+    world = cluster()
+    world.machines["m1"] = Machine()
+    for name in ("m2", "m3"):
+        world.machines[name].power = "silent"
+    settle(world)
+
+    refused = command(world, "join", "m1")
+
+    assert (refused.code, world.machines["m1"]) == (3, Machine())
+    assert "m1 cannot join yet: no reachable host belongs to this stack's cluster" in refused.message
+
+
+def test_a_member_does_not_move_to_a_host_that_has_the_key_of_another_member(monkeypatch) -> None:
+    world = cluster()
+    host_key = stack.host_key
+    monkeypatch.setattr(stack, "host_key", lambda name, key: host_key("m3", 1) if key == 7 else host_key(name, key))
+    world.configuration = world.configuration.with_member(Declared("m2", key=7))
+    before = world.copy()
+
+    refused = command(world, *UP, "--skip-preview")
+
+    assert (refused.code, without_writes(world), world.stack) == (3, without_writes(before), before.stack)
+    assert "the SSH settings of m2 lead to the host of m3" in refused.message
+
+
+def test_a_member_does_not_leave_for_a_host_that_belongs_to_another_stack(monkeypatch) -> None:
+    world = cluster()
+    other = World(world.configuration, Stack(9), counted=100)
+    assert command(other, *UP).code == 0
+    foreign = other.machines["m2"]
+    write_successor(world, "m2")
+    foreign.key = world.successors["m2"]
+    connect = departures.Connections
+
+    def connect_by_key(targets, *more: object, **options: object):
+        """The previous and the new host of m2 have different keys."""
+        is_successor = any(one.host.host_key == stack.host_key("m2", foreign.key) for one in targets)
+        return Connections(Run(other), targets) if is_successor else connect(targets, *more, **options)
+
+    monkeypatch.setattr(departures, "Connections", connect_by_key)
+    before = world.copy()
+
+    refused = command(world, *UP, "--skip-preview")
+
+    assert (refused.code, without_writes(world), world.stack) == (3, without_writes(before), before.stack)
+    assert "another stack" in one_line(refused.message)
+
+
+def test_the_only_member_is_stopped_for_a_resize_although_nobody_can_take_over_its_leadership() -> None:
+    world = cluster(1, vms=Hardware())
+    domain, member = world.stack.vms["m1"].domain, world.machines["m1"].data.member
+    configure(world, vms=Hardware(memory=2))
+
+    assert (command(world, *UP).code, world.serving) == (0, ["m1"])
+    assert (world.stack.vms["m1"].domain != domain, world.machines["m1"].data.member) == (True, member)
+
+
+@pytest.mark.parametrize("file", ["/pool/c-m1-data", "/pool/overlay"])
+def test_a_vm_is_replaced_only_if_it_writes_to_its_own_volume(file: str, monkeypatch) -> None:
+    async def read_vms(_: object) -> dict[str, live.LiveVm]:
+        return {"m1": live_vm("m1", "running", file)}
+
+    world = cluster(vms=Hardware())
+    before = stops(world)
+    configure(world, vms=Hardware(memory=2))
+    monkeypatch.setattr(live, "read_vms", read_vms)
+
+    outcome = command(world, *UP)
+
+    is_refused = "A new VM would start from the original volumes, and lose these writes" in one_line(outcome.message)
+    assert (is_refused, stops(world) == before, outcome.code == 3) == (file == "/pool/overlay",) * 3
+
+
+def test_a_host_on_which_the_uninstallation_fails_is_given_up_with_a_warning(monkeypatch) -> None:
+    world = cluster()
+    add_m4(world)
+    remove_m1(world)
+    fail(monkeypatch, "uninstall", "input/output error")
+
+    done = command(world, *UP)
+
+    assert (done.code, "m1" in world.stack.members, world.serving) == (0, False, ["m2", "m3", "m4"])
+    assert "etcd was not uninstalled from this host, which still has the keys of m1" in done.progress
+
+
+def test_last_backup_is_refused_when_typed_if_it_can_save_no_copy(monkeypatch) -> None:
+    world = cluster()
+    fail(monkeypatch, "send_snapshot", "input/output error")
+    fail(monkeypatch, "backup_program", "the store is full")
+
+    refused = command(world, "last-backup")
+
+    assert (refused.code, world.store) == (3, [])
+    assert "c has no last backup" in refused.message
+
+
+def test_a_destroy_that_needs_a_backup_is_refused_if_no_reachable_host_makes_backups(monkeypatch) -> None:
+    world = cluster(before_destroy="required")
+    world.machines["m1"].power = "silent"
+    world.machines["m2"].backups = world.machines["m3"].backups = False
+    fail(monkeypatch, "send_snapshot", "input/output error")
+    before = world.copy()
+
+    refused = command(world, *DESTROY)
+
+    assert (refused.code, world.stack, world.serving) == (3, before.stack, ALL)
+    assert "because no reachable host makes backups" in one_line(refused.message)
+
+
+def test_a_host_that_has_only_a_new_ssh_host_key_keeps_its_member() -> None:
+    world = cluster()
+    world.machines["m2"].key = 2
+    world.configuration = world.configuration.with_member(Declared("m2", key=2))
+    member, before = world.machines["m2"].data.member, stops(world)
+
+    done = command(world, *UP)
+
+    assert (done.code, world.machines["m2"].data.member, stops(world)) == (0, member, before)
+    assert "m2: the machine has a new SSH host key, and keeps its member" in done.progress
