@@ -161,7 +161,7 @@ def _refuse_removal(
         if refusal:
             return refusal
     # A new VM gets the same address, and so the same source NAT.
-    is_rebuilt = name in notes.returning and desired.target(name).data_volume
+    is_rebuilt = notes.returning and desired.target(name).data_volume
     if is_rebuilt and (refusal := refuse_translated_links(name, observation)):
         return refusal
     if entry.learner:
