@@ -67,6 +67,7 @@ class KeyWriter:
             revision = await self.live.commit(writes)
         except TooLargeError:
             if len(writes) == 1:
+                self._withdraw(writes)
                 size = roomy_size_text(len(writes[0].key + (writes[0].value or b"")))
                 raise OperationError(
                     f"the value of {printable_key(writes[0].key)} is larger than etcd accepts.",
@@ -76,13 +77,16 @@ class KeyWriter:
                 ) from None
             revision = None
         if revision is None:
-            if self.undo:
-                self.undo.withdraw(writes)
+            self._withdraw(writes)
             return False
         for write in writes:
             digest = None if write.value is None else value_digest(write.value)
             self.written[write.key] = DoneWrite(revision, digest)
         return True
+
+    def _withdraw(self, writes: Sequence[KeyWrite]) -> None:
+        if self.undo:
+            self.undo.withdraw(writes)
 
     async def read_back(self, keys: Iterable[bytes], current: Mapping[bytes, KeyValue]) -> None:
         """Raise OperationError unless etcd stored the values that this writer wrote to `keys`.

@@ -49,3 +49,4 @@ def test_a_value_that_fits_into_no_request_is_named_with_the_setting_to_increase
     with pytest.raises(OperationError, match=r"(?s)/large is larger than etcd accepts.*settings\.max_request_bytes"):
         write({b"/small": b"x", b"/large": b"x" * (LIMIT + 1)}, etcd, undo)
     assert etcd.values == {b"/small": b"x"}
+    assert [entry.key for entry in read_undo_file(undo.path)[1]] == [b"/small"]
