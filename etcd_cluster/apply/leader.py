@@ -26,10 +26,8 @@ def leader_among(candidates: Iterable[ObservedHost]) -> str:
 async def move_leader(
     leader: str, successor: str, observation: Observation, desired: Desired, hosts: Hosts
 ) -> None:
-    """Transfer leadership to `successor`. Raise ChangedError if it no longer answers."""
-    status = observation[successor].status
-    if status is None:
-        raise ChangedError(f"{successor} does not answer any more, so {leader} is still the leader")
+    """Transfer leadership to `successor`, which answered in this observation."""
+    status = observation.statuses[successor]
     endpoint = desired.member(leader).loopback_client_url
     await etcdctl.move_leader(leader, endpoint, status.member_id, hosts)
 
