@@ -14,7 +14,6 @@ from etcd_cluster.components.common.private_files import WriteGate
 from etcd_cluster.components.common.spec_with_outputs import LateSpec, read_arguments
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.engine.sdk import is_inside_apply
-from etcd_cluster.components.engine.tracebacks import short_stack_traces
 from etcd_cluster.components.outputs.cluster_outputs import ClusterOutputs, ClusterParts
 from etcd_cluster.components.prechecks import options_after_checks, prepare_run
 from etcd_cluster.components.stack.neighbours import advice_for_configuration, advice_for_stack
@@ -78,7 +77,6 @@ class Cluster(Component, ClusterOutputs):
         when_healthy.apply(lambda _: self._write_client_files())
         return when_healthy.apply(lambda values: values[0])
 
-    @short_stack_traces()
     def _create(
         self, resource_name: str, late: LateSpec, state: RecordedState, opts: pulumi.ResourceOptions
     ) -> ClusterParts:

@@ -6,7 +6,6 @@ from weakref import WeakSet
 
 import pulumi
 
-from etcd_cluster.common.imports import without_garbage_collection
 from etcd_cluster.common.invocation import manual_page
 from etcd_cluster.common.text_layout import with_commands
 from etcd_cluster.components.arguments import EtcdClusterArgs
@@ -81,7 +80,6 @@ class EtcdCluster:
     # The result of the last run. Pulumi sorts outputs by name, so a run ends with this one.
     what_was_done: pulumi.Output[list[str]]
 
-    @without_garbage_collection(freeze=False)  # one process can run many stacks
     def __init__(self, **arguments: Unpack[EtcdClusterArgs]) -> None:
         _refuse_second_cluster()
         end_without_traceback()

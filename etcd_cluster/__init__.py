@@ -1,10 +1,8 @@
 """TLS-secured etcd clusters on libvirt VMs or SSH hosts, created and operated with Pulumi."""
 
-from contextlib import nullcontext
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from etcd_cluster.common.imports import without_garbage_collection
 from etcd_cluster.version import VERSION
 
 if TYPE_CHECKING:
@@ -36,6 +34,5 @@ if not TYPE_CHECKING:  # hidden from type checkers, which would accept any missp
         if name not in __all__:
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         module = _MODULES.get(name, "arguments")
-        with without_garbage_collection() if name == "EtcdCluster" else nullcontext():
-            globals()[name] = getattr(import_module(f"etcd_cluster.components.{module}"), name)
+        globals()[name] = getattr(import_module(f"etcd_cluster.components.{module}"), name)
         return globals()[name]

@@ -6,18 +6,17 @@ from contextlib import contextmanager
 
 
 @contextmanager
-def without_garbage_collection(*, freeze: bool = True) -> Iterator[None]:
-    """Pause garbage collection. With `freeze`, exclude all existing objects from later collections.
+def without_garbage_collection() -> Iterator[None]:
+    """Pause garbage collection. Then exclude all existing objects from later collections.
 
-    That includes the collection at exit, which takes 0.1 s otherwise. Frozen reference cycles are
-    never freed, so do not freeze after work that a long-lived process can repeat.
+    That includes the collection at exit. It saves a tenth of the time of `status`. Frozen reference
+    cycles are never freed, so use this only in a process that ends soon.
     """
     was_enabled = gc.isenabled()
     gc.disable()
     try:
         yield
     finally:
-        if freeze:
-            gc.freeze()
+        gc.freeze()
         if was_enabled:
             gc.enable()

@@ -19,7 +19,6 @@ class SdkPart(StrEnum):
     SETTINGS_CLASS = "pulumi.runtime.settings:Settings"
     SYNC_AWAIT = "pulumi.runtime.sync_await:_sync_await"
     WAIT_FOR_RPCS = "pulumi.runtime.stack:wait_for_rpcs"
-    STACK_TRACE = "pulumi.runtime.resource:_get_stack_trace"
     CONFIG = "pulumi.runtime.config:CONFIG"
     CONFIG_VARIABLE = "pulumi.runtime.config:get_config_env"
     IS_SECRET = "pulumi.runtime.config:is_config_secret"  # noqa: S105  a name

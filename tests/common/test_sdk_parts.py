@@ -3,7 +3,6 @@
 import asyncio
 import importlib
 import os
-import sys
 from concurrent.futures import ThreadPoolExecutor
 from pkgutil import resolve_name
 from types import SimpleNamespace
@@ -13,14 +12,12 @@ import grpc
 import pulumi
 import pytest
 from google.protobuf.empty_pb2 import Empty
-from pulumi.runtime import resource
-from pulumi.runtime.proto import engine_pb2_grpc, source_pb2
+from pulumi.runtime.proto import engine_pb2_grpc
 
 from etcd_cluster.common import sdk_parts
 from etcd_cluster.common.sdk_parts import SdkPart
 from etcd_cluster.components.engine import sdk, stack_state
 from etcd_cluster.components.engine.exit_code import exit_on_error
-from etcd_cluster.components.engine.tracebacks import short_stack_traces
 from etcd_cluster.config import load
 from etcd_cluster.hypervisors.plugin import plugin_error
 from etcd_cluster.stack.pulumi_run import PulumiRun, _engine_client
@@ -66,7 +63,6 @@ REFUSING = {
 CONTINUING = {
     SdkPart.SETTINGS_MODULE: lambda: issubclass(fresh(sdk.__name__).ALREADY_REPORTED, pulumi.RunError),
     SdkPart.WAIT_FOR_RPCS: lambda: run_in(exit_on_error),
-    SdkPart.STACK_TRACE: lambda: run_in(short_stack_traces),
     SdkPart.SETTINGS_CLASS: lambda: is_not_reported(PULUMI_RPC_TOKEN="t"),
     SdkPart.ENGINE_STUB: is_not_reported,
     SdkPart.LOG_REQUEST: is_not_reported,
@@ -90,13 +86,6 @@ def test_a_missing_part_causes_a_clear_refusal_or_nothing(part: SdkPart, monkeyp
 def test_a_resource_without_its_private_attribute_does_not_count_as_unprotected() -> None:
     with pytest.raises(pulumi.RunError, match="_protect"):
         sdk.is_protected(SimpleNamespace())
-
-
-def test_traces_are_short_if_the_sdk_ignores_the_limit_of_python(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(resource, "_get_stack_trace", lambda: source_pb2.StackTrace(frames=[{}] * 26))
-    with short_stack_traces():
-        assert (len(resource._get_stack_trace().frames), hasattr(sys, "tracebacklimit")) == (1, False)
-    assert len(resource._get_stack_trace().frames) == 26
 
 
 class EngineWithToken(engine_pb2_grpc.EngineServicer):

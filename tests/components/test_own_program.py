@@ -34,22 +34,6 @@ def test_an_interrupt_ends_the_program_without_a_traceback(tmp_path: Path) -> No
     run(CONFIG, program=own_program(tmp_path, *lines))
 
 
-@pytest.mark.parametrize("is_enabled", [True, False])
-def test_garbage_collection_pauses_only_while_etcd_cluster_is_created(tmp_path: Path, is_enabled: bool) -> None:
-    lines = (
-        f"import gc; gc.{'enable' if is_enabled else 'disable'}()",
-        "import etcd_cluster; states, frozen = set(), gc.get_freeze_count()",
-        "pulumi.runtime.register_stack_transformation(lambda _: states.add(gc.isenabled()))",
-        "etcd_cluster.EtcdCluster()",
-        "assert gc.get_freeze_count() <= frozen",
-        f"assert (states, gc.isenabled()) == ({{False}}, {is_enabled})",
-        "states.clear()",
-        f"Cluster('own', probe=False, release={RELEASE!r}, members={{'m2': {existing('m1', 'm2')['m2']!r}}})",
-        f"assert states == {{{is_enabled}}}",
-    )
-    run(CONFIG, program=own_program(tmp_path, *lines))
-
-
 def test_a_second_cluster_in_a_stack_is_refused_with_the_fix(tmp_path: Path) -> None:
     with pytest.raises(AssertionError, match=r"has an EtcdCluster already.*\n.*:\n  pulumi stack init NAME"):
         run(CONFIG, program=own_program(tmp_path, "EtcdCluster()", "EtcdCluster()"))

@@ -21,14 +21,12 @@ PROGRAM = """
     import pulumi
     from pulumi_command import local
     from etcd_cluster.components.engine import sdk, stack_state
-    from etcd_cluster.components.engine.tracebacks import short_stack_traces
     from etcd_cluster.config.load import _read_stack_config
 
     parent = pulumi.ComponentResource("a:b:Parent", "parent", opts=pulumi.ResourceOptions(protect=True))
     child = pulumi.ComponentResource("a:b:Child", "child", opts=pulumi.ResourceOptions(parent=parent))
     free = pulumi.Stash("free", input=pulumi.Output.secret("hidden"))
-    with short_stack_traces():
-        local.Command("reports", create=f"{sys.executable} command.py", logging="none")  # this line is recorded
+    local.Command("reports", create=f"{sys.executable} command.py", logging="none")
 
     try:
         stack_state.last_outputs("other")
@@ -128,12 +126,6 @@ def test_the_whole_configuration_can_be_listed_with_its_secrets(runs: Runs) -> N
 
 def test_a_secret_from_a_file_arrives_as_the_tests_of_its_decoding_assume(runs: Runs) -> None:
     assert json.loads(runs.outputs["files"]) == list(map(as_pulumi_reads, FILES))
-
-
-def test_a_short_stack_trace_still_has_the_line_that_creates_the_resource(runs: Runs) -> None:
-    positions = [frame.get("sourcePosition", "") for frame in runs.resources["reports"]["stackTrace"]]
-    line = next(number for number, text in enumerate(PROGRAM.splitlines(), 1) if "this line is recorded" in text)
-    assert [position for position in positions if re.search(rf"__main__\.py#{line}\b", position)]
 
 
 def test_a_command_finds_its_run_and_reports_to_the_engine(runs: Runs) -> None:

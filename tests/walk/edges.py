@@ -139,7 +139,6 @@ STAND_INS = {
     "etcd_cluster.observe.cluster:parse_host": cache(parse_host),
     "etcd_cluster.observe.client_hosts.parse:parse_client_host": cache(parse_client_host),
     "asyncio:to_thread": _at_once,
-    "etcd_cluster.cli.members.join:without_garbage_collection": nullcontext,
     "os:fsync": lambda _: None,
 }
 

@@ -17,7 +17,6 @@ from etcd_cluster.cli.shared.declaration import (
     Unfinished,
 )
 from etcd_cluster.common.command import Answer
-from etcd_cluster.common.imports import without_garbage_collection
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.stack.no_cluster import has_no_cluster_note
 from etcd_cluster.stack.previous_output import join_output, previous_text
@@ -46,8 +45,8 @@ def join_if_needed(options: JoinOptions, stdin: str) -> Answer:
     if has_no_cluster_note(stdin):
         print_progress(f"no host has a member yet, so {options.member} has no cluster to join")
     else:
-        with without_garbage_collection():
-            from etcd_cluster.cli.members import join_on_hosts  # noqa: PLC0415
+        from etcd_cluster.cli.members import join_on_hosts  # noqa: PLC0415
+
         join_on_hosts.ACTION(options, stdin)
     return Answer(join_output(options.machine))
 

@@ -15,7 +15,6 @@ from etcd_cluster.cli.shared.declaration import (
     Subcommand,
 )
 from etcd_cluster.common.command import Answer, CommandOptions, Spelling
-from etcd_cluster.common.imports import without_garbage_collection
 from etcd_cluster.local.progress import print_progress
 from etcd_cluster.stack.cache import SharedResult, shared_result
 
@@ -53,17 +52,17 @@ def show_findings(options: PreflightOptions, stdin: str) -> Answer:
 
 
 def _find_shared_results(options: PreflightOptions, stdin: str) -> dict[str, SharedResult]:
-    with without_garbage_collection():
-        from etcd_cluster.cli.preflight import checks  # noqa: PLC0415
-        from etcd_cluster.cli.shared.inputs import read_input  # noqa: PLC0415
+    from etcd_cluster.cli.preflight import checks  # noqa: PLC0415
+    from etcd_cluster.cli.shared.inputs import read_input  # noqa: PLC0415
+
     options, desired = read_input(options, stdin)
     return checks.check_without_waiting(desired, options.member or "", again=options.again)
 
 
 def _check_hosts(options: PreflightOptions, stdin: str) -> Answer:
-    with without_garbage_collection():
-        from etcd_cluster.cli.preflight import checks  # noqa: PLC0415
-        from etcd_cluster.cli.shared.inputs import read_input  # noqa: PLC0415
+    from etcd_cluster.cli.preflight import checks  # noqa: PLC0415
+    from etcd_cluster.cli.shared.inputs import read_input  # noqa: PLC0415
+
     options, desired = read_input(options, stdin)
     return Answer(checks.check_after_boot(desired, options.member, again=options.again))
 

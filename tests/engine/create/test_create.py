@@ -121,11 +121,6 @@ def test_a_new_member_keeps_running_if_its_host_changes_the_target(cluster: Stac
     assert machines.run("m2", "systemctl is-active etcd etcd-firewall etcd-defrag.timer").split() == ["active"] * 3
 
 
-def test_the_state_has_one_line_of_the_stack_trace_of_a_resource(cluster: Stack) -> None:
-    resources = json.loads(cluster.pulumi("stack", "export"))["deployment"]["resources"]
-    assert {len(one["stackTrace"]) for one in resources if one["type"].startswith("tls:")} == {1}
-
-
 def test_destroy_deletes_all_resources_and_leaves_only_data_on_hosts(cluster: Stack, machines: Machines) -> None:
     machines.run("m3", "systemctl stop etcd && rm -r /opt/etcd/data/member")  # no running cluster, and no data on m3
     machines.run("m2", "systemctl stop etcd")
