@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 from datetime import UTC, datetime
 from functools import cache
 from typing import Any
@@ -84,6 +85,10 @@ class AccountScripts:
 
     def _change_accounts(self: Any) -> None:
         self.require(self.world.has_quorum(self.name), "context deadline exceeded", 1)
+        if login := re.fullmatch(r"--user=(\S+) user get -- \1", self["REQUESTS"].strip()):
+            is_right = self.machine.data.users.passwords[login[1]] == self["PASSWORD"]
+            self.require(is_right, "etcdserver: authentication failed, invalid user ID or password", 1)
+            return
         self.require(self.is_root(), DENIED, 1)
         change_users(self.world, self.name, *self["REQUESTS"].splitlines(), password=self["PASSWORD"])
 

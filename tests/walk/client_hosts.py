@@ -15,7 +15,13 @@ from tests.walk.scripts import certificate_of
 from tests.walk.stack import address
 from tests.walk.world import Cluster, Node, World
 
-READING = {"client_hosts_observe", "client_hosts_try", "client_hosts_names", "client_hosts_log"}
+READING = {
+    "client_hosts_observe",
+    "client_hosts_try",
+    "client_hosts_names",
+    "client_hosts_log",
+    "client_hosts_password",
+}
 MANIFEST = """\
 spec:
   containers:
@@ -168,6 +174,9 @@ class ClientShell:
         assert {*members_in(self.world, text)} <= {*voters}, "kubeadm-config has got an endpoint that is of no voter"
         write_kubeadm_config(self.world, text, self.member)
         return self._config_map()
+
+    def _password(self) -> str:
+        return self.node.files.get("password", "")
 
     def _log(self) -> str:
         return f"kube-apiserver: the log of process {self.node.process}"

@@ -4,7 +4,7 @@ import pytest
 from pydantic import SecretStr
 
 from etcd_cluster.common.copies import copy_with
-from etcd_cluster.plan.client_hosts.passwords import password_notes
+from etcd_cluster.plan.client_hosts.passwords import password_notes, with_passwords_on_hosts
 from etcd_cluster.plan.planner import plan
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.accounts import Accounts, desired_permissions
@@ -102,3 +102,10 @@ def test_a_restore_names_the_hosts_that_have_another_password() -> None:
     seen, desired = with_password("previous")
     assert f"cannot log in: {NAME}" in password_notes(seen, with_only_endpoints(desired))[0]
     assert not password_notes(*with_password("password"))
+
+
+def test_a_password_does_not_change_in_a_plan_that_does_not_deliver_it() -> None:
+    seen, desired = with_password("previous", wrong_passwords=("patroni",))
+    *restarts, change = plan(seen, desired)
+    without_delivery = (*restarts, copy_with(change, updates=()))
+    assert with_passwords_on_hosts(without_delivery, seen, desired) == tuple(restarts)
