@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from tests.walk.commands import UP, command
-from tests.walk.etcd import write
+from tests.walk.etcd import settle, write
 from tests.walk.histories import (
     add_m4,
     assert_leads_out,
@@ -19,6 +19,7 @@ from tests.walk.histories import (
     lose_host,
     remove_m1,
 )
+from tests.walk.script_faults import without_writes
 from tests.walk.stack import NAMES, Configuration, Declared
 from tests.walk.vm_engine import new_world
 from tests.walk.vm_state import Hardware
@@ -122,3 +123,27 @@ def test_a_vm_that_is_deleted_during_the_bootstrap_is_not_taken_for_a_change_of_
     write(world)
     world.machines["m1"] = Machine(power="lost")
     assert_leads_out(world)
+
+
+def test_no_member_is_offered_as_a_source_if_all_data_of_an_unfinished_bootstrap_is_damaged() -> None:
+    world = unrecorded_cluster()
+    for name in NAMES[:3]:
+        damage_data(world, name)
+    settle(world)
+    before = without_writes(world)
+
+    refused = command(world, *UP)
+
+    assert (refused.code, without_writes(world)) == (3, before)
+    assert [fix_option.loses_data for fix_option in refused.fix] == [True]
+
+
+def test_members_of_another_cluster_than_the_known_one_are_not_recorded() -> None:
+    world = unrecorded_cluster()
+    world.stack.last_cluster_id = "abc123"
+    before = without_writes(world)
+
+    refused = command(world, *UP, "--skip-preview")
+
+    assert (refused.code, without_writes(world)) == (3, before)
+    assert "abc123" in refused.message

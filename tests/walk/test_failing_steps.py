@@ -195,3 +195,27 @@ def test_an_unfinished_bootstrap_that_has_lost_data_needs_every_host_before_it_i
 
     assert refused.code == 3
     assert "When every host answers, the refusal lists the steps that keep the data" in one_line(refused.message)
+
+
+def test_no_member_restarts_while_the_only_one_that_can_cancel_a_downgrade_is_cut_off(monkeypatch) -> None:
+    def not_downgraded(now: World) -> list[str]:
+        return [name for name in now.serving if now.machines[name].running.release != "3.5.35"]
+
+    world = cluster()
+    configure(world, version="3.5.35", downgrade="3.5")
+    world = killed_when(lambda now: len(not_downgraded(now)) == 1, world)
+    [last], before, observe = not_downgraded(world), stops(world), Shell._observe
+    configure(world, version="3.6.16", downgrade="", settings="other")
+
+    def observe_cut_off(shell: Shell) -> str:
+        seen = world.copy()
+        if shell.name == last:
+            seen.cluster_of(last).joined = ()
+        return observe(Shell(seen, shell.name, shell.script))
+
+    monkeypatch.setattr(Shell, "_observe", observe_cut_off)
+
+    failed = command(world, *UP)
+
+    assert "cancel the downgrade to etcd 3.5" in failed.progress
+    assert (failed.code, stops(world), world.cluster_of(last).downgrade) == (1, before, 5)

@@ -7,19 +7,19 @@ from etcd_cluster.hypervisors import live
 from etcd_cluster.hypervisors.virsh import HypervisorError
 from etcd_cluster.state.adoption.former_etcd import adopted_token
 from tests.helpers.wrapping import one_line
-from tests.walk import stack
+from tests.walk import hosts, stack
 from tests.walk.commands import UP, command
 from tests.walk.etcd import settle
 from tests.walk.events import write_successor
-from tests.walk.histories import add_m4, cluster, configure, remove_m1
+from tests.walk.histories import add_m4, cluster, configure, rebuild_m1, remove_m1
 from tests.walk.hosts import Connections, Run
 from tests.walk.laws import DESTROY
 from tests.walk.live_vms import live_vm
-from tests.walk.script_faults import fail, stops, without_writes
+from tests.walk.script_faults import fail, intercept, stops, without_writes
 from tests.walk.scripts import token_of
-from tests.walk.stack import Declared, Stack
+from tests.walk.stack import Configuration, Declared, Stack
 from tests.walk.vm_state import Hardware
-from tests.walk.world import Machine, World
+from tests.walk.world import READ_ONLY, Machine, World
 
 ALL = ["m1", "m2", "m3"]
 
@@ -198,3 +198,60 @@ def test_a_host_that_has_only_a_new_ssh_host_key_keeps_its_member() -> None:
 
     assert (done.code, world.machines["m2"].data.member, stops(world)) == (0, member, before)
     assert "m2: the machine has a new SSH host key, and keeps its member" in done.progress
+
+
+def test_a_member_moves_to_an_empty_clone_that_has_the_host_key_of_another_member(monkeypatch) -> None:
+    world, empty = cluster(), World(Configuration((Declared("m2"),)))
+    write_successor(world, "m2")
+    clone = empty.machines["m2"].key = world.successors["m2"]
+    host_key, connect = stack.host_key, departures.Connections
+    shared = host_key("m3", 1)
+
+    def connect_by_key(targets, *more: object, **options: object):
+        is_clone = [(one.name, one.host.host_key) for one in targets] == [("m2", shared)]
+        return Connections(Run(empty), targets) if is_clone else connect(targets, *more, **options)
+
+    for module in (stack, hosts):
+        monkeypatch.setattr(module, "host_key", lambda name, key: shared if key == clone else host_key(name, key))
+    monkeypatch.setattr(departures, "Connections", connect_by_key)
+
+    done = command(world, *UP)
+
+    assert (done.code, world.serving, world.machines["m2"].key) == (0, ALL, clone), done.message
+
+
+def test_the_user_learns_that_etcd_stays_on_a_host_that_has_another_member_now(monkeypatch) -> None:
+    world = cluster()
+    add_m4(world)
+    remove_m1(world)
+    intercept(monkeypatch, "uninstall", lambda *_: "db7\n")
+
+    done = command(world, *UP)
+
+    assert (done.code, "m1" in world.stack.members) == (0, False)
+    assert "m1: the member on this host is db7 now, so etcd was not uninstalled" in one_line(done.progress)
+
+
+def test_a_read_only_disk_does_not_prevent_the_rebuild_of_its_vm() -> None:
+    world = cluster(vms=Hardware())
+    world.machines["m1"].set_fault(READ_ONLY)
+    rebuild_m1(world)
+    settle(world)
+
+    done = command(world, *UP)
+
+    assert (done.code, world.serving) == (0, ALL), done.message
+
+
+def test_a_member_that_runs_without_its_data_is_not_stopped_while_no_other_one_can_be_asked() -> None:
+    world = cluster()
+    world.machines["m1"].is_unlinked = True
+    configure(world, members=(Declared("m1"),))
+    for name in ("m2", "m3"):
+        world.machines[name].power = "silent"
+    before = stops(world)
+
+    failed = command(world, *UP)
+
+    assert failed.code
+    assert (stops(world), world.serving) == (before, ALL)

@@ -157,3 +157,30 @@ def test_a_member_whose_former_etcd_still_runs_is_not_recorded_as_taken_over(wor
 
     assert "its former etcd still runs" in message
     assert (stages(world), world.serving) == ({}, ALL)
+
+
+def test_a_member_with_another_id_than_its_former_etcd_is_given_back(world: World) -> None:
+    world = killed_when(stages, world)
+    [name] = stages(world)
+    machine = world.machines[name]
+    machine.kept = replace(machine.kept, record=json.dumps(json.loads(machine.kept.record) | {"member_id": "abc"}))
+
+    failed = command(world, *UP)
+
+    assert "it has another ID than before" in one_line(failed.message)
+    assert (failed.code, stages(world), world.serving) == (1, {}, ALL)
+
+
+def test_no_member_is_stopped_if_an_interrupted_takeover_has_lost_its_record(world: World) -> None:
+    world = killed_when(stages, world)
+    [name] = stages(world)
+    machine = world.machines[name]
+    machine.identity, machine.initial = machine.kept.identity, machine.kept.initial
+    machine.current = machine.running = machine.kept.file_set
+    machine.kept = replace(machine.kept, record="")
+    before = stops(world)
+
+    failed = command(world, *UP)
+
+    assert f"the former etcd of {name} does not run any more" in one_line(failed.message)
+    assert (failed.code, stops(world), world.serving) == (1, before, ALL)

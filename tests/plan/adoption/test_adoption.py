@@ -5,6 +5,8 @@ from datetime import UTC, datetime
 
 import pytest
 
+from etcd_cluster.advice.actions import UP
+from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.common.copies import copy_with
 from etcd_cluster.plan.planner import plan, plan_early_joins, refuse_foreign
 from etcd_cluster.plan.preview.preview import preview
@@ -185,3 +187,10 @@ def test_the_former_stack_cannot_take_its_cluster_back(keys: dict[str, str]) -> 
     seen, wanted = foreign()
     former_stack = copy_with(wanted, **{"token_prefix": "old", "known_cluster": "c1", "adopt": "", **keys})
     assert "another stack has adopted the cluster c1" in refusal_message(taken(seen, *wanted.names), former_stack)
+
+
+def test_other_commands_advise_to_finish_an_adoption_that_has_taken_over_some_members() -> None:
+    seen, wanted = foreign()
+    refusal = refuse_foreign(taken(seen, "m2"), wanted)
+    assert "etcd runs on m1, m3, but this program did not start it" in refusal.problem
+    assert refusal.fix[0] == fix_option(UP, when="an adoption is not finished")
