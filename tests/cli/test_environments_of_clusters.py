@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from etcd_cluster.advice.errors import OperationError, RefusalError
+from etcd_cluster.advice.errors import InvalidInputError, OperationError, RefusalError
 from etcd_cluster.stack import export
 from tests.cli.calls import answer_of
 from tests.stack.two_clusters import component, released, stack, wanted
@@ -113,3 +113,11 @@ def test_promote_succeeds_if_the_program_has_the_values_already(stacks: dict[str
     stacks["staging"] = stack(running("main", "3.6.1"))
     answer = answer_of("promote", "--from", "staging", "--to", "production", "--cluster", "main")
     assert answer == ("nothing to promote: main runs these values", 0)
+
+
+@pytest.mark.usefixtures("stacks")
+@pytest.mark.parametrize("source", ["production", "acme/production"])
+def test_a_stack_is_not_promoted_to_itself(source: str) -> None:
+    with pytest.raises(InvalidInputError, match=f"--from and --to name the same stack, {source}"):
+        answer_of("promote", "--from", source, "--to", "production", "--cluster", "main")
+    assert Path("Pulumi.production.yaml").read_text() == FILE

@@ -140,3 +140,12 @@ def test_an_adoption_that_cannot_be_read_without_the_passphrase_is_not_checked(
     monkeypatch.setattr(export, "desired_state_commands", lambda _: [RecordedResource()])
     assert destroy(tmp_path, monkeypatch, authorities={"phase": "trust", "adopted": is_adopted}) == 0
     assert ("not checked whether members were given back" in capsys.readouterr().err) == is_adopted
+
+
+def test_a_hypervisor_that_answers_causes_no_warning(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys) -> None:
+    (tmp_path / "virsh").write_text('#!/bin/sh\necho "$*" >>"$0.calls"\n')
+    (tmp_path / "virsh").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    assert destroy(tmp_path, monkeypatch, "libvirt:index/volume:Volume") == 0
+    assert "qemu+ssh://kvm1/system" in (tmp_path / "virsh.calls").read_text()
+    assert "not checked" not in capsys.readouterr().err

@@ -4,7 +4,9 @@ from collections.abc import Callable
 
 import pytest
 
-from etcd_cluster.advice.errors import UnreachableError
+from etcd_cluster.advice.errors import OperationError, UnreachableError
+from etcd_cluster.stack import export
+from etcd_cluster.state.recorded import VACATE
 from tests.helpers.bounds import KILL_STEP
 from tests.walk.administrator import lead_out
 from tests.walk.commands import KILLED, STATUS, UP, command
@@ -127,3 +129,22 @@ def test_vms_must_allow_a_login_only_if_the_final_backup_needs_them(how: str, mo
     denied.remove("m1")
     assert command(world, *DESTROY).code == 0
     assert world.store
+
+
+def test_a_destroy_works_if_the_state_can_be_read_only_without_its_secrets(monkeypatch) -> None:
+    world = cluster(clients=("db1",), backup=False)
+
+    def export_without_secrets(*_: object, secrets: bool = True, **__: object) -> dict:
+        if secrets:
+            raise OperationError("the passphrase is not set")
+        exported = world.stack.exported()
+        for resource in exported["deployment"]["resources"]:
+            if resource["urn"].endswith(VACATE):
+                resource["inputs"] = {}
+        return exported
+
+    monkeypatch.setattr(export, "export_stack", export_without_secrets)
+
+    done = command(world, *DESTROY)
+
+    assert (done.code, world.is_destroyed, world.serving) == (0, True, []), done.message

@@ -1,16 +1,19 @@
 """Commands for backups and keys that cannot do what was asked say why, and change nothing."""
 
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
 
+from etcd_cluster.ssh.script import Script
 from etcd_cluster.state.keys import KeyWrite
 from etcd_cluster.workflows.keys.undo_file import UndoFile
 from tests.helpers.wrapping import one_line
-from tests.walk.commands import UP, command
+from tests.walk.commands import UP, Outcome, command
 from tests.walk.etcd import settle
 from tests.walk.histories import cluster, configure
 from tests.walk.hosts import Connections
+from tests.walk.observed import CLOCK
 from tests.walk.script_faults import intercept, typed
 
 
@@ -86,3 +89,51 @@ def test_an_undo_is_refused_if_one_of_its_prefixes_has_no_key(tmp_path: Path) ->
     undo.withdraw([failed])
     refused = command(world, "restore-keys", "--yes", "--undo", str(undo.path), "/app/", "/other/")
     assert (refused.code, "has no key that starts with '/other/'" in refused.message) == (3, True)
+
+
+@pytest.mark.parametrize(
+    ("revision", "error", "problem"),
+    [
+        (1, "has been compacted", "c has compacted revision 1, so it no longer has these values"),
+        (99, "is a future revision", "c has no revision 99: its newest one is 2"),
+    ],
+)
+def test_keys_are_not_restored_from_a_revision_that_etcd_lacks(
+    revision: int, error: str, problem: str, monkeypatch
+) -> None:
+    world = cluster()
+    intercept(monkeypatch, "keys", lambda *_: f"error: etcdserver: mvcc: required revision {error}")
+    refused = command(world, "restore-keys", "--yes", "--from", f"rev:{revision}", "/app/")
+    assert (refused.code, problem in one_line(refused.message)) == (3, True), refused.message
+
+
+def fetches_for_time(age: float, monkeypatch: pytest.MonkeyPatch) -> tuple[Outcome, list[int]]:
+    """Restore keys from `age` seconds ago, with backups that are 3, 2 and 1 seconds old.
+
+    Return the outcome and the age of each requested backup. No download succeeds, because the model has no sandbox.
+    """
+    world, ages = cluster(), []
+    assert [command(world, "backup").code for _ in range(3)] == [0, 0, 0]
+
+    def fetch(_: str, script: Script) -> str | None:
+        if script.values["PROGRAM"] != "fetch":
+            return None
+        ages.append(3 - world.store.index(script.values["ARGUMENTS"].split()[2]))
+        return "> the download has failed\n1"
+
+    intercept(monkeypatch, "keys", lambda *_: "")
+    intercept(monkeypatch, "backup_program", fetch)
+    time = datetime.fromtimestamp(int(CLOCK) - age, UTC).isoformat()
+    return command(world, "restore-keys", "--yes", "--from", time, "/app/"), ages
+
+
+@pytest.mark.parametrize("age", [0, 1])
+def test_keys_of_a_time_come_from_the_last_backup_before_it(age: int, monkeypatch) -> None:
+    outcome, ages = fetches_for_time(age, monkeypatch)
+    assert set(ages) == {age + 1}, outcome.message
+
+
+def test_keys_of_a_time_before_all_backups_come_from_no_later_one(monkeypatch) -> None:
+    refused, ages = fetches_for_time(60, monkeypatch)
+    assert (refused.code, ages) == (3, [])
+    assert "the backup store has no backup from before" in refused.message

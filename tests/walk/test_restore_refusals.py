@@ -14,6 +14,7 @@ from tests.walk.commands import UP, Outcome, command
 from tests.walk.etcd import settle
 from tests.walk.events import enable_by_hand
 from tests.walk.histories import (
+    add_m4,
     assert_leads_out,
     cluster,
     damage_data,
@@ -251,3 +252,50 @@ def test_a_restore_is_refused_if_a_host_fails_while_the_snapshot_is_unpacked(mon
     code, output = typed(world, *FROM_M1)
     assert (code, stops(world)) == (3, before), output
     assert "a restore needs the hosts of all members" in output
+
+
+def test_a_restore_of_an_earlier_version_that_most_hosts_have_lost_must_be_done_by_hand() -> None:
+    world = unfinished()
+    world.machines["m1"].restore.undo = ""  # that version kept nothing for an abort
+    world.machines |= {"m2": Machine(), "m3": Machine()}
+
+    refused = without_change(world, *FROM_M1)
+
+    assert [action.task for option in refused.fix for action in option.actions] == ["restore_by_hand"]
+
+
+def test_a_restore_that_no_host_could_start_is_not_called_unfinished(monkeypatch) -> None:
+    world = cluster()
+    before = stops(world)
+    fail(monkeypatch, "begin_restore", "Input/output error")
+
+    failed = command(world, *FROM_M1)
+
+    assert (failed.code, stops(world), world.serving) == (1, before, ALL)
+    assert "Input/output error" in failed.message
+    assert "not finished" not in one_line(failed.message)
+
+
+def test_a_removed_member_must_be_configured_again_to_get_the_files_that_a_restore_needs() -> None:
+    world = cluster()
+    delete_user(world, "m1")
+    world.machines["m2"].stop()
+    remove_m1(world)
+    settle(world)
+
+    refused = without_change(world, "restore", "--yes", "--from", "m3")
+
+    assert "add m1 to the configuration again" in one_line(refused.message).lower()
+
+
+def test_a_member_that_a_refused_run_has_recorded_as_removed_still_gets_the_restored_data() -> None:
+    world = unfinished()
+    remove_m1(world)
+    add_m4(world)
+    world.machines["m1"].power = "silent"  # otherwise the run is refused before it records the new members
+    assert command(world, *UP, "--skip-preview").code == 3
+    world.machines["m1"].power = "on"
+
+    done = command(world, "restore", "--yes")
+
+    assert (done.code, world.serving, world.is_restoring) == (0, ALL, False), done.message

@@ -238,3 +238,9 @@ def test_keys_in_a_wrong_order_are_found(copied: Copied) -> None:
     fifth, later = ((revision).to_bytes(8, "big") + b"_" + bytes(8) for revision in (5, 500))
     with pytest.raises(InvalidInputError, match=r"its page \d+ is damaged"):
         read(copied.content.replace(fifth, later), no_checksum=True)
+
+
+def test_unpacking_stops_at_the_general_limit_without_blaming_a_host() -> None:
+    with pytest.raises(RefusalError, match=r"more than 1 MiB when it is unpacked\.") as error:
+        read(gzip.compress(PAGES + bytes(3 << 20)), SizeLimit(1 << 20))
+    assert not [action for option in error.value.fix for action in option.actions if isinstance(action, FreeSpace)]
