@@ -146,7 +146,8 @@ def _last_phase(spec: ClusterSpec, state: RecordedState) -> Rotation:
     completed = completed_phase(state.last)
     begun = begun_phase(state) if state.recorded(PKI, "-pki").urn else completed
     generation = spec.certificates.authority.generation
-    has_signed = _has_signed(state, completed.generation)
+    # Only a cancellation depends on it, and it parses all certificates.
+    has_signed = generation < completed.generation and _has_signed(state, completed.generation)
     return last_valid_phase(completed, begun, generation, has_signed=has_signed)
 
 
