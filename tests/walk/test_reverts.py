@@ -81,3 +81,13 @@ def test_a_rotation_is_not_cancelled_after_its_phase_sign_was_killed() -> None:
     configure(world, generation=1)
     assert command(world, *UP).code == 3
     assert_leads_out(world)
+
+
+@pytest.mark.parametrize("is_revert", [True, False])
+def test_restarts_before_a_stop_count_against_the_files_only_in_a_revert(*, is_revert: bool) -> None:
+    world = crashed_after(EDITS["settings"])
+    for name in ALL:
+        world.machines[name].stop()
+    configure(world, settings="plain" if is_revert else "refused")
+    assert (command(world, *UP).code == 0) == is_revert
+    assert {world.machines[name].current.settings for name in ALL} == {"plain-2" if is_revert else "fragile-2"}

@@ -220,7 +220,7 @@ CASES = {
     "a stopped member gets untested files without quorum": Case(
         events.a_bad_change_meets_stopped_members,
         0,
-        {"plan.rollout.down_members._needs_only_a_start": lambda _: False},
+        {"plan.rollout.down_members._needs_only_a_start": lambda *_: False},
         "law 3: m. had files that work",
     ),
     "revoke_former is accepted without a new generation": Case(

@@ -94,13 +94,20 @@ def _members_for_quorum(
         name
         for name in down
         if is_down(observation[name]) and has_desired_minor(observation[name], desired.target(name))
-        if not _needs_only_a_start(observation[name])
+        if not _needs_only_a_start(observation[name], desired.target(name))
     )
 
 
-def _needs_only_a_start(host: ObservedHost) -> bool:
-    """Return whether etcd was stopped on files that have worked. The desired ones may not."""
-    return host.current == host.last_good and not host.unit.has_crashed
+def _needs_only_a_start(host: ObservedHost, target: DesiredMember) -> bool:
+    """Return whether etcd was stopped on files that have worked. The desired ones may not.
+
+    A stopped unit keeps its number of restarts, even if their cause was repaired long ago. So they
+    count against its files only if the user goes back to earlier ones.
+    """
+    is_revert = (target.file_set.release, target.file_set.settings) in host.earlier
+    counts_restarts = host.unit.is_started or is_revert
+    has_crashed = host.unit.has_crashed if counts_restarts else host.unit.has_failed
+    return host.current == host.last_good and not has_crashed
 
 
 def plan_frozen_restart(observation: Observation, desired: Desired) -> Plan:
