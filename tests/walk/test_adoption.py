@@ -7,7 +7,17 @@ import pytest
 from tests.helpers.bounds import KILL_STEP, walk_seeds
 from tests.walk.commands import KILLED, UP, command
 from tests.walk.events import ADOPTION_EVENTS, EVENTS
-from tests.walk.histories import add_m4, assert_leads_out, cluster, configure, damage_data, delete_data, lose_host
+from tests.walk.histories import (
+    add_m4,
+    assert_leads_out,
+    cluster,
+    configure,
+    damage_data,
+    delete_data,
+    killed_when,
+    lose_host,
+    remove_m1,
+)
 from tests.walk.stack import Stack
 from tests.walk.walk import walk
 from tests.walk.world import Machine, World
@@ -105,3 +115,13 @@ def test_an_interrupted_run_after_the_phase_sign_can_be_reverted(*, replace: boo
         assert [command(world, *UP).message for _ in range(2)] == ["", ""]
         assert world.stack.completed.phase == phase
     assert changes > 5
+
+
+def test_a_member_can_be_removed_after_its_takeover_was_killed() -> None:
+    def is_half_taken(now: World) -> bool:
+        m1 = now.machines["m1"]
+        return bool(m1.kept and m1.kept.stage not in {"", "taken"} and m1.identity and m1.running)
+
+    world = killed_when(is_half_taken, to_adopt())
+    remove_m1(world)
+    assert_leads_out(world)

@@ -110,9 +110,13 @@ class Gate:
         return self._refuse_without_consent(observation, desired)
 
     async def _is_adopting(self, observation: Observation, desired: Desired) -> bool:
-        if is_partly_adopted(observation, desired):
+        is_partial = is_partly_adopted(observation, desired)
+        # A member that is removed during its takeover is given up after the others were adopted.
+        is_step_of_member = self._member and current_run().subcommand == "up"
+        if is_partial and not is_step_of_member:
             return True
-        if not (self._command.is_destroy_step and adopted_members(observation, desired)):
+        is_destroying = self._command.is_destroy_step and adopted_members(observation, desired)
+        if not (is_partial or is_destroying):
             return False
         # Before a rollout has finished, there is no final backup, and `vacate` sees only one host.
         return not await asyncio.to_thread(export.read_cluster_id, desired)
