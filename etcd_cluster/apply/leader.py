@@ -17,9 +17,11 @@ def leader_among(candidates: Iterable[ObservedHost]) -> str:
 
     Raise ChangedError if none has quorum.
     """
-    with_quorum = [host for host in candidates if host.status and host.has_quorum]
+    hosts = list(candidates)
+    with_quorum = [host for host in hosts if host.status and host.has_quorum]
     if not with_quorum:
-        raise ChangedError("no member has quorum any more")
+        names = ", ".join(host.name for host in hosts)
+        raise ChangedError(f"no member that can take this request ({names}) has quorum any more")
     return next((host.name for host in with_quorum if host.is_leader), with_quorum[0].name)
 
 

@@ -343,10 +343,13 @@ def _unknown_cause_fix(host: ObservedHost, observation: Observation) -> Fix:
     if is_blocked or (host.is_failing and host.current == host.last_good):
         return _journal_fix(host, observation)
     if host.identity and not host.unit.is_started:
-        return (
-            fix_option(OnHost(members=(host.name,), command="systemctl start --no-block etcd")),
-        )
+        return (start_option(host.name),)
     return ()
+
+
+def start_option(name: str) -> FixOption:
+    """Return the fix option that starts etcd on this member's host."""
+    return fix_option(OnHost(members=(name,), command="systemctl start --no-block etcd"))
 
 
 def _journal_fix(host: ObservedHost, observation: Observation) -> Fix:

@@ -201,3 +201,13 @@ def test_a_stopped_member_is_removed_before_one_that_still_runs_without_its_data
     settle(world)
     assert command(world, *UP).code == 0
     assert world.serving == ["m1", "m2", "m3"]
+
+
+@pytest.mark.parametrize("power", ["on", "silent"])
+def test_the_advice_leads_out_if_the_only_configured_member_runs_without_its_data(power: str) -> None:
+    world = cluster()
+    world.machines["m1"].is_unlinked = True
+    configure(world, members=(Declared("m1"),))
+    for name in ("m2", "m3"):
+        world.machines[name].power = power
+    assert_leads_out(world)

@@ -218,4 +218,5 @@ def test_no_member_restarts_while_the_only_one_that_can_cancel_a_downgrade_is_cu
     failed = command(world, *UP)
 
     assert "cancel the downgrade to etcd 3.5" in failed.progress
+    assert f"no member that can take this request ({last}) has quorum" in failed.message
     assert (failed.code, stops(world), world.cluster_of(last).downgrade) == (1, before, 5)

@@ -53,6 +53,10 @@ def host_of_other_stack(world: World) -> None:
     )
 
 
+def unlink_data_of_m1(world: World) -> None:
+    world.machines["m1"].is_unlinked = True
+
+
 def lose_client(world: World) -> None:
     world.nodes["db1"].power = "silent"
 
@@ -83,6 +87,7 @@ CASES: dict[str, tuple[dict, History | None, History]] = {
     "foreign_cluster": ({}, host_of_other_stack, histories.add_m4),
     "removing_from_a_weak_cluster": ({}, histories.damage_data, histories.remove_m1),
     "joining_a_weak_cluster": ({}, histories.damage_data, histories.add_m4),
+    "joining_without_peers": ({}, unlink_data_of_m1, edit(members=(Declared("m1"),))),
     "joining_with_another_minor": (VMS, histories.add_m4, edit(version="3.7.3")),
     "refuse_joins_in_pause": ({}, pause_a_change, histories.add_m4),
     "refuse_machines_in_pause": (VMS, edit(pause_after=1), resize),

@@ -10,7 +10,16 @@ from tests.helpers.bounds import KILL_STEP, bound
 from tests.walk.commands import KILLED, UP, command
 from tests.walk.etcd import settle
 from tests.walk.events import EVENTS, enable_by_hand, on_vms
-from tests.walk.histories import add_m4, assert_leads_out, cluster, configure, lose_host, rebuild_m1, remove_m1
+from tests.walk.histories import (
+    add_m4,
+    assert_leads_out,
+    cluster,
+    configure,
+    killed_when,
+    lose_host,
+    rebuild_m1,
+    remove_m1,
+)
 from tests.walk.laws import BrokenLawError
 from tests.walk.vm_engine import refresh
 from tests.walk.vm_state import Hardware
@@ -210,4 +219,13 @@ def test_a_restore_says_how_lost_vms_come_back(world: World) -> None:
     settle(world)
     restored = command(world, "restore", "--yes", "--from", "m3", "--lost", "m1,m2")
     assert "If their VMs are deleted, in the project directory, run:\n  pulumi refresh --stack s\n" in restored.message
+    assert_leads_out(world)
+
+
+def test_a_new_vm_whose_etcd_was_stopped_gets_the_command_that_starts_it(world: World) -> None:
+    configure(world, vms=RESIZED)
+    world = killed_when(lambda now: now.stack.vms["m1"].memory == RESIZED.memory, world)
+    world.machines["m1"].stop()
+    failed = command(world, *UP)
+    assert "systemctl start --no-block etcd" in failed.message
     assert_leads_out(world)

@@ -25,6 +25,7 @@ from etcd_cluster.plan.steps import (
 )
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import health_issues
+from etcd_cluster.state.member_fixes import add_again_action
 from etcd_cluster.state.member_list import (
     find_entry,
     has_lost_data,
@@ -75,6 +76,7 @@ def plan_join(
         refuse_moved(observation, desired)
         or refuse_renamed(observation, desired)
         or refuse_replacing_only_voter(observation, desired, name)
+        or _refuse_without_peers(observation, desired, name)
         or _refuse_foreign_data(observation, desired, name)
         or (rule and rule(observation, desired, name))
         or _refuse_minor_of_newcomer(observation, desired, name)
@@ -136,6 +138,16 @@ def refuse_renamed(observation: Observation, desired: Desired) -> Refusal | None
         if not is_entry_of(entry, name):
             pairs.append(f"{entry.name} is {name} in the configuration")
     return refusals.renamed_members(pairs) if pairs else None
+
+
+def _refuse_without_peers(observation: Observation, desired: Desired, name: str) -> Refusal | None:
+    """Return a refusal if the member runs without its data, and all other voters were removed."""
+    removed = [
+        entry.name for entry in voting_entries(observation.member_list) if entry.name != name
+    ]
+    if observation[name].data or not removed or not set(removed).isdisjoint(desired.names):
+        return None
+    return membership_refusals.joining_without_peers(name, add_again_action(removed, desired))
 
 
 def _refuse_foreign_data(observation: Observation, desired: Desired, name: str) -> Refusal | None:

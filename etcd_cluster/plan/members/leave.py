@@ -128,7 +128,9 @@ def _refuse_unseen_cluster(observation: Observation, desired: Desired, name: str
     is_seen = _is_cluster_seen(observation, name) and not observation.has_only_unread_quorum
     if not unreachable or is_seen:
         return None
-    bring_back = bring_back_option(observation, desired, unreachable)
+    # A new host key would not help, because this check logs in with the recorded one.
+    away = [one for one in unreachable if not observation.has_other_host_key(one)]
+    bring_back = bring_back_option(observation, desired, away) if away else None
     return membership_refusals.leaving_unseen_cluster(name, unreachable, bring_back, desired.stack)
 
 

@@ -84,6 +84,15 @@ def joining_a_weak_cluster(name: str, issues: Iterable[HealthIssue]) -> Refusal:
     return refusal(problem, postpone, issues=issues)
 
 
+def joining_without_peers(name: str, add_again: ByHand) -> Refusal:
+    """Refuse to replace a member if only members that are no longer configured could do that."""
+    return refusal(
+        f"the data of {name} is missing on its disk, and no other configured member can add it "
+        "to the cluster again.",
+        fix_option(add_again, UP, note="Change the members when the cluster is healthy."),
+    )
+
+
 def joining_with_another_minor(name: str, wanted: Version, running: Collection[Version]) -> Refusal:
     """Return the refusal to add a member whose minor etcd version differs from the cluster's.
 
@@ -137,15 +146,16 @@ def removing_from_a_weak_cluster(names: Iterable[str], issues: Iterable[HealthIs
 
 
 def leaving_unseen_cluster(
-    name: str, unreachable: Mapping[str, str], bring_back: FixOption, stack: str
+    name: str, unreachable: Mapping[str, str], bring_back: FixOption | None, stack: str
 ) -> Refusal:
     """Return the refusal to remove a member that a cluster on unreachable hosts may need."""
     reasons = "; ".join(group_by_text(sorted(unreachable.items())))
+    status = _status_option(stack)
+    options = (bring_back, status) if bring_back else (copy_with(status, when=""),)
     return refusal(
         f"{name} cannot leave yet: no reachable host reports a cluster, "
         f"and these hosts are unreachable: {reasons}. Their cluster may need {name}.",
-        bring_back,
-        _status_option(stack),
+        *options,
         fix_option(DESTROY, when="you want to delete the cluster", loses_data=True),
         retryable=True,  # hosts that boot answer later
     )
@@ -155,12 +165,13 @@ def leaving_without_quorum(
     member: DesiredMember, others: Iterable[str], issues: Iterable[HealthIssue], stack: str
 ) -> Refusal:
     """Return the refusal to remove a member from a cluster that has no quorum."""
+    issues = tuple(filter(_can_bring_vote, issues))
     return refusal(
         f"{member.name} cannot leave: the cluster of {comma_list(others)} has no quorum, "
         "and without quorum it cannot remove a member.",
-        _postpone_option(member),
+        *_postpone_or_repair(member, issues),
         _status_option(stack),
-        issues=filter(_can_bring_vote, issues),
+        issues=issues,
     )
 
 
@@ -178,7 +189,8 @@ def leaving_a_weak_cluster(
     ]
     # Pulumi starts all replacements of a run at once, so the absent members may join shortly.
     issues = dict.fromkeys([*missing, *issues])
-    return refusal(problem, _postpone_option(member), issues=issues, retryable=bool(absent))
+    options = _postpone_or_repair(member, issues)
+    return refusal(problem, *options, issues=issues, retryable=bool(absent))
 
 
 def leaving_last(member: DesiredMember) -> Refusal:
@@ -213,8 +225,7 @@ def stopping_needed_member(
         f"but a cluster of {size} needs {quorum_of(size)} for quorum."
     )
     if issues := tuple(dict.fromkeys(issues)):
-        repair = fix_option(repair_action(issues), AGAIN, when="no repair needs 'pulumi up'")
-        return refusal(problem, REPAIR_FIRST, repair, issues=issues)
+        return refusal(problem, REPAIR_FIRST, _repair_by_hand_option(issues), issues=issues)
     if has_learner:  # only a run promotes it
         return refusal(problem, REPAIR_FIRST)
     wait = fix_option(Wait(until="the other members are healthy voters"), AGAIN)
@@ -262,6 +273,20 @@ def _status_option(stack: str) -> FixOption:
         when="a majority of the members is lost for good",
         note="It shows how the cluster can continue.",
     )
+
+
+def _postpone_or_repair(member: DesiredMember, issues: Collection[HealthIssue]) -> Fix:
+    """Return the options to postpone the member's change, or to apply the known fixes by hand.
+
+    An interrupted change of VMs cannot be postponed: its revert replaces the other VMs.
+    """
+    if any(issue.fix for issue in issues):
+        return _postpone_option(member), _repair_by_hand_option(issues)
+    return (_postpone_option(member),)
+
+
+def _repair_by_hand_option(issues: Iterable[HealthIssue]) -> FixOption:
+    return fix_option(repair_action(issues), AGAIN, when="no repair needs 'pulumi up'")
 
 
 def _postpone_option(member: DesiredMember) -> FixOption:

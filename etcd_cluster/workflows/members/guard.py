@@ -17,6 +17,7 @@ from etcd_cluster.observe.wait import wait_until
 from etcd_cluster.plan.questions import with_only
 from etcd_cluster.ssh.interface import Hosts
 from etcd_cluster.stack.previous_output import previous_text
+from etcd_cluster.state.causes import start_option
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import is_down, issue_of, unreachable_issue
 from etcd_cluster.state.journal import evidence
@@ -123,7 +124,12 @@ def _stage_issue(host: ObservedHost, desired: Desired) -> HealthIssue:
     """
     if host.installed and host.current is not None:
         message = "etcd does not answer, or has no quorum"
-        return issue_of(host, Cause(message=message, evidence=evidence(host)))
+        fix = (
+            (start_option(host.name),)
+            if host.data and not (host.unit.is_started or host.unit.has_failed)
+            else ()
+        )
+        return issue_of(host, Cause(message=message, fix=fix, evidence=evidence(host)))
     state = "installed, but has not been started" if host.installed else "not installed"
     # Other resources install and start etcd. Until then, its journal is empty.
     longer = RaiseKey(key=("limits", "step"), value=f"{2 * desired.limits.step:.0f}s")

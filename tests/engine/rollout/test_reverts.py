@@ -91,6 +91,31 @@ def test_one_run_reverts_a_change_without_quorum(
     assert_healthy(cluster, machines)
 
 
+def test_a_revert_reaches_members_that_were_stopped_after_they_had_crashed(cluster: Stack, machines: Machines) -> None:
+    cluster.configure({"settings": SETTINGS | {"snapshot_count": 78}})
+    cluster.up()
+    for name in NAMES:
+        machines.run(name, CRASH.format(part="settings"))
+    for name in NAMES:
+        wait_until("etcd restarts", lambda name=name: machines.run(name, "systemctl show etcd -P NRestarts") != "0\n")
+        machines.run(name, "systemctl stop etcd")
+    cluster.configure({"settings": SETTINGS})
+    cluster.up()
+    for name in NAMES:
+        machines.run(name, "rm -r /run/systemd/system/etcd.service.d && systemctl daemon-reload")
+    assert_healthy(cluster, machines)
+
+
+def test_a_shrink_to_a_member_without_data_is_refused_until_its_revert(cluster: Stack, machines: Machines) -> None:
+    members = machines.config("test")["members"]
+    machines.run("m1", "rm -r /opt/etcd/data/member")
+    cluster.configure({"members": {"m1": members["m1"]}})
+    assert "Add m2, m3 to the configuration again" in one_line(shown(cluster.failed_up()))
+    cluster.configure({"members": members})
+    cluster.up()
+    assert_healthy(cluster, machines)
+
+
 def test_members_that_were_only_stopped_keep_their_files_without_quorum(cluster: Stack, machines: Machines) -> None:
     before = [machines.run(name, "readlink /opt/etcd/current") for name in NAMES]
     cluster.configure({"settings": SETTINGS | {"heartbeat_interval": "150ms"}})
