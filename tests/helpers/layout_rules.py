@@ -5,7 +5,7 @@ import re
 from etcd_cluster.common.text_layout import PULUMI_MARGIN, QUOTED, WIDTH, wrap_text
 
 ITEM = re.compile(r" +(?:(\d+)\.|-) ")
-COMMAND = re.compile(r" +(etcd-cluster|pulumi|virsh|systemctl|etcdctl|kubectl|patronictl|ssh|aside=)\b(?!:)")
+COMMAND = re.compile(r" +(etcd-cluster|pulumi|virsh|systemctl|etcdctl|kubectl|patronictl|ssh|aside=)\b(?![:.])")
 # Steps that are no actions, an edit in prose, a list with one step, and the digest of a file set.
 POOR_ADVICE = re.compile(
     r"\b[Rr]epair (m\d|these errors|that|this|it on|\S+ on )|[Ii]ncrement `"

@@ -127,7 +127,8 @@ def _causes_in_journal(world: World, machines: list[Machine]) -> list[Work] | No
     is_named = len(suspects) > 1 and not world.is_restoring
     works = [partial(setattr, one, "breaks_fragile", False) for one in machines if one.error == BUG and not is_named]
     if world.configuration.vms:  # `guard` shows the error, and names no cause
-        works += [partial(setattr, machine, "full", False) for machine in machines if machine.full]
+        faults = [(one, fault) for one in machines for fault in ("full", "wrong_owner") if getattr(one, fault)]
+        works += [partial(setattr, one, fault, False) for one, fault in faults]
     return works or None
 
 
@@ -417,8 +418,10 @@ def _edit(world: World, action: fixes.Action) -> Work | None:
         if good != now:
             return partial(_apply, world, now, good)
     if isinstance(action, RevertKeys) and action.keys in {(("settings",),), (("release",),)} and not action.values:
-        is_crashing = any(machine.error == BUG for machine in world.machines.values())
-        if is_crashing and not _is_fragile(world):  # a later edit has replaced that value already
+        is_crashing = any(machine.error in {BUG, REFUSED} for machine in world.machines.values())
+        if (
+            is_crashing and not _is_fragile(world) and now.settings != "refused"
+        ):  # a later edit has replaced that value already
             return partial(_apply, world, now, now)
     if action == RevertKeys(keys=(("release",), ("settings",))) and (unchanged := _before_pause(world)):
         return partial(_apply, world, now, unchanged)

@@ -9,7 +9,7 @@ from etcd_cluster.common.copies import copy_with
 from tests.walk import client_hosts
 from tests.walk.actions import Work, repairs_of_hosts, work
 from tests.walk.commands import STATUS, UP, Line, Outcome, command
-from tests.walk.etcd import BUG, settle
+from tests.walk.etcd import BUG, REFUSED, settle
 from tests.walk.laws import DESTROY, BrokenLawError
 from tests.walk.scripts import NOT_WRITABLE, token_of
 from tests.walk.states import state_of
@@ -133,11 +133,11 @@ def _applies(world: World, fix_option: FixOption) -> bool:
         return 2 * max(one.expelled for one in world.clusters.values()) <= len(world.configuration.names)
     if fix_option.when.endswith("no client has used the cluster"):
         return not world.stack.last_cluster_id  # clients get their files from a finished run
-    crashing = [machine.current for machine in world.machines.values() if machine.error == BUG]
+    crashing = [machine.current for machine in world.machines.values() if machine.error in {BUG, REFUSED}]
     if fix_option.when.startswith("the change from etcd"):
         return any(one.release in FRAGILE_RELEASES for one in crashing)
     if fix_option.when == "a change of the settings is the cause":
-        return any(one.settings.startswith("fragile") for one in crashing)
+        return any(one.settings.startswith(("fragile", "refused")) for one in crashing)
     if fix_option.when == "the others have quorum":
         return any(map(world.has_quorum, world.configuration.names))
     if fix_option.when == "you want to keep the cluster":  # otherwise a more specific option follows

@@ -255,6 +255,11 @@ class Up:
             parse_desired(one.membership.stdin if one.membership else one.own).target(name)
             for name, one in recorded.items()
         ]
+        # As `with_configured_logins` does it. A killed run can have replaced a host, but not yet its membership.
+        kept = {*self.desired.names} - {*replaced}
+        members = [
+            copy_with(one, host=self.desired.target(one.name).host) if one.name in kept else one for one in members
+        ]
         roster = {
             "members": [member for member in members if member.name in self.desired.names],
             "departed": [member for member in members if member.name not in self.desired.names],

@@ -583,6 +583,7 @@ def _most_logins_fail(world: World, random: Random) -> list[str]:
     for name in names:
         world.machines[name].set_fault(fault)
     world.history.append(f"the host of each of {', '.join(names)} {fault}")
+    settle(world)  # this fault ends that of a read-only disk
     return names
 
 
@@ -610,8 +611,8 @@ def members_move_to_other_hosts(world: World, random: Random) -> None:
 def _move(world: World, random: Random, names: list[str]) -> None:
     recorded = {name for name, resources in world.stack.members.items() if not resources.has_left}
     # A successor has the address of the previous host, so the model can have only one for each member.
-    # And an adoption would find an empty host.
-    if not recorded >= {*names} or (world.configuration.adopt and not world.stack.cluster_id):
+    # And without a cluster of its own, a stack would take the previous host's cluster for one on the successor.
+    if not recorded >= {*names} or ((world.in_use or world.configuration.adopt) and not world.stack.cluster_id):
         return
     world.before_edit = {"members": world.configuration.members}
     for name in names:
@@ -652,7 +653,7 @@ def _plan_shifts(world: World, random: Random, names: list[str]) -> None:
         if begins < -1:
             world.machines[name].stop()
             world.history.append(f"etcd is stopped on {name}")
-            settle(world)
+        settle(world)
         world.shifts += (Shift(begins, name, fault), Shift(max(0, begins) + random.randint(1, 6), name, ""))
 
 

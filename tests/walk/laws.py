@@ -95,8 +95,12 @@ def a_command_that_only_reads_changes_nothing(before: World, after: World, outco
 
 
 def destructive_advice_needs_proof(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
-    """A host that is switched off may have the newest data, so bringing it back comes first."""
-    configured = [after.machines[member.name] for member in after.configuration.members]
+    """A host that is switched off may have the newest data, so bringing it back comes first.
+
+    The user has given up a silent host whose successor is in the configuration.
+    """
+    given_up = {name for name in after.successors if after.machines[name].power == "silent"}
+    configured = [after.machines[name] for name in after.configuration.names if name not in given_up]
     is_unseen = any(not machine.is_accessible and machine.data for machine in configured)
     if not is_unseen or not outcome.fix or outcome.line[0] not in {"pulumi", "status"} or after.is_restoring:
         return
@@ -113,7 +117,7 @@ def working_files_are_kept(before: World, after: World, outcome: "Outcome") -> I
     for name, old in before.machines.items():
         new = after.machines[name]
         could_start = old.current and old.current == old.last_good and old.data and not old.error
-        if could_start and new.error == REFUSED and old.data.cluster == new.data.cluster:
+        if could_start and new.error == REFUSED and new.data and old.data.cluster == new.data.cluster:
             yield f"law 3: {name} had files that work, and now has settings that etcd refuses"
 
 

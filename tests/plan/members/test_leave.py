@@ -2,7 +2,7 @@ import asyncio
 from contextlib import suppress
 
 import pytest
-from hypothesis import HealthCheck, assume, given, settings
+from hypothesis import HealthCheck, assume, example, given, settings
 from hypothesis import strategies as st
 
 from etcd_cluster.common.copies import copy_with
@@ -95,6 +95,7 @@ def test_one_of_two_failed_members_leaves_if_the_healthy_ones_are_a_majority() -
 @pytest.mark.slow
 @settings(max_examples=500, deadline=None, suppress_health_check=[HealthCheck.filter_too_much])
 @given(st.lists(st.integers(0, 2**48), min_size=1, max_size=7))
+@example([178_156_362_848_459, 1])
 def test_after_any_member_leaves_the_healthy_ones_are_a_majority(numbers: list[int]) -> None:
     seen, wanted = situation(numbers, "any")
     assume(
@@ -107,7 +108,10 @@ def test_after_any_member_leaves_the_healthy_ones_are_a_majority(numbers: list[i
         if entry and not isinstance(steps, Refusal) and any(isinstance(step, RemoveMember) for step in steps):
             others = [host for host in seen.hosts if host.name != member.name and host.entries is not None]
             well = [host for host in others if host.status and not host.status.learner]
-            assert len(well) > (len(voters) - 1) // 2
+            # The hosts of voters that are no longer configured are not read, but their peers report a failure.
+            configured = {one.peer_url for one in wanted.voters}
+            answering = [one for one in voters if one.peer_url not in {*configured, *seen.failed}]
+            assert len(well) + len(answering) > (len(voters) - 1) // 2
 
 
 def test_the_others_disconnect_from_a_member_before_it_is_removed() -> None:
