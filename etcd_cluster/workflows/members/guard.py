@@ -124,11 +124,8 @@ def _stage_issue(host: ObservedHost, desired: Desired) -> HealthIssue:
     """
     if host.installed and host.current is not None:
         message = "etcd does not answer, or has no quorum"
-        fix = (
-            (start_option(host.name),)
-            if host.data and not (host.unit.is_started or host.unit.has_failed)
-            else ()
-        )
+        is_stopped = not (host.unit.is_started or host.unit.has_failed)
+        fix = (start_option(host.name),) if host.data and is_stopped else ()
         return issue_of(host, Cause(message=message, fix=fix, evidence=evidence(host)))
     state = "installed, but has not been started" if host.installed else "not installed"
     # Other resources install and start etcd. Until then, its journal is empty.
