@@ -275,15 +275,12 @@ def test_a_stack_of_the_sixth_release_keeps_its_members_its_company_chain_and_it
 
 @pytest.mark.usefixtures("the_lab")
 @pytest.mark.parametrize(
-    ("commit", "updated"),
-    [
-        pytest.param(V0_7_0, PAGE_AND_SCRIPTS, marks=pytest.mark.soak, id="0.7.0"),
-        pytest.param(V0_8_0, PAGE_AND_SCRIPTS, marks=pytest.mark.soak, id="0.8.0"),
-        pytest.param(V0_9_0, PAGE_AND_SCRIPTS - {"test-last-backup"}, id="0.9.0"),
-    ],
+    "commit",
+    [pytest.param(V0_7_0, marks=pytest.mark.soak), pytest.param(V0_8_0, marks=pytest.mark.soak), V0_9_0],
+    ids=VERSIONS.get,
 )
 def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_backup(
-    commit: str, updated: set[str], tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+    commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     lab("restic")
     settings = {"heartbeat_interval": "200ms", "election_timeout": "2s"}  # the preflight records the heartbeat
@@ -302,7 +299,7 @@ def test_a_stack_of_a_recent_release_keeps_its_members_its_preflight_and_its_bac
         assert not re.search("(restart|remove) m|to (replace|delete)", preview)
         created = re.findall(r"^ \+ +\S+ (\S+) create", preview, re.MULTILINE)
         assert sorted(created) == ["test-logins", "test-run"]
-        expected = {"test-client-files", *updated}  # the first records the version of the program
+        expected = {"test-client-files", *PAGE_AND_SCRIPTS}  # the first records the version of the program
         assert set(re.findall(r"^ ~ +\S+ (\S+) update", preview, re.MULTILINE)) == expected
         stack.up()
         stack.pulumi("preview", "--expect-no-changes")
