@@ -49,8 +49,7 @@ def has_data_left(world: World) -> bool:
     A host of another stack that is taken out of the configuration is no member: its data stay with that stack.
     """
     own = [name for name in world.stack.members if token_of(world.machines[name]).startswith(world.stack.prefix)]
-    given_up = {name for name in world.successors if world.machines[name].power == "silent"}  # as if it were off
-    names = {*world.configuration.names, *own} - given_up
+    names = {*world.configuration.names, *own} - world.given_up
     kept = [data for name in names if (data := world.machines[name].good_data) and data.writes]
     return not world.in_use or bool(world.store) or any(data.cluster == world.in_use for data in kept)
 

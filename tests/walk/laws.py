@@ -95,12 +95,8 @@ def a_command_that_only_reads_changes_nothing(before: World, after: World, outco
 
 
 def destructive_advice_needs_proof(_: World, after: World, outcome: "Outcome") -> Iterator[str]:
-    """A host that is switched off may have the newest data, so bringing it back comes first.
-
-    The user has given up a silent host whose successor is in the configuration.
-    """
-    given_up = {name for name in after.successors if after.machines[name].power == "silent"}
-    configured = [after.machines[name] for name in after.configuration.names if name not in given_up]
+    """A host that is switched off may have the newest data, so bringing it back comes first."""
+    configured = [after.machines[name] for name in after.configuration.names if name not in after.given_up]
     is_unseen = any(not machine.is_accessible and machine.data for machine in configured)
     if not is_unseen or not outcome.fix or outcome.line[0] not in {"pulumi", "status"} or after.is_restoring:
         return

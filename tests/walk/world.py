@@ -321,6 +321,11 @@ class World:
             self.retired += filter(None, [previous.data, previous.restore.previous, *previous.archived])
 
     @property
+    def given_up(self) -> set[str]:
+        """The members whose silent hosts the user replaces, as if they were off."""
+        return {name for name in self.successors if self.machines[name].power == "silent"}
+
+    @property
     def is_restoring(self) -> bool:
         return any(machine.restore.begun for machine in self.machines.values())
 
