@@ -113,8 +113,7 @@ def check_gateway(draft: Draft) -> Iterator[Violation]:
     A gateway client's certificate has no common name, but etcdctl and API servers need one.
     """
     for name, client in valid_entries(draft.clients, "gateway").items():
-        is_admin = name == ADMIN and has_valid(client, "kind")
-        if client.gateway and (is_admin or _is_kubernetes(name, client)):
+        if client.gateway and (name == ADMIN or _is_kubernetes(name, client)):
             problem = "removes the common name from a certificate that needs it to log in"
             fix = "remove this key, and declare another client for the gateway"
             yield _violation(name, "gateway", problem, fix)

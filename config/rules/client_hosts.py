@@ -23,24 +23,23 @@ def check_keys_of_kind(draft: Draft) -> Iterator[Violation]:
     """
     clients = valid_entries(draft.clients, "kind", "update_kubeadm_config", *OF_PLAIN)
     for name, client in clients.items():
+        if client.update_kubeadm_config and client.kind != "kubeadm":
+            yield _violation(
+                ("clients", name, "update_kubeadm_config"),
+                "has no effect, because this client is not of the kind kubeadm",
+                "write kind: kubeadm, or remove this key",
+            )
         if client.kind == "kubeadm":
             problem = "has no effect, because the kind kubeadm defines the paths and the restart"
             for key in OF_PLAIN:
                 if getattr(client, key) is not None:
                     yield _violation(("clients", name, key), problem, "remove this key")
-        elif has_valid(client, "hosts"):
-            if client.update_kubeadm_config:
-                yield _violation(
-                    ("clients", name, "update_kubeadm_config"),
-                    "has no effect, because this client is not of the kind kubeadm",
-                    "write kind: kubeadm, or remove this key",
-                )
-            if client.hosts and client.directory is None:
-                yield _violation(
-                    ("clients", name, "directory"),
-                    "is missing, so the files cannot be installed on the hosts",
-                    "write a directory such as /etc/patroni/etcd, or for API servers kind: kubeadm",
-                )
+        elif has_valid(client, "hosts") and client.hosts and client.directory is None:
+            yield _violation(
+                ("clients", name, "directory"),
+                "is missing, so the files cannot be installed on the hosts",
+                "write a directory such as /etc/patroni/etcd, or for API servers kind: kubeadm",
+            )
 
 
 def check_logins(draft: Draft) -> Iterator[Violation]:

@@ -1,13 +1,11 @@
 """Validation rules for hypervisors and the addresses of their VMs."""
 
 import difflib
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from ipaddress import ip_network
 from statistics import mode
 
-from etcd_cluster.config.addresses import Address
 from etcd_cluster.config.errors import Violation, format_value
-from etcd_cluster.config.hosts import HypervisorSpec
 from etcd_cluster.config.namespace import key_path
 from etcd_cluster.config.partial import Draft, has_valid, valid_entries
 
@@ -63,14 +61,9 @@ def check_gateway_in_subnet(draft: Draft) -> Iterator[Violation]:
 
 def check_usable_addresses(draft: Draft) -> Iterator[Violation]:
     """Check that each VM has a host address in its hypervisor's subnet, other than the gateway."""
-    members = valid_entries(draft.vm_members, "hypervisor", "address")
-    for name, member in members.items():
+    for name, member in valid_entries(draft.vm_members, "hypervisor", "address").items():
         hypervisor = draft.hypervisors.get(member.hypervisor)
         if not has_valid(hypervisor, "subnet"):
-            continue
-        # If one of its VMs must be compared with an invalid gateway, skip the whole hypervisor.
-        addresses = (vm.address for vm in members.values() if vm.hypervisor == member.hypervisor)
-        if not has_valid(hypervisor, "gateway") and _has_host_address(hypervisor, addresses):
             continue
         subnet = hypervisor.subnet
         if member.address not in subnet:
@@ -79,7 +72,7 @@ def check_usable_addresses(draft: Draft) -> Iterator[Violation]:
             problem = f"is the address of the subnet {subnet} itself"
         elif member.address == subnet.broadcast_address:
             problem = f"is the broadcast address of the subnet {subnet}"
-        elif member.address == hypervisor.gateway:
+        elif has_valid(hypervisor, "gateway") and member.address == hypervisor.gateway:
             problem = f"is the gateway of hypervisor {member.hypervisor}"
         else:
             continue
@@ -89,13 +82,6 @@ def check_usable_addresses(draft: Draft) -> Iterator[Violation]:
             problem=problem,
             fix=f"write another address in {subnet}",
         )
-
-
-def _has_host_address(hypervisor: HypervisorSpec, addresses: Iterable[Address]) -> bool:
-    """Return whether one of the addresses is a host address in the hypervisor's subnet."""
-    subnet = hypervisor.subnet
-    reserved = (subnet.network_address, subnet.broadcast_address)
-    return any(address in subnet and address not in reserved for address in addresses)
 
 
 def check_one_ip_version(draft: Draft) -> Iterator[Violation]:
