@@ -67,7 +67,10 @@ def describe_links(links: Collection[BrokenLink]) -> str:
         elif source < target:
             texts.append(f"{source} and {target} cannot connect to each other")
     if strangers := _strangers(links):
-        texts.append(f"and connections arrive from addresses that no member has ({strangers})")
+        texts.append(
+            f"and connections arrive from addresses that no member has ({strangers}), "
+            f"which etcd and the nftables table `{TABLE}` reject"
+        )
     return ", ".join(texts)
 
 
@@ -82,10 +85,7 @@ def repair_links_action(links: Collection[BrokenLink]) -> ByHand:
     [port] = {link.port for link in links}
     text = f"make firewalls and routes allow TCP port {port} in both directions {between}"
     if _strangers(links):
-        text = (
-            f"turn off source NAT {between}, or correct the source address of the route. "
-            f"The nftables table `{TABLE}` and etcd itself accept only the members' addresses"
-        )
+        text = f"turn off source NAT {between}, or correct the source address of the route"
     return ByHand(
         task="repair_links",
         text=text,

@@ -185,7 +185,7 @@ def test_a_member_is_rebuilt_only_if_it_could_reach_all_others(route, is_running
     if not is_running:
         place.machines["m3"].wanted, place.machines["m3"].running = False, None
     rebuild(place, "m3")
-    with pytest.raises(RefusalError, match=r"(?s)m3 is not removed.*has\s+\(203\.0\.113\.9.*source NAT.*inet etcd"):
+    with pytest.raises(RefusalError, match=r"(?s)m3 is not removed.*has\s+\(203\.0\.113\.9.*inet etcd.*source NAT"):
         run(place)
     assert not place.done
     place.cut_routes.clear()
