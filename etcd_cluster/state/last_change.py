@@ -21,9 +21,11 @@ def is_crash_reverted(observation: Observation, desired: Desired) -> bool:
 
     A change that was rolled back, or that is paused, has reached only a minority.
     """
-    wanted = {one.name: (one.file_set.release, one.file_set.settings) for one in desired.members}
     hosts = [host for host in observation.hosts if crashes_without_cause(host, observation)]
-    return len(hosts) > 1 and all(wanted.get(host.name) in host.earlier for host in hosts)
+    return len(hosts) > 1 and all(
+        host.name in desired.names and host.is_revert(desired.target(host.name).file_set)
+        for host in hosts
+    )
 
 
 def revert_fix(name: str, observation: Observation, desired: Desired) -> Fix:

@@ -18,6 +18,7 @@ from etcd_cluster.state.adoption.former_etcd import ADOPTED, FormerEtcd, Takeove
 from etcd_cluster.state.backups.reports import BackupSummary, HostBackups, summarize_backups
 from etcd_cluster.state.backups.store import ObservedStore, judged_at_store
 from etcd_cluster.state.client_hosts.hosts import ObservedClientHost
+from etcd_cluster.state.desired import FileSet
 from etcd_cluster.state.inspection import Inspection, Probe
 from etcd_cluster.state.restores import Origin, RestoreRecord
 from etcd_cluster.state.vms import VmState
@@ -309,6 +310,10 @@ class ObservedHost(Record):
     def origin(self) -> Origin | None:
         """The snapshot and previous cluster IDs, if the member's cluster was restored."""
         return self.identity.origin if self.identity else None
+
+    def is_revert(self, file_set: FileSet) -> bool:
+        """Return whether the host has had this release and these settings before its crash."""
+        return (file_set.release, file_set.settings) in self.earlier
 
 
 class Unreachable(Record):

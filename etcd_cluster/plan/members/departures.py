@@ -8,6 +8,7 @@ from collections.abc import Collection
 
 from etcd_cluster.advice.actions import AGAIN, DESTROY, UP, BringBack
 from etcd_cluster.advice.fixes import Action, fix_option
+from etcd_cluster.plan.members.membership_refusals import CHANGE_WHEN_HEALTHY
 from etcd_cluster.plan.questions import restoring_members
 from etcd_cluster.plan.refusals import DATA, IDENTITY, comma_list, refusal, set_aside
 from etcd_cluster.plan.steps import Refusal
@@ -55,11 +56,9 @@ def _refuse_loss(
     holders: list[str], keep: tuple[Action, ...], observation: Observation
 ) -> Refusal | None:
     problem = f"{comma_list(holders)} cannot leave with data of the cluster"
-    note = "Change the members when the cluster is healthy."
+    keep_data = fix_option(*keep, note=CHANGE_WHEN_HEALTHY)
     if restoring_members(with_departed_hosts(observation)):
-        return refusal(
-            f"{problem}, because a restore is not finished.", fix_option(*keep, note=note)
-        )
+        return refusal(f"{problem}, because a restore is not finished.", keep_data)
     if any(host.identity for host in observation.hosts_with_quorum):
         return None
     reason = (
@@ -73,7 +72,7 @@ def _refuse_loss(
     give_up = (*set_aside(holders, DATA, IDENTITY), AGAIN)
     return refusal(
         problem,
-        fix_option(*keep, note=note),
+        keep_data,
         fix_option(*give_up, when="nobody needs this data", loses_data=True),
     )
 

@@ -35,6 +35,7 @@ from etcd_cluster.state.health import repair_action
 from etcd_cluster.state.member_fixes import set_back_action
 from etcd_cluster.state.observed import Unreachable
 
+CHANGE_WHEN_HEALTHY = "Change the members when the cluster is healthy."
 # Machines are replaced before the plan starts, so other members can be repaired only by a run
 # without this change.
 REPAIR_FIRST = fix_option(
@@ -89,7 +90,7 @@ def joining_without_peers(name: str, add_again: ByHand) -> Refusal:
     return refusal(
         f"the data of {name} is missing on its disk, and no other configured member can add it "
         "to the cluster again.",
-        fix_option(add_again, UP, note="Change the members when the cluster is healthy."),
+        fix_option(add_again, UP, note=CHANGE_WHEN_HEALTHY),
     )
 
 

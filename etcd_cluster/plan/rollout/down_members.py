@@ -104,8 +104,7 @@ def _needs_only_a_start(host: ObservedHost, target: DesiredMember) -> bool:
     A stopped unit keeps its number of restarts, even if their cause was repaired long ago. So they
     count against its files only if the user goes back to earlier ones.
     """
-    is_revert = (target.file_set.release, target.file_set.settings) in host.earlier
-    counts_restarts = host.unit.is_started or is_revert
+    counts_restarts = host.unit.is_started or host.is_revert(target.file_set)
     has_crashed = host.unit.has_crashed if counts_restarts else host.unit.has_failed
     return host.current == host.last_good and not has_crashed
 
