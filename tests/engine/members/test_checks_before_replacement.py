@@ -1,5 +1,6 @@
 """No host is given up before a plan has seen all of them, and a host that is off stops only what needs it."""
 
+import re
 import shlex
 from collections.abc import Iterator
 
@@ -8,7 +9,9 @@ import pytest
 from tests.engine.conftest import Machines, lab, made
 from tests.engine.helpers.access import BACKUP
 from tests.engine.helpers.members import etcdctl, listed, named, plan, processes, serials, set_members, voters
+from tests.engine.helpers.screens import shown
 from tests.engine.helpers.stack import Stack
+from tests.helpers.wrapping import one_line
 
 NAMES = ("m1", "m2", "m3")
 BOTH = (("preview",), ("up", "--yes", "--skip-preview"))
@@ -138,3 +141,15 @@ def test_backups_begin_and_the_quota_grows_while_a_host_is_off(three: Stack, mac
     three.operation("status")
     machines.run("m3", "systemctl is-active etcd-backup.timer")
     three.pulumi("preview", "--expect-no-changes")
+
+
+@pytest.mark.soak
+def test_a_member_moves_after_the_printed_start_of_another(three: Stack, machines: Machines) -> None:
+    three.up()
+    hosts = machines.config("test")["members"]
+    machines.run("m3", "systemctl stop etcd")
+    three.configure({"members": {"m1": hosts["m1"], "m2": hosts["m4"], "m3": hosts["m3"]}})
+    [start] = re.findall(r"on m3, run as root: (.+?) Then run", one_line(shown(three.failed_up())))
+    machines.run("m3", start)
+    three.up()
+    assert voters(machines, "m4") == list(NAMES)
