@@ -25,6 +25,7 @@ from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.common.spec_with_outputs import AWAITED_ALONE, LateSpec
 from etcd_cluster.components.engine.placeholders import UNKNOWN
 from etcd_cluster.components.hosts.departures import Departures
+from etcd_cluster.components.hosts.guards import urgent_vms
 from etcd_cluster.components.hosts.installed import installations
 from etcd_cluster.components.hosts.replacements import recorded_hosts
 from etcd_cluster.components.hosts.ssh import machine_identity, recorded_member, ssh_target
@@ -60,7 +61,8 @@ async def refuse_like_preview(
     if pulumi.runtime.is_dry_run() or not late.spec.configuration.probe or not recorded_input:
         return
     run = ExpectedRun(late, await late.checked(), state, pki, recorded_input)
-    check = ClusterCheck(run.desired, recorded_hosts(late, state), state, probe=True)
+    recorded, urgent = recorded_hosts(late, state), urgent_vms(late.spec, state)
+    check = ClusterCheck(run.desired, recorded, state, probe=True, urgent_vms=urgent)
     changes = known_changes(late, state)
     if not changes.edits and await check.is_recorded():
         return

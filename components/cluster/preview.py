@@ -47,6 +47,7 @@ class ClusterCheck:
         state: RecordedState,
         *,
         probe: bool,
+        urgent_vms: tuple[str, ...] = (),
     ) -> None:
         self._desired = desired
         self._recorded = recorded
@@ -56,6 +57,7 @@ class ClusterCheck:
         self._mark = state.command(ROLLOUT).outputs.get("environment", {}).get(MARK)
         self.first_stamps = state.recorded_input(ROLLOUT).stamps
         self._probe = probe
+        self._urgent_vms = urgent_vms
         self._result: asyncio.Future[ProbeResult | None] | None = None
         self._future_hosts: list[str] = []  # all members, if none of their hosts can be checked
         self.has_changed_membership = False  # then this run also changes the input of the rollout
@@ -75,7 +77,8 @@ class ClusterCheck:
         from etcd_cluster.components.bridge.probe import desired_state, probe_hosts  # noqa: PLC0415
 
         _mark_future_client_hosts(resolved, recreated)
-        return await probe_hosts(desired_state(resolved, self._state), existing, recreated)
+        desired = desired_state(resolved | {"urgent_vms": self._urgent_vms}, self._state)
+        return await probe_hosts(desired, existing, recreated)
 
     async def is_recorded(self) -> bool:
         """Return whether the desired state is the same as in the last successful rollout."""

@@ -31,6 +31,7 @@ from etcd_cluster.components.cluster.preview import ClusterCheck
 from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
+from etcd_cluster.components.hosts.guards import urgent_vms
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.replacements import recorded_hosts
 from etcd_cluster.components.members.member import MemberFiles
@@ -89,7 +90,13 @@ class BootstrapAndRollout(Component):
         )
         desired = desired_input(spec, state, pki.rotation, values)
         recorded = recorded_hosts(late, state)
-        self.check = ClusterCheck(desired, recorded, state, probe=spec.configuration.probe)
+        self.check = ClusterCheck(
+            desired,
+            recorded,
+            state,
+            probe=spec.configuration.probe,
+            urgent_vms=urgent_vms(spec, state),
+        )
 
         stdin = _membership_input(desired).as_stdin()
         self.memberships = []

@@ -12,8 +12,11 @@ from etcd_cluster.components.engine.stack_state import own_name
 from etcd_cluster.components.hosts.ssh import machine_identity
 from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.config.late import is_new_machine
+from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack import export
 from etcd_cluster.stack.pulumi_run import current_run
+from etcd_cluster.stack.vms import DOMAIN
+from etcd_cluster.state.recorded import MEMBERSHIP
 
 REPLACE_OPTIONS = {"--replace", "--target-replace"}
 
@@ -22,6 +25,25 @@ def guarded_machine(name: str, state: RecordedState) -> str:
     """Return the identity of the last machine that the member's guard has passed, or ""."""
     printed = state.command(f"-{name}-lifecycle-guard").stdout
     return str(json.loads(printed or "{}").get("host_identity", ""))
+
+
+def urgent_vms(spec: ClusterSpec, state: RecordedState) -> tuple[str, ...]:
+    """Return the members whose VMs may be broken, and are therefore replaced before the others.
+
+    Such a VM has a new `rebuild` counter, or has not passed its guard, or `pulumi refresh` found it
+    deleted or stopped. This stays true after an interrupted run, until the member is healthy.
+    """
+
+    def is_urgent(name: str, rebuild: int) -> bool:
+        guarded = guarded_machine(name, state)
+        domain = state.recorded(DOMAIN, f"-{name}-domain").outputs
+        is_down = domain.get("id") != guarded or domain.get("running") is False
+        # The trigger is `Machine._data_identity` at the member's last join.
+        triggers = state.command(f"-{name}{MEMBERSHIP}").outputs.get("triggers") or ()
+        is_rebuilt = any(not str(one).endswith(f"-{rebuild}") for one in triggers)
+        return bool(guarded) and (is_down or is_rebuilt)
+
+    return tuple(name for name, vm in spec.vm_members.items() if is_urgent(name, vm.rebuild))
 
 
 async def _is_replaced(name: str, guarded: str, late: LateSpec, state: RecordedState) -> bool:

@@ -12,6 +12,7 @@ from etcd_cluster.components.common.base_component import Component
 from etcd_cluster.components.common.spec_with_outputs import LateSpec
 from etcd_cluster.components.engine import messages
 from etcd_cluster.components.hosts.departures import Departures
+from etcd_cluster.components.hosts.guards import urgent_vms
 from etcd_cluster.components.hosts.lifecycle import Lifecycle
 from etcd_cluster.components.hosts.permanent_keys import permanent_key
 from etcd_cluster.components.hosts.ssh import ExistingHost
@@ -21,6 +22,7 @@ from etcd_cluster.config.hosts import LibvirtMember, SshMember
 from etcd_cluster.config.spec import ClusterSpec
 from etcd_cluster.stack.renamed import token_prefix
 from etcd_cluster.state.recorded import HYPERVISOR, of_type
+from etcd_cluster.state.replacement_order import replacement_order
 
 if TYPE_CHECKING:
     from etcd_cluster.components.hosts.libvirt.all_vms import VirtualMachines
@@ -93,8 +95,9 @@ class ClusterHosts(Component):
         self.common_input = replace(common_input(spec), founder=prefix)
         self._machines = self._create_hypervisors(prefix) if spec.used_hypervisors else None
         self.vm_key = self._machines.common_key if self._machines else self.operator
-        for member in sorted(spec.members):
+        for member in replacement_order(spec.members, urgent_vms(spec, state)):
             self._add_host(member)
+        self.hosts = dict(sorted(self.hosts.items()))  # no input may depend on that order
         finished = self._machines.finish() if self._machines else pulumi.Output.from_input(None)
         self.complete = finished.apply(lambda _: self)
         self.register_outputs({})

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from etcd_cluster.advice.actions import AGAIN, ByHand
+from etcd_cluster.advice.actions import AGAIN, REFRESH, UP, ByHand
 from etcd_cluster.advice.errors import RefusalError
 from etcd_cluster.advice.fixes import Fix, fix_option
 from etcd_cluster.common.copies import copy_with
@@ -180,7 +180,9 @@ def _options_to_pass(names: tuple[str, ...], desired: Desired, gathered: Gathere
     silent = [name for name, host in gathered.unreachable.items() if not host.refuses]
     away = sorted(set(names).intersection(silent, desired.preflight.existing))
     if not away:
-        return (repair,)
+        refresh = fix_option(REFRESH, UP, when="a VM was deleted")
+        has_silent_vm = any(desired.target(name).data_volume for name in {*names} & {*silent})
+        return (repair, refresh) if has_silent_vm else (repair,)
     reasons = [
         observed.Unreachable(
             name=name,

@@ -264,6 +264,7 @@ class Desired(Record):
     unconfigured: tuple[str, ...] = ()
     # Maps a member to the other member for which the stack recorded its configured host key.
     key_owners: Mapping[str, str] = Field(default={})
+    urgent_vms: tuple[str, ...] = ()  # Pulumi replaces these first. Only the probe is told
     last_run: LastRunFacts | None = None  # None: not read, as in everything that Pulumi runs
     declared: tuple[DesiredClient, ...] = ()  # the clients that have hosts
     # The space-separated digests of all CAs that this stack's clients may trust.

@@ -1,8 +1,9 @@
-"""The actions that undo the removal or replacement of a member in the configuration. Pure."""
+"""The fixes for a member whose removal or replacement is refused or fails. Pure."""
 
 from collections.abc import Iterable
 
-from etcd_cluster.advice.actions import ByHand, RevertKeys, SetKey
+from etcd_cluster.advice.actions import ByHand, Command, RevertKeys, SetKey
+from etcd_cluster.advice.fixes import FixOption, fix_option
 from etcd_cluster.state.desired import Desired, DesiredMember
 
 
@@ -21,6 +22,12 @@ def _values_text(member: DesiredMember) -> str:
     if member.rebuild:
         text += f", rebuild {member.rebuild}"
     return text if member.data_volume else f'{text} and the host_key "{member.host.host_key}"'
+
+
+def find_cause_option(stack: str) -> FixOption:
+    """Return the fix option of a command that has read too few hosts to name a cause."""
+    status = Command(arguments=("status",), stack=stack)
+    return fix_option(status, note="It shows why a member is not healthy, and the fix.")
 
 
 def set_back_action(member: DesiredMember) -> RevertKeys:

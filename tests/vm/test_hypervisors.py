@@ -138,15 +138,23 @@ def refuse_a_change_while_a_hypervisor_is_down(stack: Stack) -> None:
     stack.pulumi("config", "rm", "--path", "etcd-cluster:members.h1.memory")
 
 
-def replace_a_lost_hypervisor(stack: Stack, home: Path) -> None:
-    before = vms(1)
-    lab("hypervisors", "down", "2")
+def refresh_of_the_manual() -> list[str]:
+    [refresh] = re.findall(r"^pulumi (refresh .*)", (PROJECT / "docs/vms.md").read_text(), re.MULTILINE)
+    return [*shlex.split(refresh), "--yes"]
+
+
+def configure_a_successor_of_the_second_hypervisor(stack: Stack, home: Path) -> None:
     lab("hypervisors", "up", "3")
     (home / ".ssh/known_hosts").write_text(host_keys(1, 3))
     stack.set_key("hypervisors.rack2.uri", uri(3))
-    [refresh] = re.findall(r"^pulumi (refresh .*)", (PROJECT / "docs/vms.md").read_text(), re.MULTILINE)
+
+
+def replace_a_lost_hypervisor(stack: Stack, home: Path) -> None:
+    before = vms(1)
+    lab("hypervisors", "down", "2")
+    configure_a_successor_of_the_second_hypervisor(stack, home)
     history = stack.output("healthy_since")
-    stack.pulumi(*shlex.split(refresh), "--yes")
+    stack.pulumi(*refresh_of_the_manual())
     assert stack.output("healthy_since") == history
     assert "an earlier release" not in stack.pulumi("up", "--yes")
     assert (vms(1), list(vms(3))) == (before, ["h3"])
@@ -194,13 +202,10 @@ def virsh_on(number: int, *arguments: str) -> str:
 def create_no_second_vm_while_the_first_one_runs(stack: Stack, home: Path) -> None:
     """Only libvirt is lost on the second hypervisor."""
     (HYPERVISORS / "2/libvirt/run/libvirt-sock").unlink()
-    lab("hypervisors", "up", "3")
-    (home / ".ssh/known_hosts").write_text(host_keys(1, 3))
-    stack.set_key("hypervisors.rack2.uri", uri(3))
-    [refresh] = re.findall(r"^pulumi (refresh .*)", (PROJECT / "docs/vms.md").read_text(), re.MULTILINE)
+    configure_a_successor_of_the_second_hypervisor(stack, home)
     recorded = resources()
 
-    for refused in (stack.run(*shlex.split(refresh), "--yes").text, stack.failed_up()):
+    for refused in (stack.run(*refresh_of_the_manual()).text, stack.failed_up()):
         assert "the VM of h3 still answers" in refused
     assert (vms(3), resources()) == ({}, recorded)
     assert_complete()
@@ -209,7 +214,7 @@ def create_no_second_vm_while_the_first_one_runs(stack: Stack, home: Path) -> No
     run_on("h3", f"sudo systemd-run --on-active=1 sh -c {shlex.quote(power_off)}")
     try_ssh_port = "timeout 5 bash -c ': </dev/tcp/10.77.0.213/22' || echo closed"
     wait_until("h3 is off", lambda: "closed" in lab("run", "sh", "-c", try_ssh_port))
-    stack.pulumi(*shlex.split(refresh), "--yes")
+    stack.pulumi(*refresh_of_the_manual())
     stack.up()
     assert list(vms(3)) == ["h3"]
     assert_complete()
@@ -254,3 +259,21 @@ def test_a_vm_is_reached_with_its_previous_user_until_it_is_rebuilt(stack: Stack
     assert_complete()
     stack.operation("status")
     stack.pulumi("preview", "--expect-no-changes")
+
+
+def test_a_lost_vm_is_replaced_first_so_that_the_others_can_be_rebuilt(stack: Stack, home: Path) -> None:
+    create_with_a_key(stack, home)
+    before = vms(1)
+    stack.set_key("machine.root_disk", "9GiB")
+    lab("hypervisors", "down", "2")
+    configure_a_successor_of_the_second_hypervisor(stack, home)
+    stack.pulumi(*refresh_of_the_manual())
+
+    output = stack.pulumi("up", "--yes")
+
+    assert list(dict.fromkeys(re.findall(r"(h\d)-lifecycle-guard updated", output))) == ["h3", "h1", "h2"]
+    assert set(vms(1).values()).isdisjoint(before.values())
+    assert_complete()
+    stack.pulumi("preview", "--expect-no-changes")
+    stack.pulumi("destroy", "--yes", "--skip-preview")
+    assert (vms(1), vms(3), volumes()) == ({}, {}, [])

@@ -126,9 +126,6 @@ def _causes_in_journal(world: World, machines: list[Machine]) -> list[Work] | No
     suspects = [one for one in world.machines.values() if one.error == BUG and not all(map(is_fragile, one.file_sets))]
     is_named = len(suspects) > 1 and not world.is_restoring
     works = [partial(setattr, one, "breaks_fragile", False) for one in machines if one.error == BUG and not is_named]
-    if world.configuration.vms:  # `guard` shows the error, and names no cause
-        faults = [(one, fault) for one in machines for fault in ("full", "wrong_owner") if getattr(one, fault)]
-        works += [partial(setattr, one, fault, False) for one, fault in faults]
     return works or None
 
 

@@ -202,6 +202,70 @@ def test_a_revert_of_an_interrupted_rebuild_says_to_finish_that_change(world: Wo
     assert killed.serving == ALL
 
 
+def changed_only_on_m1(size: int, hardware: Hardware) -> World:
+    world = cluster(size, vms=Hardware())
+    previous = world.stack.vms["m1"].joined
+    configure(world, vms=hardware)
+    for changes in range(60):
+        killed = world.copy()
+        command(killed, *UP, killed_after=changes)
+        m1 = killed.stack.vms["m1"]
+        if previous != m1.joined == m1.guarded:
+            return killed
+    pytest.fail("m1 is never replaced")
+
+
+def delete_vm_and_volumes(world: World, name: str) -> None:
+    world.machines[name] = Machine(power="lost")
+
+
+def damage_data(world: World, name: str) -> None:
+    machine = world.machines[name]
+    machine.stop()
+    machine.data = machine.data._replace(damaged=True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [3, 5])
+@pytest.mark.parametrize("hardware", [NEW_IMAGE, RESIZED], ids=["image", "memory"])
+@pytest.mark.parametrize("fault", [lose_host, delete_vm_and_volumes, damage_data])
+def test_the_advice_leads_out_if_a_member_breaks_when_only_some_vms_have_changed(size, hardware, fault) -> None:
+    """Neither the change nor its revert can go on until that member is repaired."""
+    interrupted = changed_only_on_m1(size, hardware)
+    for name in ALL:
+        world = interrupted.copy()
+        fault(world, name)
+        assert_leads_out(world)
+
+
+def test_a_rebuilt_member_goes_first_so_that_an_interrupted_change_can_finish() -> None:
+    world = changed_only_on_m1(3, NEW_IMAGE)
+    world.machines["m3"].stop()
+    world.machines["m3"].data = None
+    settle(world)
+    assert "increment its `rebuild`" in " ".join(command(world, *UP).message.split())
+    m1, m2, m3 = world.configuration.members
+    configure(world, members=(m1, m2, m3._replace(rebuild=1)))
+    outcome = command(world, *UP)
+    assert (outcome.code, world.serving) == (0, ALL)
+    assert list(dict.fromkeys(re.findall(r"(m\d) is a member", outcome.progress))) == ["m3", "m2"]
+
+
+@pytest.mark.slow
+def test_a_deleted_vm_stays_first_if_that_run_is_killed_too() -> None:
+    world = changed_only_on_m1(3, NEW_IMAGE)
+    delete_vm_and_volumes(world, "m3")
+    settle(world)
+    refresh(world)
+    for changes in range(0, 100, KILL_STEP):
+        copy = world.copy()
+        if command(copy, *UP, killed_after=changes).code != KILLED:
+            assert copy.serving == ALL
+            return
+        assert (command(copy, *UP).code, copy.serving) == (0, ALL), str(copy)
+    pytest.fail("the run does not end")
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(7, bound(quick=10, full=15)))  # other seeds meet the expected failures above
 def test_no_command_breaks_a_law_in_walks_on_vms(seed: int) -> None:

@@ -23,6 +23,7 @@ from etcd_cluster.components.hosts.libvirt.protected_volumes import refuse_delet
 from etcd_cluster.observe.wait import wait_until
 from etcd_cluster.review.review import Review
 from etcd_cluster.state.desired import Desired
+from etcd_cluster.state.replacement_order import replacement_order
 from etcd_cluster.workflows.members import guard
 from tests.walk.engine import Task, Up, operation
 from tests.walk.etcd import settle
@@ -68,7 +69,13 @@ class UpOnVms(Up):
         existing = tuple(member for member in self.desired.members if member.name in self.stack.vms)
         seen = asyncio.run(probe.observe_now(copy_with(self.desired, members=existing, departed=())))
         recreated = frozenset(one.name for one in self.configuration.members if self._gets_domain(one))
-        return probe.ProbeResult(desired=self.desired, recreated=recreated, observation=seen)
+        desired = copy_with(self.desired, urgent_vms=self._urgent_vms)
+        return probe.ProbeResult(desired=desired, recreated=recreated, observation=seen)
+
+    @property
+    def _urgent_vms(self) -> tuple[str, ...]:
+        members = self.configuration.members
+        return tuple(one.name for one in members if self.stack.vms.get(one.name, RecordedVm()).is_urgent(one.rebuild))
 
     def preview(self) -> Review | None:
         return super().preview() if self.stack.vms.keys() & self.configuration.names else None
@@ -100,7 +107,7 @@ class UpOnVms(Up):
         return not self._gets_domain(self.configuration.member(name)) and super()._has_lost_files(name)
 
     def _apply_members(self) -> None:
-        for member in self.configuration.members:
+        for member in map(self.configuration.member, replacement_order(self.configuration.names, self._urgent_vms)):
             boots = self._gets_domain(member)
             for task in self._machine(member):
                 self._repeat_after_others(task)
@@ -163,7 +170,8 @@ class UpOnVms(Up):
                 f"libvirt does not find the domain of {name}.", fix_option(Pulumi(arguments=("refresh",)), AGAIN)
             )
         self.run.change()
-        machine.power, self.stack.vms[name].domain = "lost", ""
+        vm = self.stack.vms[name]
+        machine.power, vm.deleted_domain, vm.domain = "lost", vm.domain, ""
         machine.stop()
         settle(self.world)
 
@@ -178,7 +186,7 @@ class UpOnVms(Up):
         self.run.change()
         vm, machine = self.stack.vms[member.name], self.world.machines[member.name]
         vm.root, vm.memory, vm.domain = self._root(member), self.configuration.vms.memory, f"vm{self.world.count()}"
-        machine.power = "on"
+        machine.power, vm.deleted_domain = "on", ""
         if machine.enabled:
             machine.start()
         settle(self.world)

@@ -18,6 +18,7 @@ class RecordedVm:
 
     root: tuple[int, int] | None = None  # the image and the `rebuild` of its root volume
     domain: str = ""  # its ID, which is the identity of the machine
+    deleted_domain: str = ""  # deleted by Pulumi for a replacement that does not exist yet
     memory: int = 0
     prepared: str = ""  # the domain in the triggers of `shutdown`, the preflight and `install`
     guarded: str = ""  # the domain in the output of `guard`
@@ -26,11 +27,16 @@ class RecordedVm:
     is_unprotected_by_hand: bool = False
     joined_root: tuple[int, int] | None = None  # the trigger of the membership
 
+    def is_urgent(self, rebuild: int) -> bool:
+        """As `urgent_vms` reads it from the state, which keeps a domain that was deleted for its replacement."""
+        is_rebuilt = self.joined_root is not None and self.joined_root[1] != rebuild
+        return bool(self.guarded) and (is_rebuilt or self.guarded != (self.domain or self.deleted_domain))
+
     @property
     def state(self) -> tuple[object, ...]:
         """The same without IDs, which only count up."""
         current = (one == self.domain for one in ("", self.prepared, self.guarded, self.joined))
-        return self.root, self.memory, self.joined_root, self.is_protected, *current
+        return self.root, self.memory, self.joined_root, self.is_protected, bool(self.deleted_domain), *current
 
 
 def exported_vms(vms: dict[str, RecordedVm]) -> list[dict[str, str]]:

@@ -12,7 +12,6 @@ from etcd_cluster.advice.actions import (
     Pulumi,
     RemoveMembers,
     RevertKeys,
-    Wait,
 )
 from etcd_cluster.advice.fixes import Fix, FixOption, fix_option
 from etcd_cluster.advice.health_issue import HealthIssue
@@ -32,7 +31,7 @@ from etcd_cluster.plan.refusals import (
 from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.desired import DesiredMember
 from etcd_cluster.state.health import repair_action
-from etcd_cluster.state.member_fixes import set_back_action
+from etcd_cluster.state.member_fixes import find_cause_option, set_back_action
 from etcd_cluster.state.observed import Unreachable
 
 CHANGE_WHEN_HEALTHY = "Change the members when the cluster is healthy."
@@ -218,7 +217,13 @@ def uninstalling_member(member: DesiredMember) -> Refusal:
 
 
 def stopping_needed_member(
-    name: str, size: int, healthy: int, issues: Iterable[HealthIssue], *, has_learner: bool
+    name: str,
+    size: int,
+    healthy: int,
+    issues: Iterable[HealthIssue],
+    stack: str,
+    *,
+    has_learner: bool,
 ) -> Refusal:
     """Refuse to stop a member that the cluster needs for quorum."""
     problem = (
@@ -229,8 +234,7 @@ def stopping_needed_member(
         return refusal(problem, REPAIR_FIRST, _repair_by_hand_option(issues), issues=issues)
     if has_learner:  # only a run promotes it
         return refusal(problem, REPAIR_FIRST)
-    wait = fix_option(Wait(until="the other members are healthy voters"), AGAIN)
-    return refusal(problem, wait, REPAIR_FIRST)
+    return refusal(problem, find_cause_option(stack), REPAIR_FIRST)
 
 
 def stopping_in_unseen_cluster(name: str, issues: Iterable[HealthIssue], stack: str) -> Refusal:
@@ -298,5 +302,8 @@ def _postpone_option(member: DesiredMember) -> FixOption:
     """
     note = f"That run repairs the cluster, or shows how to. Change {member.name} again after it."
     if member.data_volume:  # this VM may already have the change
-        note += " If you have reverted an interrupted change, make it again and finish it first."
+        note += (
+            " If you have reverted an interrupted change, make it again and finish it first."
+            " If a broken member prevents that, increment its `rebuild`, which replaces it first."
+        )
     return fix_option(set_back_action(member), UP, note=note)

@@ -54,7 +54,7 @@ def refuse_stop(
     issues = _issues_of_others(name, observation, desired)
     has_learner = size < len(observation.member_list)
     refusal = membership_refusals.stopping_needed_member(
-        name, size, healthy_others, issues, has_learner=has_learner
+        name, size, healthy_others, issues, desired.stack, has_learner=has_learner
     )
     return copy_with(refusal, retryable=_is_join_expected(desired, voter_urls))
 

@@ -21,6 +21,7 @@ from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.member_list import listed_entry, without_members
 from etcd_cluster.state.observed import Entry, Observation
+from etcd_cluster.state.replacement_order import replacement_order
 
 
 def refuse_replacements(
@@ -35,7 +36,7 @@ def refuse_replacements(
         or refuse_joins_in_pause(observation, desired, joining)
         or refuse_full_disks(observation, joining)
         or _refuse_stops(observation, desired, recreated, joining)
-        or _refuse_first_leave(observation, desired, joining)
+        or _refuse_first_leave(observation, desired, recreated, joining)
         or _refuse_first_join(observation, desired, recreated, joining)
     )
 
@@ -93,7 +94,7 @@ def _refuse_stops(
     Machines are replaced one at a time.
     """
     healthy_urls = healthy_client_urls(observation, desired)
-    for name in sorted({*recreated, *joining}):
+    for name in replacement_order({*recreated, *joining}, desired.urgent_vms):
         # Only `pulumi up` finds out whether the machine of such a member was deleted.
         is_unknown = not observation.has_quorum and name not in observation.reached
         if name not in joining and not is_unknown:
@@ -126,15 +127,17 @@ def _with_voter(observation: Observation, member: Member) -> Observation:
 
 
 def _refuse_first_leave(
-    observation: Observation, desired: Desired, joining: Collection[str]
+    observation: Observation, desired: Desired, recreated: Collection[str], joining: Collection[str]
 ) -> Refusal | None:
     """Return a refusal if it is unsafe to remove the first member that must leave and rejoin.
 
     Only the first is checked, because the other `joining` members leave after it has rejoined.
     """
     newcomers = unlisted_members(observation, desired, desired.names)
-    rejoining = sorted(set(joining) - newcomers)
-    if not rejoining:
+    rejoining = replacement_order(set(joining) - newcomers, desired.urgent_vms)
+    # These VMs come back with their data first, so today's health says nothing about the leave.
+    returning = {*recreated}.intersection(desired.urgent_vms) - {*joining, *observation.statuses}
+    if returning or not rejoining:
         return None
     # A responsive member cannot leave before an unresponsive one.
     first = min(rejoining, key=lambda name: name in observation.statuses)

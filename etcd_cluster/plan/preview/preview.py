@@ -54,6 +54,7 @@ from etcd_cluster.state.journal import is_stalled
 from etcd_cluster.state.links import repair_links_action
 from etcd_cluster.state.member_list import listed_entry, matches_entry
 from etcd_cluster.state.observed import Observation
+from etcd_cluster.state.replacement_order import replacement_order
 from etcd_cluster.state.unreachable import bring_back_option, options_if_still_away
 
 Explain = Callable[[Step], Step]
@@ -265,7 +266,7 @@ def _describe_replacements(
     """Return steps that describe what Pulumi does to each member before the plan starts."""
     moving = sorted(_moving_members(observation, desired, joining).values())
     changes = [(name, "leaves its previous host") for name in moving]
-    for name in sorted({*recreated, *joining}):
+    for name in replacement_order({*recreated, *joining}, desired.urgent_vms):
         entry = listed_entry(observation, desired, name)
         if name not in joining:
             changes.append((name, "stops, and starts again when its machine is created"))

@@ -21,6 +21,7 @@ from etcd_cluster.state.causes import start_option
 from etcd_cluster.state.desired import Desired
 from etcd_cluster.state.health import is_down, issue_of, unreachable_issue
 from etcd_cluster.state.journal import evidence
+from etcd_cluster.state.member_fixes import find_cause_option
 from etcd_cluster.state.member_notes import NO_NOTES, MemberNotes
 from etcd_cluster.state.observed import Entry, Observation, ObservedHost
 from etcd_cluster.workflows.members.machine import read_healthy_urls, require_all_members
@@ -108,7 +109,7 @@ def awaited_issues(
     if host.status and host.entries is not None:
         own_url = desired.member(name).client_url
         accepted_urls = {*healthy_urls} | (before.unhealthy - {own_url})
-        return _member_list_issues(name, own_url, host.entries, accepted_urls)
+        return _member_list_issues(name, desired, host.entries, accepted_urls)
     if _is_running(host) and not before.quorum:
         return ()  # quorum needs the members on the machines that follow
     if host.unit.has_failed and (not before.quorum or (host.data and len(desired.members) == 1)):
@@ -125,7 +126,8 @@ def _stage_issue(host: ObservedHost, desired: Desired) -> HealthIssue:
     if host.installed and host.current is not None:
         message = "etcd does not answer, or has no quorum"
         is_stopped = not (host.unit.is_started or host.unit.has_failed)
-        fix = (start_option(host.name),) if host.data and is_stopped else ()
+        can_start = host.data and is_stopped
+        fix = (start_option(host.name) if can_start else find_cause_option(desired.stack),)
         return issue_of(host, Cause(message=message, fix=fix, evidence=evidence(host)))
     state = "installed, but has not been started" if host.installed else "not installed"
     # Other resources install and start etcd. Until then, its journal is empty.
@@ -135,22 +137,23 @@ def _stage_issue(host: ObservedHost, desired: Desired) -> HealthIssue:
 
 
 def _member_list_issues(
-    name: str, own_url: str, entries: Sequence[Entry], accepted_urls: set[str]
+    name: str, desired: Desired, entries: Sequence[Entry], accepted_urls: set[str]
 ) -> tuple[HealthIssue, ...]:
     """Return an issue for each learner, and for each voter whose URL is not in `accepted_urls`.
 
     If the member `name` is not a voter itself, return only that issue.
     """
     voters = {entry.client_url: entry.name for entry in entries if not entry.learner}
-    if own_url not in voters:
+    if desired.member(name).client_url not in voters:
         return (HealthIssue(member=name, message="the member is not a voter"),)
     issues = [
         HealthIssue(member=entry.name or entry.peer_url, message="the member is a learner")
         for entry in entries
         if entry.learner
     ]
+    fix = (find_cause_option(desired.stack),)
     for url in sorted(voters.keys() - accepted_urls):
-        issues.append(HealthIssue(member=voters[url], message="the member is not healthy"))
+        issues.append(HealthIssue(member=voters[url], message="the member is not healthy", fix=fix))
     return tuple(issues)
 
 
