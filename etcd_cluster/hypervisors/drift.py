@@ -183,7 +183,7 @@ def _refuse_unless_running(vm: LiveVm) -> RefusalError | None:
 
 def refuse_deleted_uploads(volumes: Collection[str]) -> RefusalError:
     """Return the refusal to create a VM while the state lists these volumes, which are gone."""
-    note = "After the refresh, Pulumi uploads them again. The members keep their data."
+    note = "After the refresh, Pulumi uploads them again. They hold no data of etcd."
     return RefusalError(f"{describe_deleted(volumes)}.", fix_option(REFRESH, AGAIN, note=note))
 
 
