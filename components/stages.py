@@ -23,7 +23,7 @@ from etcd_cluster.components.destroy.login_check import (
     check_adoption_on_destroy,
     check_logins_on_destroy,
 )
-from etcd_cluster.components.engine.sdk import is_protected
+from etcd_cluster.components.engine.sdk import descendants, is_protected
 from etcd_cluster.components.hosts.hosts import ClusterHosts
 from etcd_cluster.components.hosts.installed import HostInstallation, installations
 from etcd_cluster.components.hosts.ownership import Ownership
@@ -212,17 +212,20 @@ def record_progress(context: StageContext, rollout: BootstrapAndRollout) -> None
 def create_destroy_safeguards(
     context: StageContext, sentinel: pulumi.Resource, parts: ClusterParts, clients: Clients
 ) -> pulumi.Resource:
-    """Create the resources that guard `pulumi destroy`, and return the one that it runs first."""
+    """Create the resources that guard `pulumi destroy`, and return the one that it runs first.
+
+    Call this after all other resources are registered. A refused destroy can still delete each
+    resource that the safeguards do not depend on.
+    """
     late, spec, hosts = context.run.late, context.run.late.spec, parts.hosts
-    everything: protection.Resources = [sentinel, hosts, hosts.complete, parts.pki]
-    everything += parts.members.values()
     if spec.adopt:  # the other safeguards exist only after the rollout has adopted all members
-        after_memberships = context.child(*everything, *parts.rollout.memberships)
+        installed = [sentinel, hosts, parts.pki, *parts.members.values()]
+        after_memberships = context.child(hosts.complete, *installed, *parts.rollout.memberships)
         check_adoption_on_destroy(spec.name, hosts, after_memberships)
     if spec.configuration.on_leave == "delete_data":
         note_deletion_allowed(pulumi.get_stack(), spec.name)
     note_protect_data(pulumi.get_stack(), spec.name, is_protected=spec.machine.protect_data)
-    everything.append(parts.rollout)
+    everything = [hosts.complete, *descendants(context.parent)]
     removal = client_files.remove_with_stack(spec.name, clients.files, context.child(*everything))
     backup = back_up_on_destroy(late, hosts, parts.password, context.child(removal))
     check = check_logins_on_destroy(spec.name, hosts, context.child(backup or removal))

@@ -4,6 +4,7 @@ import asyncio
 import inspect
 import sys
 import traceback
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pulumi
@@ -52,3 +53,15 @@ def is_protected(resource: pulumi.Resource) -> bool:
     if not hasattr(resource, "_protect"):
         raise unsupported_sdk("pulumi:Resource._protect")
     return bool(resource._protect)
+
+
+def descendants(parent: pulumi.Resource) -> Iterator[pulumi.Output[pulumi.Resource]]:
+    """Yield each resource that is registered below `parent` so far, as a value for `depends_on`.
+
+    There, the SDK replaces a component with its children, so it would leave out an empty one.
+    """
+    if not hasattr(parent, "_childResources"):
+        raise unsupported_sdk("pulumi:Resource._childResources")
+    for child in parent._childResources:
+        yield child.urn.apply(SdkPart.DEPENDENCY.required())
+        yield from descendants(child)

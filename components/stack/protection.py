@@ -15,8 +15,6 @@ from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.destroy import destroy_refusal, destroy_stage
 from etcd_cluster.version import VERSION
 
-Resources = list[pulumi.Input[pulumi.Resource]]
-
 
 def record_version(state: RecordedState) -> None:
     """Record this tool's version. Raise RunError if a later version has changed the cluster."""

@@ -18,6 +18,7 @@ class SdkPart(StrEnum):
     MONITOR = "pulumi.runtime.settings:get_monitor"
     SETTINGS_CLASS = "pulumi.runtime.settings:Settings"
     SYNC_AWAIT = "pulumi.runtime.sync_await:_sync_await"
+    DEPENDENCY = "pulumi.resource:DependencyResource"
     WAIT_FOR_RPCS = "pulumi.runtime.stack:wait_for_rpcs"
     CONFIG = "pulumi.runtime.config:CONFIG"
     CONFIG_VARIABLE = "pulumi.runtime.config:get_config_env"

@@ -23,6 +23,7 @@ from etcd_cluster.hypervisors.plugin import plugin_error
 from etcd_cluster.stack.pulumi_run import PulumiRun, _engine_client
 
 SERVER = "etcd_cluster.components.plugin.server"
+CHILD = SimpleNamespace(urn=SimpleNamespace(apply=None))
 
 
 def fresh(name: str):
@@ -54,6 +55,7 @@ REFUSING = {
     SdkPart.MONITOR: read_outputs,
     SdkPart.INVOKE_REQUEST: read_outputs,
     SdkPart.SYNC_AWAIT: lambda: sdk.wait_for(None),
+    SdkPart.DEPENDENCY: lambda: list(sdk.descendants(SimpleNamespace(_childResources=[CHILD]))),
     SdkPart.CONFIG: load.encrypted_values,
     SdkPart.CONFIG_VARIABLE: load.encrypted_values,
     SdkPart.IS_SECRET: lambda: load._is_secret("a:b"),
@@ -86,6 +88,11 @@ def test_a_missing_part_causes_a_clear_refusal_or_nothing(part: SdkPart, monkeyp
 def test_a_resource_without_its_private_attribute_does_not_count_as_unprotected() -> None:
     with pytest.raises(pulumi.RunError, match="_protect"):
         sdk.is_protected(SimpleNamespace())
+
+
+def test_a_resource_without_its_private_attribute_does_not_count_as_childless() -> None:
+    with pytest.raises(pulumi.RunError, match="_childResources"):
+        list(sdk.descendants(SimpleNamespace()))
 
 
 class EngineWithToken(engine_pb2_grpc.EngineServicer):

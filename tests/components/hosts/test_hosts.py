@@ -85,12 +85,12 @@ def test_a_vm_also_waits_for_the_guards_of_existing_hosts_before_it() -> None:
 
 
 def test_a_destroy_that_fails_because_of_protected_data_deletes_nothing(on_vms: Program) -> None:
-    """Pulumi deletes a resource only after everything that depends on it."""
-    after = {"c-machine.protect_data"}
+    """Pulumi continues after a protected resource. It keeps only what that depends on, and their parents."""
+    kept = {"c-machine.protect_data", "c component"}
     for name in reversed(on_vms):
-        if name in after:
-            after |= set(on_vms[name].depends_on)
-    assert {name for name, one in on_vms.items() if one.inputs.get("delete")} <= after
+        if name in kept:
+            kept |= {*on_vms[name].depends_on, on_vms[name].parent}
+    assert on_vms.keys() - kept == set()
 
 
 @pytest.mark.slow
