@@ -264,10 +264,10 @@ def test_a_vm_is_reached_with_its_previous_user_until_it_is_rebuilt(stack: Stack
 def test_a_lost_vm_is_replaced_first_so_that_the_others_can_be_rebuilt(stack: Stack, home: Path) -> None:
     create_with_a_key(stack, home)
     before = vms(1)
-    stack.set_key("machine.root_disk", "9GiB")
     lab("hypervisors", "down", "2")
     configure_a_successor_of_the_second_hypervisor(stack, home)
     stack.pulumi(*refresh_of_the_manual())
+    stack.set_key("machine.root_disk", "9GiB")
 
     output = stack.pulumi("up", "--yes")
 
