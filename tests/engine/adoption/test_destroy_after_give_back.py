@@ -1,6 +1,5 @@
 """`pulumi destroy` after an adoption. The former etcd shares /opt/etcd with this program."""
 
-import json
 import shutil
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -49,19 +48,16 @@ def adopted(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Adopted]:
         stack.forget()
 
 
-def urns(stack: Stack) -> set[str]:
-    return {one["urn"] for one in json.loads(stack.pulumi("stack", "export"))["deployment"]["resources"]}
-
-
 def test_a_protected_cluster_keeps_the_record_of_its_adoption(adopted: Adopted) -> None:
     stack = adopted.stack
-    before = urns(stack)
+    before = stack.urns()
     [marker] = [urn for urn in before if urn.endswith("protect_data")]
     stack.pulumi("state", "protect", marker, "--yes")
     refused = stack.run("destroy", "--yes", "--skip-preview")
     stack.pulumi("state", "unprotect", marker, "--yes")
     assert refused.code != 0
-    assert before - urns(stack) == set()
+    assert f'resource "{marker}" cannot be deleted' in refused.text
+    assert before - stack.urns() == set()
 
 
 def test_a_destroy_keeps_the_links_releases_and_snapshots_of_the_former_etcd(adopted: Adopted) -> None:

@@ -1,6 +1,5 @@
 """`pulumi destroy` loses nothing that the user did not give up, also if release 0.8.0 has recorded the stack."""
 
-import json
 import re
 import shutil
 from collections.abc import Iterator
@@ -48,13 +47,9 @@ def refused_destroy(stack: Stack) -> str:
     return one_line(done.text)
 
 
-def urns(stack: Stack) -> set[str]:
-    return {one["urn"] for one in json.loads(stack.pulumi("stack", "export"))["deployment"]["resources"]}
-
-
 def destroy_until(stack: Stack, name: str) -> None:
     """Leave the state of a destroy that was interrupted after it had deleted the resource with this name."""
-    [urn] = [urn for urn in urns(stack) if urn.endswith(f"::{name}")]
+    [urn] = [urn for urn in stack.urns() if urn.endswith(f"::{name}")]
     # With `destroy --target`, the members would leave the cluster. A whole destroy only forgets these resources.
     stack.pulumi("state", "delete", urn, "--target-dependents", "--yes")
 
@@ -185,10 +180,10 @@ def half_adopted(machines: Machines, folder: Path, program: Path) -> Stack:
 
 def test_a_half_adopted_cluster_survives_a_destroy_and_is_given_back(machines: Machines, tmp_path: Path) -> None:
     stack = half_adopted(machines, tmp_path, PROJECT)
-    before = urns(stack)
+    before = stack.urns()
     text = refused_destroy(stack)
     assert "the adoption of test is not finished" in text
-    assert urns(stack) == before
+    assert stack.urns() == before
     for name, command in dict(GIVE_BACK.findall(text)).items():
         machines.run(name, command)
     stack.pulumi(*DESTROY)

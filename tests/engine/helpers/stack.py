@@ -167,6 +167,9 @@ class Stack:
         decoded: dict[str, Any] = json.loads(self.pulumi("stack", "output", "--json", "--show-secrets"))
         return decoded
 
+    def urns(self) -> set[str]:
+        return {one["urn"] for one in json.loads(self.pulumi("stack", "export"))["deployment"]["resources"]}
+
     def remove(self) -> None:
         """Destroys all resources of the stack, then removes the stack."""
         self.pulumi("destroy", "--yes", "--skip-preview")
