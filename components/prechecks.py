@@ -29,6 +29,7 @@ from etcd_cluster.components.stack.default_profile import with_default_profile
 from etcd_cluster.components.stack.recorded_state import RecordedState
 from etcd_cluster.components.stack.review import reviewed_refusals
 from etcd_cluster.config.rules.risks import risk_warnings
+from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.authorities import RotationPhases
 
 
@@ -111,7 +112,8 @@ def options_after_checks(run: PreparedRun, opts: pulumi.ResourceOptions) -> pulu
             # A machine that the program creates takes its clients with it.
             moved = [name for name in departures.replaced if not late.is_late(("members", name))]
             refuse_moved_clients(late.spec, state, moved)
-            await refuse_like_preview(late, state, departures, expected_pki)
+            if current_run().applies_configuration:
+                await refuse_like_preview(late, state, departures, expected_pki)
         return []
 
     own_options = pulumi.ResourceOptions(

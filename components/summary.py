@@ -15,6 +15,7 @@ from etcd_cluster.components.prechecks import PreparedRun
 from etcd_cluster.components.stack.applied import read_changes
 from etcd_cluster.review.changes import Changes
 from etcd_cluster.review.result import result_lines, result_text
+from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.recorded import RolloutOutput
 
 
@@ -29,7 +30,7 @@ def print_preview(
         changes = await _changes_in_preview(run, rollout, pki)
         await rollout.check.print_preview(joining, installing, changes)
 
-    if pulumi.runtime.is_dry_run():
+    if pulumi.runtime.is_dry_run() and current_run().applies_configuration:
         # Hooks and triggers find these members. They have run when the rollout is registered.
         _: pulumi.Output[None] = rollout.resource.urn.apply(print_review)
 

@@ -39,6 +39,7 @@ from etcd_cluster.components.pki.pki import Pki
 from etcd_cluster.components.remote.host import SshTarget
 from etcd_cluster.components.stack.applied import known_changes
 from etcd_cluster.components.stack.recorded_state import RecordedState
+from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.state.destroy import destroy_stage
 from etcd_cluster.state.recorded import MEMBERSHIP, ROLLOUT, STASH, RolloutOutput
 
@@ -196,8 +197,8 @@ class BootstrapAndRollout(Component):
             opts=pulumi.ResourceOptions.merge(after_memberships, self.check.rollout_options(name)),
         )
         # A resource that this run skips keeps the inputs of an earlier run.
-        is_applied = pulumi.Output.all(rollout.stdin, stdin).apply(lambda both: both[0] == both[1])
-        self.applied = pulumi.Output.unsecret(is_applied.apply(partial(_warn_unless_applied, name)))
+        has_input = pulumi.Output.all(rollout.stdin, stdin).apply(lambda both: both[0] == both[1])
+        self.applied = pulumi.Output.unsecret(has_input.apply(partial(_check_applied, name)))
         self.output = output = required_stdout(rollout, "the rollout").apply(RolloutOutput.parse)
         self.cluster_id = output.apply(lambda result: result.cluster_id)
         self.waiting = output.apply(lambda result: _warn_of_pause(name, list(result.waiting or ())))
@@ -247,13 +248,16 @@ def _membership_input(desired: DesiredInput) -> DesiredInput:
     return replace(desired, members=members, renewal=None)
 
 
-def _warn_unless_applied(cluster: str, is_applied: bool) -> bool:
-    if not is_applied and not pulumi.runtime.is_dry_run():
+def _check_applied(cluster: str, has_input: bool) -> bool:
+    """Return whether this run has applied the configuration. Warn if it has skipped the rollout."""
+    if not current_run().applies_configuration:
+        return False
+    if not has_input and not pulumi.runtime.is_dry_run():
         messages.warn(
             f"the members of {cluster} do not have the configuration yet, because this run "
             f"skipped the rollout. Run {quoted_pulumi('up')} without --target and --exclude"
         )
-    return is_applied
+    return has_input
 
 
 def _warn_of_pause(cluster: str, waiting: list[str]) -> list[str]:

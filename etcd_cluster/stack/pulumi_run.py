@@ -55,6 +55,15 @@ class PulumiRun:
         return self.subcommand == "destroy"
 
     @property
+    def applies_configuration(self) -> bool:
+        """Whether the run applies or previews the configuration.
+
+        A refresh or destroy with `--run-program` also runs the program, but applies no edit. So it
+        must neither refuse an edit nor record it as applied.
+        """
+        return self.subcommand not in {"refresh", "destroy"}
+
+    @property
     def command(self) -> str:
         """The user's command, "pulumi up" or "pulumi destroy", or "" if there is no run."""
         if not self.engine:

@@ -266,8 +266,8 @@ def test_a_lost_vm_is_replaced_first_so_that_the_others_can_be_rebuilt(stack: St
     before = vms(1)
     lab("hypervisors", "down", "2")
     configure_a_successor_of_the_second_hypervisor(stack, home)
-    stack.pulumi(*refresh_of_the_manual())
     stack.set_key("machine.root_disk", "9GiB")
+    stack.pulumi(*refresh_of_the_manual())
 
     output = stack.pulumi("up", "--yes")
 

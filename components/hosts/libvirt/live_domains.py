@@ -18,6 +18,7 @@ from etcd_cluster.hypervisors import drift
 from etcd_cluster.hypervisors.live import LiveVm, read_vms
 from etcd_cluster.hypervisors.virsh import HypervisorError
 from etcd_cluster.review.changes import DATA_DISK
+from etcd_cluster.stack.pulumi_run import current_run
 from etcd_cluster.stack.vms import VOLUME, recorded_domains
 from etcd_cluster.state.recorded import MEMBERSHIP, of_type
 
@@ -29,7 +30,7 @@ async def check_live_domains(spec: ClusterSpec, state: RecordedState) -> list[st
 
     Raise RunError if a replacement would lose data that must survive.
     """
-    if drift.CHECK in spec.configuration.preflight.skip:
+    if drift.CHECK in spec.configuration.preflight.skip or not current_run().applies_configuration:
         return []
     works = {name: RecordedVm(name, spec, state).work for name in spec.vm_members}
     busy = {spec.vm_members[name].hypervisor for name, work in works.items() if work.domain}

@@ -84,3 +84,25 @@ def test_a_rotation_can_be_cancelled_after_a_refresh(stack: Stack) -> None:
     stack.up()
     assert stack.output("ca_certificate") == first
     assert is_healthy(stack)
+
+
+@pytest.mark.soak
+def test_a_refresh_does_not_record_an_edit_as_applied(stack: Stack) -> None:
+    stack.up()
+    stack.set_key("certificates.authority.renew", "300d")  # like an edit of the VMs, it is no input of the rollout
+
+    refresh(stack)
+
+    assert "certificates.authority.renew" in stack.pulumi("preview")
+
+
+@pytest.mark.soak
+def test_an_edit_that_up_refuses_blocks_neither_a_refresh_nor_a_destroy(stack: Stack) -> None:
+    stack.up()
+    stack.set_key("members.m1.rebuild", "1")
+
+    stack.pulumi("refresh", "--run-program", "--yes")
+
+    assert "only member" in stack.failed_up()
+    assert is_healthy(stack)
+    stack.pulumi("destroy", "--run-program", "--yes")
