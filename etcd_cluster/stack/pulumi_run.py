@@ -59,7 +59,7 @@ class PulumiRun:
         """Whether the run applies or previews the configuration.
 
         A refresh or destroy with `--run-program` also runs the program, but applies no edit. So it
-        must neither refuse an edit nor record it as applied.
+        must not record an edit as applied, and the cluster need not be ready for one.
         """
         return self.subcommand not in {"refresh", "destroy"}
 
