@@ -167,8 +167,13 @@ class Stack:
         decoded: dict[str, Any] = json.loads(self.pulumi("stack", "output", "--json", "--show-secrets"))
         return decoded
 
+    def resources(self) -> list[dict[str, Any]]:
+        """The resources in the state of the stack."""
+        found: list[dict[str, Any]] = json.loads(self.pulumi("stack", "export"))["deployment"]["resources"]
+        return found
+
     def urns(self) -> set[str]:
-        return {one["urn"] for one in json.loads(self.pulumi("stack", "export"))["deployment"]["resources"]}
+        return {one["urn"] for one in self.resources()}
 
     def remove(self) -> None:
         """Destroys all resources of the stack, then removes the stack."""

@@ -97,7 +97,7 @@ def test_a_refresh_does_not_record_an_edit_as_applied(stack: Stack) -> None:
 
 
 @pytest.mark.soak
-def test_an_edit_that_up_refuses_blocks_neither_a_refresh_nor_a_destroy(stack: Stack) -> None:
+def test_a_rebuild_of_the_only_member_blocks_neither_a_refresh_nor_a_destroy(stack: Stack) -> None:
     stack.up()
     stack.set_key("members.m1.rebuild", "1")
 

@@ -1,6 +1,5 @@
 """The commands of docs/recovery-by-hand.md, as a person runs them, on a cluster that has lost its quorum."""
 
-import json
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -67,10 +66,5 @@ def test_a_survivor_continues_alone_is_restored_and_gets_its_peer_back(stack: St
     stack.up()
     assert voters(machines) == ["m1", "m2"]
     assert machines.run("m2", "etcdctl get key --print-value-only").strip() == "saved"
-    [known] = [one for one in resources(stack) if one["urn"].endswith("-founded")]
+    [known] = [one for one in stack.resources() if one["urn"].endswith("-founded")]
     assert known["outputs"]["output"] == accepted[1], "the next preview refuses every other cluster"
-
-
-def resources(stack: Stack) -> list[dict[str, dict[str, str]]]:
-    """The resources in the state of the stack."""
-    return json.loads(stack.pulumi("stack", "export"))["deployment"]["resources"]
