@@ -66,16 +66,10 @@ RELEASED_MODELS = {
         "drill": "etcd_cluster.state.backups.reports:Drill",
         "fix": "etcd_cluster.advice.fixes:FixOption",
     },
-    released.V0_9_0: {
-        "observe": "etcd_cluster.state.observed:Observation",
-        "status": "etcd_cluster.workflows.status.model:ClusterStatus",
-        "preflight": "etcd_cluster.preflight.finding:Finding",
-        "backups": "etcd_cluster.state.backups.reports:Backup",
-        "drill": "etcd_cluster.state.backups.reports:Drill",
-        "fix": "etcd_cluster.advice.fixes:FixOption",
-    },
+    released.V0_9_0: MODELS | FIX,
+    released.V0_10_0: MODELS | FIX,
 }
-SINCE_0_7_0 = [released.V0_7_0, released.V0_8_0, released.V0_9_0]
+SINCE_0_7_0 = [released.V0_7_0, released.V0_8_0, released.V0_9_0, released.V0_10_0]
 PRINT_SCHEMAS = """
 import json, pkgutil, sys
 models = {command: pkgutil.resolve_name(name) for command, name in json.load(sys.stdin).items()}
