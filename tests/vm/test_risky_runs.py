@@ -98,6 +98,9 @@ def remove_a_member_only_after_its_volume_is_unprotected(user: Workstation) -> N
     follow_pulumi_commands(user, refusal, "pulumi state unprotect ")
     user.succeed(UP)
     assert_healthy(user, "m1", "m2")
+    resources = json.loads(user.succeed("pulumi stack export"))["deployment"]["resources"]
+    protected = {one["urn"].rpartition("::")[2] for one in resources if one.get("protect")}
+    assert {"production-m1-data", "production-m2-data"} <= protected
 
 
 def recreate_a_member_that_an_old_state_does_not_have(user: Workstation) -> None:

@@ -7,7 +7,7 @@ its VM is deleted by then.
 import asyncio
 from collections.abc import Collection, Mapping
 
-from etcd_cluster.advice.actions import UNPROTECT, UP, Pulumi, RevertKeys
+from etcd_cluster.advice.actions import UNPROTECT, UP, Pulumi, RevertKeys, SetKey
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.advice.fixes import fix_option
 from etcd_cluster.components.engine import messages, stack_state
@@ -19,6 +19,8 @@ from etcd_cluster.plan.steps import Refusal
 from etcd_cluster.stack import export
 from etcd_cluster.stack.vms import data_volumes
 from etcd_cluster.state.recorded import has_begun_unprotected
+
+PROTECT = SetKey(key=UNPROTECT.key, value="true")
 
 
 async def refuse_protected_volumes(spec: ClusterSpec, state: RecordedState) -> None:
@@ -51,13 +53,13 @@ def refuse_deletion(
     if not kept:
         return None
     unprotect = [Pulumi(arguments=("state", "unprotect", urn)) for urn in protected]
-    consent = [*unprotect, UNPROTECT] if is_newly_set else unprotect
+    delete = [UNPROTECT, UP, PROTECT, UP] if is_newly_set else [UP]
     names = ", ".join(sorted(deleted[urn] for urn in kept))
     return Refusal(
         problem=f"this run would delete the protected data volume of {names}",
         fix=(
             fix_option(RevertKeys(), UP),
-            fix_option(*consent, UP, when="you want to delete that data"),
+            fix_option(*unprotect, *delete, when="you want to delete that data"),
         ),
     )
 

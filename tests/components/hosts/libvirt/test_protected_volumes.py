@@ -6,7 +6,7 @@ from collections.abc import Callable
 import pulumi
 import pytest
 
-from etcd_cluster.advice.actions import UNPROTECT
+from etcd_cluster.advice.actions import UNPROTECT, SetKey
 from etcd_cluster.advice.errors import OperationError
 from etcd_cluster.components.engine import stack_state
 from etcd_cluster.components.hosts.hosts import check_before_vms
@@ -100,7 +100,8 @@ def test_a_run_that_sets_the_protection_again_deletes_no_volume() -> None:
     assert refuse_deletion(deleted, (), is_newly_set=False) is None
     refusal = refuse_deletion(deleted, (), is_newly_set=True)
     assert "protected data volume of m3" in refusal.problem
-    assert UNPROTECT in refusal.fix[-1].actions
+    edits = [(action.key, action.value) for action in refusal.fix[-1].actions if isinstance(action, SetKey)]
+    assert edits == [(UNPROTECT.key, "false"), (UNPROTECT.key, "true")], "the other volumes end up protected"
 
 
 def test_volumes_that_a_failed_run_has_unprotected_are_not_deleted_after_its_revert(check) -> None:
